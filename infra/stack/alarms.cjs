@@ -4,7 +4,7 @@
  */
 /** @import { AlarmProperties, Fleet, LogicalIdOf, StackContext, TemplateResource, TemplateResources } from './types.d.ts' */
 
-/** For metrics that are sent only when there is something to report. */
+/** The missing-data setting for alarms whose metric is sent only when there is something to report. */
 const OK_WHEN_MISSING = 'notBreaching';
 
 /**
@@ -20,14 +20,18 @@ const heartbeatAlarmOf = (name) => ({
   Period: 60,
   EvaluationPeriods: 3,
   TreatMissingData: 'breaching',
-  // A new alarm finds no heartbeat in its past periods. CloudWatch ends the warm-up early once the periods have data.
+  // Without a warm-up, a new alarm would fire at once, because its past periods contain no heartbeat. CloudWatch ends
+  // the warm-up early once the periods have data.
   WarmUpConfiguration: { WarmUpPeriodDurationInMinutes: 15 },
 });
 
 /** @param {string} name the fleet's name */
 const alarmsOf = (name) => ({
   silent: heartbeatAlarmOf(name),
-  /** No evaluation succeeded for two heartbeats. A late heartbeat can leave a minute without a data point. */
+  /**
+   * Fires when two heartbeats report that no health evaluation succeeded. The window is three minutes, because a late
+   * heartbeat can leave a minute without a data point.
+   */
   blind: {
     AlarmDescription: `critical: Quorate cannot evaluate fleet ${name} or store its state, and takes no action. docs/runbook.md, "blind"`,
     MetricName: 'Heartbeat',
@@ -39,7 +43,10 @@ const alarmsOf = (name) => ({
     DatapointsToAlarm: 2,
     TreatMissingData: OK_WHEN_MISSING,
   },
-  /** Ten minutes is twice the slowest normal boot (policy.ts, startupGraceMs): enough for a replacement. */
+  /**
+   * The ten-minute window is twice the slowest normal boot (policy.ts, startupGraceMs), so a routine replacement does
+   * not trigger this alarm.
+   */
   'quorum-at-risk': {
     AlarmDescription: `Fleet ${name} has been one failure away from losing quorum for 8 minutes. docs/runbook.md, "quorum at risk"`,
     MetricName: 'QuorumAtRisk',
@@ -51,7 +58,10 @@ const alarmsOf = (name) => ({
     DatapointsToAlarm: 8,
     TreatMissingData: OK_WHEN_MISSING,
   },
-  /** The metric is sent only after the failures have persisted (diagnosis/request-failures.ts). */
+  /**
+   * One data point is enough, because the metric is sent only after the request failures have persisted
+   * (diagnosis/request-failures.ts).
+   */
   'users-fail': {
     AlarmDescription: `Requests to fleet ${name} are failing, but all members are healthy. docs/runbook.md, "users fail"`,
     MetricName: 'UsersFailing',
@@ -65,9 +75,9 @@ const alarmsOf = (name) => ({
 });
 
 /**
- * A fleet in low-cost mode is probed once a minute and sends a heartbeat every five (reporter.ts). One alarm covers
- * both a missing heartbeat and failed evaluations; events report the rest. Each further alarm would add a tenth to the
- * fleet's cost.
+ * A fleet in low-cost mode is probed once a minute and sends a heartbeat every five minutes (reporter.ts). Such a fleet
+ * has one alarm, which covers both missing heartbeats and failed evaluations, because each further alarm would add 10%
+ * to its cost. Other problems are reported as events.
  * @param {string} name the fleet's name
  */
 const lowCostAlarmsOf = (name) => ({
@@ -80,8 +90,9 @@ const lowCostAlarmsOf = (name) => ({
 });
 
 /**
- * Probers are invoked synchronously, so their errors do not reach the dead-letter queue. With one broken prober Quorate
- * still monitors the fleet, but every action needs confirmation by a second source.
+ * Each prober needs its own alarm: probers are invoked synchronously, so their errors do not reach the dead-letter
+ * queue. With one broken prober, Quorate still monitors the fleet, but every action needs confirmation by a second
+ * source.
  * @type {(zone: string) => AlarmProperties}
  */
 const proberAlarmOf = (zone) => ({
@@ -91,7 +102,7 @@ const proberAlarmOf = (zone) => ({
   Dimensions: [{ Name: 'FunctionName', Value: { Ref: `ProbeDash${zone}LambdaFunction` } }],
   Statistic: 'Sum',
   ComparisonOperator: 'GreaterThanOrEqualToThreshold',
-  // A single error can come from a deployment, or from the loss of a Lambda host.
+  // The threshold is above 1, because a deployment or the loss of a Lambda host can cause a single error.
   Threshold: 3,
   Period: 300,
   EvaluationPeriods: 1,
@@ -111,8 +122,8 @@ const isLowCost = ({ policy }) => policy.tickEveryMs >= 60_000;
 const pascal = (text) => text.replaceAll(/(^|-)([a-z])/g, (_, _dash, letter) => letter.toUpperCase());
 
 /**
- * The rules in webhooks.cjs select alarms by the start of their description. A name's prefix would also match the stage
- * `prod-2`.
+ * Builds an alarm whose description starts with `[stack]`, which is how the rules in webhooks.cjs select it. The rules
+ * cannot match on a prefix of the alarm's name, because the prefix for stage `prod` would also match stage `prod-2`.
  * @type {(stack: string, name: string, properties: AlarmProperties) => TemplateResource<AlarmProperties>}
  */
 const alarmResourceOf = (stack, name, properties) => ({
@@ -140,7 +151,8 @@ const fleetAlarms = ({ fleets, idOf, stack }) =>
             ...alarm,
           }),
           Metadata: { fleet: fleet.name },
-          // The schedule waits minutes for the functions in the VPC. This order also deletes the alarm before the heartbeats stop.
+          // Create the alarm after the schedule, because heartbeats cannot start during the minutes that it takes to
+          // create the functions in the VPC. On removal, the alarm is then deleted before the heartbeats stop.
           DependsOn: [idOf('Schedule', fleet.name)],
         },
       ]);

@@ -1,10 +1,11 @@
 /**
- * IAM cannot look into a request, but it can allow one alias of a function. Through this alias the functions that change
- * something answer only checks (src/wiring/middleware.ts), so the doctor, query and scheduler roles cannot cause an action.
+ * Defines the `checks` alias of the functions that can make changes. Invoked through this alias, a function answers
+ * only read-only checks (src/wiring/middleware.ts). IAM cannot restrict a request's payload, but it can restrict a role
+ * to one alias, so the doctor, query and scheduler roles cannot cause an action.
  */
 /** @import { TemplateResources, TemplateString } from './types.d.ts' */
 
-/** The same name is in src/config/checks-alias.ts. */
+/** The alias name, which must match the one in src/config/checks-alias.ts. */
 const NAME = 'checks';
 
 /** @param {string} name the prefix of the function's logical id, such as `Command` */

@@ -1,11 +1,15 @@
 /**
- * The IAM permissions that doctor needs to compare the stack with its template (src/doctor/aws/resource-kinds.ts). The
- * statements are read-only and use name patterns: the doctor's role cannot refer to schedules that depend on its
- * function, and a list of every ARN would exceed IAM's limit.
+ * The IAM permissions that `quorate doctor` needs to compare the stack with its template
+ * (src/doctor/aws/resource-kinds.ts). The statements are read-only. They use name patterns instead of ARNs, because the
+ * doctor's role cannot refer to schedules that depend on its function, and a list of every ARN would exceed IAM's
+ * policy size limit.
  */
 /** @import { CompiledResources, InlinePolicy, PolicyStatement, TemplateString } from './types.d.ts' */
 
-/** CloudFormation shortens the stack's name in the names that it generates (src/deploy/deployer-policy.ts). */
+/**
+ * How many characters of the stack's name the patterns use. CloudFormation truncates the stack's name in the resource
+ * names that it generates (src/deploy/deployer-policy.ts).
+ */
 const KEPT_CHARS = 23;
 
 /** @type {(service: string, rest: string) => TemplateString} */

@@ -25,7 +25,7 @@ const ofType = (resources, type) =>
   );
 
 /**
- * The logical id follows from the rule's content, so that a changed rule is created before the old one is deleted.
+ * The logical id is derived from the rule's content, so that a changed rule is created before the old one is deleted.
  * @type {(rule: IngressRule) => [string, TemplateResource]}
  */
 const ingressOf = ({ group, fromPort, toPort }) => [
@@ -46,13 +46,14 @@ const ingressOf = ({ group, fromPort, toPort }) => [
 /** @type {(resources: TemplateResources, vpc: string, ingress: readonly IngressRule[]) => void} */
 const addSecurityGroup = (resources, vpc, ingress) => {
   const rules = Object.fromEntries(ingress.map(ingressOf));
-  // The group admits nothing, and keeps EC2's default egress rule.
+  // The security group has no inbound rules, and keeps EC2's default outbound rule.
   const Properties = { GroupDescription: 'Quorate probers and session replication', VpcId: vpc };
   Object.assign(resources, { [GROUP]: { Type: 'AWS::EC2::SecurityGroup', Properties } }, rules);
   for (const each of ofType(resources, 'AWS::Lambda::Function')) {
     if (each.Properties.VpcConfig === undefined) continue;
     each.Properties.VpcConfig.SecurityGroupIds = [GROUP_ID];
-    // A prober that runs without its rules, during an update or a removal, would see every member as unreachable.
+    // The function depends on the ingress rules, because a prober that ran without them during a stack update or
+    // removal would see every member as unreachable.
     each.DependsOn = [each.DependsOn ?? [], Object.keys(rules)].flat();
   }
 };
@@ -67,7 +68,8 @@ const subscriptionOf = (address) => [
 ];
 
 /**
- * IAM cannot limit this permission to the load balancer's metrics, so a stack has it only if a fleet reads them.
+ * Removes the permission to read CloudWatch metrics. IAM cannot limit that permission to the load balancer's metrics,
+ * so a stack keeps it only if a fleet reads them.
  * @type {(resources: TemplateResources) => void}
  */
 const removeMetricReads = (resources) => {

@@ -11,7 +11,10 @@ const dashboardOf = require('./dashboard.cjs');
 const { readBuilt } = require('./preflight.cjs');
 const { courierName, couriers, sideResources } = require('./standby.cjs');
 
-/** No tag has this value: parentheses are not allowed in a fleet's name. */
+/**
+ * A placeholder for an empty list of fleet names in an IAM condition. It matches no fleet's tag, because fleet names
+ * cannot contain parentheses.
+ */
 const NO_FLEET = '(no fleet acts)';
 
 /**
@@ -26,8 +29,9 @@ const arnOf = (id) => ({ 'Fn::GetAtt': [id, 'Arn'] });
 /** @type {(fleet: Fleet) => TemplateResource} */
 const scheduleOf = ({ name, policy }) => ({
   Type: 'AWS::Scheduler::Schedule',
-  // `deploy --dry-run` reads the deployed modes from here and from the description (src/deploy/stack-changes.ts).
-  // Doctor checks a resource with `fleet` only for that fleet.
+  // `deploy --dry-run` reads the deployed modes from this metadata and from the description
+  // (src/deploy/stack-changes.ts). `quorate doctor` checks a resource that has `fleet` metadata only when it checks
+  // that fleet.
   Metadata: { failover: policy.failover, fleet: name },
   Properties: {
     Description: `Quorate watches fleet ${name} (${policy.mode})`,
@@ -46,8 +50,8 @@ const scheduleOf = ({ name, policy }) => ({
 });
 
 /**
- * A daily call for a function that is otherwise called only in an emergency. Lambda reclaims the resources of a
- * function that is idle for weeks, and calls then fail for a reported 40 to 106 s
+ * A schedule that invokes a function once a day, for functions that are otherwise called only in an emergency. Lambda
+ * reclaims the resources of a function that is idle for weeks, and calls then fail for a reported 40 to 106 s
  * (github.com/aws-solutions-library-samples/accelerated-intelligent-document-processing-on-aws, issue 801).
  * @type {(Arn: TemplateString) => TemplateResource}
  */
@@ -61,14 +65,15 @@ const awakeOf = (Arn) => ({
     Target: {
       Arn,
       RoleArn: arnOf('SchedulerRole'),
-      // The functions reject this request and log its text. The doctor function runs its checks and the audit instead.
+      // The doctor function responds to this request by running its checks and the audit. The other functions reject
+      // the request and log its text.
       Input: JSON.stringify({ awake: 'once a day, so that Lambda keeps this function ready' }),
     },
   },
 });
 
 /**
- * The functions that are seldom called and can change something.
+ * The functions that get a read-only `checks` alias, because they are rarely invoked and can make changes.
  * @type {(fleets: readonly Fleet[]) => string[]}
  */
 const aliasedFunctions = (fleets) => [
@@ -91,8 +96,9 @@ const rarelyInvokedFunctions = (fleets) => [
 const ROLES = ['ScheduleRole', 'AlarmRole', 'CommandRole', 'DoctorRole'];
 
 /**
- * `aws sts get-caller-identity` prints a session's ARN, but `aws:PrincipalArn` is the role's. The session's ARN omits
- * the role's path, so any path matches; role names are unique in an account.
+ * Converts an assumed-role session ARN, as printed by `aws sts get-caller-identity`, into the role ARNs that
+ * `aws:PrincipalArn` needs. A session ARN omits the role's path, so the result matches any path. That is safe, because
+ * role names are unique in an account.
  * @type {(arn: string) => string[]}
  */
 const principalsOf = (arn) => {
@@ -142,22 +148,24 @@ module.exports = async ({ resolveVariable }) => {
         })
       : {},
     /**
-     * Reserved concurrency. A fleet's controller runs for up to 150 s and one starts each minute, so at most three
-     * overlap. A probe round starts once a second and ends within its deadlines: five per fleet cover a prober that
-     * barely keeps up, and two more serve operators' queries. A failover probes both groups, and the largest fleet
-     * needs four for each.
+     * The reserved concurrency of each function.
+     * - `schedule`: a fleet's controller starts every minute and runs for up to 150 s, so at most three overlap.
+     * - `probe`: a probe round starts every second and ends within its deadlines. Five executions per fleet cover a
+     *   prober that barely keeps up, and two more serve operators' queries. A fleet with a standby gets eight, because
+     *   a failover probes both groups and the largest fleet needs four for each.
      *
-     * Other functions in the account cannot use this capacity. The limit is not a lock; the lease is.
+     * Other functions in the account cannot use this capacity. Mutual exclusion comes from the lease, not from these
+     * limits.
      */
     concurrency: {
       schedule: 3 * fleets.length,
       probe: fleets.reduce((sum, { standby }) => sum + (standby === null ? 5 : 8), 2),
-      // One invocation runs the loop and another finds it running. Any alarm in the account may invoke the function, so
-      // it needs a limit too.
+      // Two per fleet: one invocation runs the control loop, and a second finds it already running. The function needs
+      // a limit because any alarm in the account may invoke it.
       alarm: 2 * fleets.length,
-      // Two operators at once; a third has to repeat the command.
+      // Two operators can run a command at the same time. A third is throttled and has to retry.
       people: 2,
-      // Doctor warns of a stack whose reservations finalize-template.cjs has removed.
+      // `shared` means that finalize-template.cjs removes the reservations, which `quorate doctor` then warns about.
       kind: deploy.reserveConcurrency === false ? 'shared' : 'reserved',
     },
     tags: { app: 'quorate', ...deploy.tags },
@@ -174,7 +182,7 @@ module.exports = async ({ resolveVariable }) => {
     }),
     courierName: courierName(fleets),
     watchers: watchersOf(deploy.watchers ?? [], await resolveVariable('param:watchers')),
-    /** The fleets whose hosts may be read. */
+    /** The names of all fleets, in any mode. IAM permits read-only access to their hosts. */
     known: fleets.length > 0 ? fleets.map(({ name }) => name) : [NO_FLEET],
     /** The fleets in act mode. IAM permits no action on a fleet in shadow mode. */
     acting: acting.length > 0 ? acting : [NO_FLEET],

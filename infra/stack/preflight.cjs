@@ -13,7 +13,7 @@ const SERVICE = path.resolve(__dirname, '../..');
 const BUILT = path.join(SERVICE, 'dist', 'fleets.json');
 
 /**
- * Reads the fleets that the bundles were built for; `null`: nothing was built.
+ * Reads the fleets that the bundles were built for. Returns `null` if nothing was built.
  * @type {() => BuiltFleets | null}
  */
 const readBuilt = () => (existsSync(BUILT) ? JSON.parse(readFileSync(BUILT, 'utf8')) : null);
@@ -81,7 +81,8 @@ const deployProblem = (built, { provider, custom }) => {
 };
 
 /**
- * Checks the account of the credentials, which are available only to commands that change the stack.
+ * Checks that the credentials belong to the expected AWS account. Credentials are available only to commands that
+ * change the stack.
  * @type {(serverless: Serverless) => Promise<string | null>}
  */
 const accountProblem = async (serverless) => {
@@ -110,11 +111,12 @@ const problemOf = (command, service) => {
 const UNRESERVED = 100;
 
 /**
- * Checks the account's concurrency quota, which may be 10 in a new account. Otherwise CloudFormation reports Lambda's
- * error only after minutes and a rollback.
+ * Checks the account's concurrency quota, which may be as low as 10 in a new account. Without this check,
+ * CloudFormation reports Lambda's error only after several minutes and a rollback.
  *
  * @param {number} needed the concurrency that this deployment's functions reserve
- * @param {number | null} reserved their current reservations; `null`: unreadable, so Lambda checks the others' share
+ * @param {number | null} reserved what those functions reserve at present, or `null` if that is unreadable, in which
+ *   case the reservations of other functions are left for Lambda to check
  * @param {AccountLimit} limits
  */
 const quotaProblem = (needed, reserved, { ConcurrentExecutions, UnreservedConcurrentExecutions }) => {
@@ -129,7 +131,8 @@ const quotaProblem = (needed, reserved, { ConcurrentExecutions, UnreservedConcur
 const sum = (numbers) => numbers.reduce((all, each) => all + each, 0);
 
 /**
- * Also returns `null` if the caller may not read the quota, which Lambda then enforces during the deploy.
+ * Returns why the concurrency quota is too low, or `null`. The result is also `null` if the caller may not read the
+ * quota, which Lambda then enforces during the deploy.
  * @type {(serverless: Serverless) => Promise<string | null>}
  */
 const findQuotaProblem = async (serverless) => {
@@ -175,7 +178,7 @@ module.exports = class {
     this.hooks = {
       initialize: () => refuse(problemOf(serverless.processedInput.commands[0] ?? '', serverless.service)),
       'before:deploy:deploy': refuseDeploy,
-      // A dry run refuses what the deploy would refuse.
+      // `deploy --dry-run` runs `serverless deployed`, and must fail the same checks as a real deploy.
       'before:deployed:save': refuseDeploy,
       'before:remove:remove': refuseAccount,
     };

@@ -54,17 +54,20 @@ const zoneOf = ({ routing }) => ({
   'Fn::Sub': `arn:\${AWS::Partition}:route53:::hostedzone/${routing.zone}`,
 });
 
-/** The IAM actions that read the routing, by kind. They have no resource-level permissions, so they need `*`. */
+/**
+ * The IAM actions that read the routing, by routing kind. These actions do not support resource-level permissions, so
+ * their resource is `*`.
+ */
 const READ_ACTIONS = {
-  // routing.ts readRules, other-rules.ts readOtherRules.
+  // Used by `readRules` in routing.ts and `readOtherRules` in other-rules.ts.
   application: [
     'elasticloadbalancing:DescribeRules',
     'elasticloadbalancing:DescribeListeners',
     'elasticloadbalancing:DescribeTags',
   ],
-  // network-routing.ts readNetworkRouting.
+  // Used by `readNetworkRouting` in network-routing.ts.
   network: ['elasticloadbalancing:DescribeListeners'],
-  // classic-routing.ts readClassicRouting.
+  // Used by `readClassicRouting` in classic-routing.ts.
   classic: ['autoscaling:DescribeLoadBalancers'],
 };
 
@@ -75,7 +78,7 @@ const seeRouting = (fleets) => {
   const recordFleets = ofKind(fleets, 'record');
   return [
     ...(actions.length === 0 ? [] : [allow('SeeRouting', actions, '*')]),
-    // record-routing.ts readRecordRouting.
+    // Used by `readRecordRouting` in record-routing.ts.
     ...(recordFleets.length === 0
       ? []
       : [allow('SeeRecords', ['route53:ListResourceRecordSets'], recordFleets.map(zoneOf))]),
@@ -83,7 +86,8 @@ const seeRouting = (fleets) => {
 };
 
 /**
- * The fleets' listeners and rules are matched by ARN, and Quorate's preview rule by the tag of a fleet in act mode.
+ * Permissions to change Application Load Balancer routing. The fleets' listeners and rules are matched by ARN.
+ * Quorate's preview rule, which sends test requests to the standby group, is matched by the tag of a fleet in act mode.
  * @param {readonly RoutedFleet<'application'>[]} fleets
  */
 const changeApplication = (fleets) => {
@@ -92,28 +96,29 @@ const changeApplication = (fleets) => {
   const listenerArns = arns.filter((arn) => listenerOf(arn) === arn);
   const ruleArns = arns.filter((arn) => listenerOf(arn) !== arn);
   return [
-    // routing-actions.ts preview: creates a rule on the listener.
+    // Used by `preview` in routing-actions.ts, which creates the preview rule on the listener.
     allow('Preview', ['elasticloadbalancing:CreateRule'], listeners),
-    // The rule admits only the probers' subnets (prober-source.ts; `*`: no resource-level permissions).
+    // The preview rule admits only the probers' subnets, which prober-source.ts looks up. The resource is `*` where an
+    // action does not support resource-level permissions.
     allow(
       'SeeProbers',
       ['lambda:GetFunctionConfiguration'],
       ['a', 'b'].map((zone) => ({ 'Fn::GetAtt': [`ProbeDash${zone}LambdaFunction`, 'Arn'] })),
     ),
     allow('SeeSubnets', ['ec2:DescribeSubnets'], '*'),
-    // The rule gets the fleet's tag at creation.
+    // The preview rule gets the fleet's tag when it is created.
     allow('TagPreview', ['elasticloadbalancing:AddTags'], listeners.map(rulesOf), {
       StringEquals: {
         'elasticloadbalancing:CreateAction': 'CreateRule',
         'aws:RequestTag/quorate:fleet': fleets.map(({ name }) => name),
       },
     }),
-    // endPreview: only a rule with that tag can be deleted.
+    // Used by `endPreview` in routing-actions.ts. Only a rule with the fleet's tag can be deleted.
     allow('EndPreview', ['elasticloadbalancing:DeleteRule'], listeners.map(rulesOf), taggedAs(fleets)),
-    // routing-actions.ts switchTo.
+    // Used by `switchTo` in routing-actions.ts.
     ...(listenerArns.length === 0 ? [] : [allow('Switch', ['elasticloadbalancing:ModifyListener'], listenerArns)]),
     ...(ruleArns.length === 0 ? [] : [allow('SwitchRule', ['elasticloadbalancing:ModifyRule'], ruleArns)]),
-    // Other rules and listeners opt in to the switch by carrying the fleet's tag.
+    // A failover also switches any other rule or listener that carries the fleet's tag.
     allow(
       'SwitchAlong',
       ['elasticloadbalancing:ModifyListener', 'elasticloadbalancing:ModifyRule'],
@@ -126,7 +131,7 @@ const changeApplication = (fleets) => {
 /** @type {{ [Kind in RoutingKind]: (fleets: readonly RoutedFleet<Kind>[]) => PolicyStatement[] }} */
 const WRITE_STATEMENTS = {
   application: changeApplication,
-  // network-routing.ts switchNetwork.
+  // Used by `switchNetwork` in network-routing.ts.
   network: (fleets) => [
     allow(
       'SwitchNetwork',
@@ -134,7 +139,8 @@ const WRITE_STATEMENTS = {
       fleets.map(({ routing }) => routing.arn),
     ),
   ],
-  // classic-routing.ts switchClassic: only the fleets' load balancers, on the fleets' groups.
+  // Used by `switchClassic` in classic-routing.ts. Only the fleets' load balancers can be attached or detached, and
+  // only on the fleets' groups.
   classic: (fleets) => [
     allow('SwitchClassic', ['autoscaling:AttachLoadBalancers', 'autoscaling:DetachLoadBalancers'], GROUPS, {
       ...taggedAs(fleets),
@@ -143,7 +149,8 @@ const WRITE_STATEMENTS = {
       },
     }),
   ],
-  // record-routing.ts switchRecords: one name, one type, and nothing is ever deleted.
+  // Used by `switchRecords` in record-routing.ts. Each fleet may change one record name and type, and may not delete
+  // records.
   record: (fleets) => [
     ...fleets.map((fleet, at) =>
       allow(`SwitchRecords${at + 1}`, ['route53:ChangeResourceRecordSets'], zoneOf(fleet), {

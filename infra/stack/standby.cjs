@@ -18,10 +18,10 @@ const REPLICATION_FUNCTION_ARN = { 'Fn::GetAtt': ['CourierLambdaFunction', 'Arn'
 const failoverStatements = (failoverFleets) => {
   const tagged = taggedAs(failoverFleets);
   return [
-    // group-actions.ts changeGroup.
+    // Used by `changeGroup` in group-actions.ts.
     allow('Scale', ['autoscaling:UpdateAutoScalingGroup'], GROUPS, tagged),
     ...changeRouting(failoverFleets),
-    // start-replication.ts invokeReplication.
+    // Used by `invokeReplication` in start-replication.ts.
     ...(failoverFleets.some(({ sessions }) => sessions !== null)
       ? [allow('Carry', ['lambda:InvokeFunction'], REPLICATION_FUNCTION_ARN)]
       : []),
@@ -35,7 +35,8 @@ const policy = (PolicyName, Statement) => ({
 });
 
 /**
- * Appends a policy to a role of roles.yml. The lists are merged by index, so each `{}` keeps an existing policy.
+ * Appends a policy to a role that roles.yml defines. The two policy lists are merged by index, so each `{}` is a
+ * placeholder that leaves an existing policy unchanged.
  * @type {(added: InlinePolicy, ...first: object[]) => object}
  */
 const appendPolicy = (added, ...first) => ({ Properties: { Policies: [{}, ...first, added] } });
@@ -68,7 +69,8 @@ const hasSessions = (fleet) => fleet.sessions !== null;
 const hasRouting = (fleet) => fleet.routing !== null;
 
 /**
- * snapshot-bucket.ts: objects under the fleet's prefix, and the fleet's KMS key only through S3.
+ * The permissions that snapshot-bucket.ts needs: access to objects under the fleet's prefix, and use of the fleet's KMS
+ * key through S3 only.
  * @type {(fleet: SnapshotFleet, index: number) => PolicyStatement[]}
  */
 const snapshotStatements = ({ name, sessions: { vault } }, index) => {
@@ -106,7 +108,7 @@ const replicationRole = (sessionFleets, stack) => ({
         allow('Log', ['logs:CreateLogStream', 'logs:PutLogEvents'], {
           'Fn::GetAtt': ['CourierLogGroup', 'Arn'],
         }),
-        // The function's own status and journal items, never a fleet's state.
+        // The function may access only its own status and journal items in the state table, never a fleet's state.
         allow(
           'Tell',
           ['dynamodb:GetItem', 'dynamodb:PutItem', 'dynamodb:UpdateItem'],
@@ -118,10 +120,10 @@ const replicationRole = (sessionFleets, stack) => ({
           },
         ),
         ...sessionFleets.filter(hasSnapshots).flatMap(snapshotStatements),
-        // The Lambda service attaches the function to the VPC. `*`: it checks these permissions before the network
-        // interface exists.
+        // The Lambda service needs these permissions to attach the function to the VPC. The resource is `*`, because
+        // Lambda checks them before the network interface exists.
         allow('Attach', NETWORK_INTERFACE_ACTIONS, '*'),
-        // The function's own code is denied the same actions.
+        // The function's own code is denied the network interface actions, so only the Lambda service can use them.
         {
           Sid: 'NotFromCode',
           Effect: 'Deny',
@@ -149,7 +151,7 @@ const sideResources = ({ fleets, stack }) => {
   const sessionFleets = fleets.filter(hasSessions);
   const routed = fleets.filter(hasRouting);
   const readStatements = seeRouting(routed);
-  // check-replication.ts: a failover dry run calls the replication function's read-only check.
+  // Used by check-replication.ts: a failover dry run calls the replication function's read-only check.
   const check =
     sessionFleets.length > 0 ? [allow('CheckReplication', ['lambda:InvokeFunction'], aliasArnOf('Courier'))] : [];
   const failoverPolicy = policy('lead', [
@@ -161,7 +163,7 @@ const sideResources = ({ fleets, stack }) => {
       ? {
           ...Object.fromEntries(CONTROLLER_ROLES.map((role) => [role, appendPolicy(failoverPolicy)])),
           QueryRole: appendPolicy(policy('routing', [...readStatements, ...check])),
-          // This role has a second policy in roles.yml, for the daily audit.
+          // The extra `{}` preserves this role's second policy in roles.yml, which is for the daily audit.
           DoctorRole: appendPolicy(policy('routing', [...readStatements, ...check]), {}),
         }
       : {}),
@@ -170,20 +172,23 @@ const sideResources = ({ fleets, stack }) => {
 };
 
 /**
- * The function runs in the VPC. It reaches the members of both groups, and the state table through a gateway endpoint.
+ * Defines the session replication function. It runs in the VPC, where it reaches the members of both groups, and it
+ * reaches the state table through a gateway endpoint.
  * @type {(sessionFleets: readonly SessionFleet[], network: ProberNetwork) => object}
  */
 const replicationFunction = (sessionFleets, { securityGroup, subnets }) => ({
   description: 'Carries sessions to the other side, while a fleet moves',
   handler: 'dist/courier/index.handler',
   role: 'CourierRole',
-  // Lambda's maximum. An invocation works for less than 10 minutes, then waits until its successor has taken over.
+  // 900 s is Lambda's maximum. An invocation replicates for less than 10 minutes, then waits until the next invocation
+  // has taken over.
   timeout: 900,
   // Tracking a million entries takes 200 MB.
   memorySize: 1024,
-  // For each fleet: the running invocation, its successor, and one for snapshots if the fleet takes them.
+  // Each fleet needs one execution for the running invocation, one for its successor, and one more if the fleet takes
+  // snapshots.
   reservedConcurrency: 2 * sessionFleets.length + sessionFleets.filter(hasSnapshots).length,
-  // The controller repeats the request when the function does not report.
+  // Lambda need not retry, because the controller invokes the function again if it reports no status.
   maximumRetryAttempts: 0,
   maximumEventAge: 60,
   environment: { TABLE: { Ref: 'StateTable' } },
@@ -198,7 +203,8 @@ const couriers = (fleets, network) => {
 };
 
 /**
- * The replication function's name for the controller; empty if no fleet replicates sessions.
+ * Returns the name by which the controller invokes the replication function, or an empty string if no fleet replicates
+ * sessions.
  * @type {(fleets: readonly Fleet[]) => TemplateString}
  */
 const courierName = (fleets) =>

@@ -98,7 +98,7 @@ export interface WebhookSpec {
   readonly address: string;
   readonly pattern: object;
   readonly input: object;
-  /** Resource attributes for the connection and the rule. */
+  /** CloudFormation resource attributes, such as `Metadata`, to add to the connection and the rule. */
   readonly marks?: object;
 }
 

@@ -18,7 +18,7 @@ const secret = (name) => `{{resolve:secretsmanager:${name}}}`;
 /** @type {(ApiKeyName: string, ApiKeyValue: string) => object} */
 const apiKeyAuth = (ApiKeyName, ApiKeyValue) => ({ ApiKeyAuthParameters: { ApiKeyName, ApiKeyValue } });
 
-/** The events of a failover from start to end: receivers must also learn that it was rolled back. */
+/** A webhook gets the events of a failover from start to end, so that its receiver also learns of a rollback. */
 const FAILOVER_EVENTS = ['FailoverStarted', 'UsersMoving', 'UsersMoved', 'FailoverEnded'];
 
 /** @type {(fleet: WebhookFleet, idOf: LogicalIdOf) => WebhookSpec} */
@@ -36,7 +36,10 @@ const webhookOf = ({ name, announce }, idOf) => ({
   marks: { Metadata: { fleet: name } },
 });
 
-/** EventBridge requires an authorization header, but Slack authenticates by URL and PagerDuty by a key in the body. */
+/**
+ * A placeholder header. EventBridge requires an authorization header, but Slack authenticates by URL and PagerDuty by a
+ * key in the body.
+ */
 const SENDER = apiKeyAuth('x-sender', 'quorate');
 
 /** @type {(name: string) => WebhookSpec} */
@@ -60,7 +63,7 @@ const pagerDutyWebhookOf = (name, region) => ({
     },
   },
   address: `https://events.${region === 'eu' ? 'eu.' : ''}pagerduty.com/v2/enqueue`,
-  // Incidents that Quorate remediates automatically page nobody.
+  // The pattern omits messages about incidents that Quorate remediates automatically, so that they page nobody.
   pattern: {
     'detail-type': ['Message'],
     detail: { moment: ['person', 'reminder', 'over', 'test'] },
@@ -69,9 +72,9 @@ const pagerDutyWebhookOf = (name, region) => ({
 });
 
 /**
- * CloudWatch puts each state change of an alarm on the default bus, so these rules work while none of Quorate's
- * functions runs. Only the alarm's name goes into the text, because EventBridge does not escape the quotation marks in
- * a description.
+ * Builds the rules that forward alarm state changes to a webhook. CloudWatch itself puts those events on the default
+ * bus, so the rules work even when no Quorate function runs. The message has the alarm's name but not its description,
+ * because EventBridge would not escape the description's quotation marks.
  * @type {(forwarding: AlarmForwarding) => [string, TemplateResource][]}
  */
 const alarmRulesOf = ({ id, descriptionPrefix, raised, cleared }) =>
@@ -120,7 +123,8 @@ const slackAlarmsOf = (stack) => ({
 });
 
 /**
- * Only critical alarms page. The others duplicate a page from a notification, or are not urgent.
+ * Only critical alarms go to PagerDuty. The other alarms either are not urgent or duplicate a page that Quorate sends
+ * itself.
  * @type {(stack: string) => AlarmForwarding}
  */
 const pagerDutyAlarmsOf = (stack) => ({
@@ -171,7 +175,7 @@ const resourcesOf = ({ ids, descriptions, auth, address, pattern, input, marks }
         ConnectionArn: arnOf(connection),
         HttpMethod: 'POST',
         InvocationEndpoint: address,
-        // A failover has four events, and an incident two or three messages.
+        // This rate is ample: a failover sends four events, and an incident two or three messages.
         InvocationRateLimitPerSecond: 10,
       },
     },

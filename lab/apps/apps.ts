@@ -15,7 +15,10 @@ export const SPRING = {
   metrics: { port: PLAN.managementPort, path: '/actuator/prometheus' },
   /** A page on the users' port that needs no login. */
   publicPath: '/about',
-  /** A request takes 7 ms of processor time (measured). At 100 a second, six servers in a failover overload two cores. */
+  /**
+   * The limit on requests per second. A request takes 7 ms of CPU time (measured), and at 100 per second the six
+   * servers of a failover overload two cores.
+   */
   maxPerSecond: 60,
   /** Read by hosts/bin/api-server. */
   environment: {
@@ -23,8 +26,8 @@ export const SPRING = {
     WARM_UP: 'on',
     // Spring's classes do not fit into the plain server's 64 MB of Metaspace.
     METASPACE_MB: '160',
-    // When a member hangs, Tomcat's 200 threads take 40 MB. A heap that must grow for them pauses a healthy member (measured: 0.35 s).
-    // Skipping the verification of classes shortens the startup.
+    // The heap has a fixed size, because growing it pauses a healthy member (measured: 0.35 s). It would grow when
+    // another member hangs and Tomcat's 200 threads take 40 MB. Bytecode verification is off to shorten the startup.
     APP_OPTS:
       '-Xms384m -Xmx384m -Xmn192m -XX:MetaspaceSize=128m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote',
   },

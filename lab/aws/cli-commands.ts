@@ -21,7 +21,9 @@ const CHECKOUT = join(import.meta.dirname, '../..');
 const BLOCK = /^```\w*\n([\s\S]*?)^```$/gm;
 
 /**
- * @param words text that the command's code block contains. @throws Error unless the page has exactly one such command.
+ * Returns a command that a documentation page prints.
+ * @param words text that the command's code block contains.
+ * @throws Error unless the page has exactly one such command.
  */
 export const printedCommand = (page: string, words: string): string => {
   const blocks = [...readFileSync(join(CHECKOUT, page), 'utf8').matchAll(BLOCK)];
@@ -34,7 +36,8 @@ export const printedCommand = (page: string, words: string): string => {
 };
 
 /**
- * Executes an update-item command of the AWS CLI. A nested get-item always returns the row's current pause.
+ * Executes an `aws dynamodb update-item` command. A `get-item` command nested inside it always returns the current
+ * `pause` attribute of the item being updated.
  * @throws Error for another command, or an unsupported option.
  */
 export const updateItemByHand = async (command: string, client: DynamoDBClient): Promise<void> => {
@@ -72,7 +75,7 @@ const updateIn = async (command: string, pause: string | null) => {
   return input;
 };
 
-/** The SDK's commands and the client of each service, by its name in the AWS CLI. */
+/** For each service name in the AWS CLI, the SDK's command classes and the name of the lab's client. */
 const SERVICES: Readonly<Record<string, readonly [commands: object, client: string]>> = {
   autoscaling: [autoScaling, 'autoScaling'],
   cloudwatch: [cloudWatch, 'cloudWatch'],
@@ -135,7 +138,10 @@ const pascal = (words: string): string => words.replaceAll(/(?:^|-)(\w)/g, (_, f
 const commandOf = (sdk: object, action: string): (new (input: object) => never) =>
   Object.entries(sdk).find(([name]) => name === `${pascal(action)}Command`)?.[1];
 
-/** Parses an argument: a number, a string, JSON, or a further pair of a list. */
+/**
+ * Parses a CLI argument as JSON, a number or a string. Shorthand such as `Key=a,Value=b` is parsed as an object and
+ * appended to the list in `before`.
+ */
 const argumentOf = (word: string, before: unknown): unknown => {
   if (/^[[{]/.test(word)) return JSON.parse(word);
   if (!/^\w+=/.test(word)) return /^\d+$/.test(word) ? Number(word) : word;

@@ -1,17 +1,25 @@
 /**
- * How soon EC2 and Auto Scaling act and forget. AWS publishes only the one hour; the other figures were observed by its
- * users.
+ * The delays with which EC2 and Auto Scaling react to changes and remove terminated instances. AWS publishes only the
+ * one hour of `forgetMs`. The other figures were observed by AWS users.
  */
 export interface Pace {
-  /** From an instance leaving until its replacement is launched: hjacobs/kube-aws-autoscaler issue 7. */
+  /** The delay between an instance leaving and the launch of its replacement (hjacobs/kube-aws-autoscaler issue 7). */
   readonly launchMs: number;
-  /** From a new desired capacity until a group acts on it, from the same source. */
+  /** The delay before a group acts on a new desired capacity (hjacobs/kube-aws-autoscaler issue 7). */
   readonly resizeMs: number;
-  /** From the end of an instance in EC2 until its group notices: "about two minutes", reproio/ecs_deploy pull request 55. */
+  /**
+   * The delay before a group notices that an instance is no longer running: "about two minutes" (reproio/ecs_deploy
+   * pull request 55).
+   */
   readonly noticeMs: number;
-  /** From the end of an instance until its tags are gone: "after a short while", EC2 User Guide, "Terminate your instance". */
+  /**
+   * How long a terminated instance keeps its tags. They disappear "after a short while" (EC2 User Guide, "Terminate
+   * your instance").
+   */
   readonly tagsMs: number;
-  /** From the end of an instance until EC2 has forgotten it: "approximately one hour", TerminateInstances. */
+  /**
+   * How long EC2 still lists a terminated instance: "approximately one hour" (EC2 API reference, TerminateInstances).
+   */
   readonly forgetMs: number;
 }
 

@@ -27,47 +27,58 @@ import type { Agent } from './ssm/ssm-document.ts';
 
 export interface RegionOptions {
   /**
-   * PutEvents responds before its events are delivered, as on AWS. Otherwise it waits, so that tests can assert at
-   * once.
+   * If `true`, `PutEvents` responds before its events are delivered, as on AWS. Otherwise the call waits for delivery,
+   * so that tests can assert immediately.
    */
   readonly deliversLater?: boolean;
   readonly hypervisor: Hypervisor;
   readonly balancer: Balancer;
-  /** Enforces security groups; absent: they filter nothing. */
+  /** Applies security group rules to the network. If absent, security groups filter no traffic. */
   readonly enforce?: (doors: SecurityRules) => Promise<void>;
-  /** A Python with moto installed. */
+  /** A Python interpreter that has moto installed. */
   readonly python: string;
-  /** Absent: moto starts from scratch, which takes 2 s of CPU time. */
+  /** Overrides how moto is started. By default a new moto process starts, which takes 2 s of CPU time. */
   readonly startMoto?: typeof startMoto;
   /** The folder for the journal, moto's log, and one log per function. */
   readonly logFolder: string;
-  /** Default: the address plan's endpoint. */
+  /** The address that the gateway listens on. The default is the endpoint in the lab's address plan, `PLAN`. */
   readonly listen?: Listen;
   /** How long an instance stays `pending`. */
   readonly pendingMs?: number;
   /** How often the Auto Scaling loop runs. */
   readonly scalingEveryMs?: number;
   readonly ssmDelayMs?: { readonly dispatch: number; readonly report: number };
-  /** How long a new command's invocation does not exist for readers yet. */
+  /** How long after `SendCommand` the `GetCommandInvocation` call still reports that the invocation does not exist. */
   readonly ssmUnknownMs?: number;
-  /** The first tick of every schedule; `null` leaves it to the schedule. */
+  /**
+   * The delay before the first invocation of each schedule whose period is at most one hour. If `null`, the first
+   * invocation comes at a random time within the first period.
+   */
   readonly firstTickInMs?: number | null;
   readonly scheduleJitterMs?: number;
   /** How soon EC2 and Auto Scaling notice that an instance is unhealthy. */
   readonly patience?: Partial<DetectionDelays>;
-  /** How soon EC2 and Auto Scaling act and forget; defaults to AWS's timings. */
+  /**
+   * Overrides the delays with which EC2 and Auto Scaling react to changes and remove terminated instances. The defaults
+   * are AWS's timings.
+   */
   readonly pace?: Partial<Pace>;
   /** The account's quota *Concurrent executions*, 1,000 when absent; a new account may have 10. */
   readonly concurrencyMax?: number;
-  /** `false`: functions of CloudFormation's stacks run in the caller's own namespace. */
+  /** If `false`, the functions of CloudFormation stacks run in the caller's own network namespace. */
   readonly usesNamespaces?: boolean;
-  /** The source of randomness for the schedules' seconds and for probabilistic faults; default `Math.random`. */
+  /**
+   * The source of randomness for the timing of schedules and for probabilistic faults. The default is `Math.random`.
+   */
   readonly random?: () => number;
 }
 
 export interface Region {
   readonly endpoint: string;
-  /** The lab's own clients: no faults, `lab` in the journal. */
+  /**
+   * SDK clients for the lab's own calls. Injected faults do not apply to these calls, and the journal lists their
+   * caller as `lab`.
+   */
   readonly clients: Clients;
   readonly journal: Journal;
   readonly faults: Faults;
@@ -89,14 +100,14 @@ export interface Region {
   readonly ssm: Ssm;
   readonly lambda: Lambda;
   readonly schedules: Schedules;
-  /** One-off schedules that functions have made: when each is due. */
+  /** The due time of each one-off schedule that a function has created. */
   readonly oneOffs: OneOffs['due'];
   readonly alarms: Alarms;
   /** The permissions that the template's roles grant, and those that were used. */
   readonly rights: Pick<PermissionUsage, 'granted' | 'used'>;
-  /** What EventBridge would post to the web, oldest first; nothing leaves the lab. */
+  /** The HTTP requests that EventBridge would send to API destinations, oldest first. The lab only records them. */
   readonly posted: readonly Posted[];
-  /** The emails to operators, oldest first; nothing leaves the lab. */
+  /** The emails that operators would receive, oldest first. The lab only records them. */
   readonly mails: readonly Mail[];
   setAgent: (agent: Agent) => void;
   deployTemplate: (template: Template, options: DeployOptions) => Promise<Deployment>;

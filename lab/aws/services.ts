@@ -37,7 +37,10 @@ import { ssmHandlers } from './ssm/ssm-api.ts';
 import type { Agent } from './ssm/ssm-document.ts';
 import { createScalingParts, createWorldParts, createZoneOfSubnet } from './world-parts.ts';
 
-/** These delays are published with every measurement. */
+/**
+ * The assumed delays for SSM to deliver a command and to report its result. docs/benchmarks.md states them, because
+ * they affect the measurements.
+ */
 export const SSM_DELAY_MS = { dispatch: 1_500, report: 1_500 };
 const SSM_UNKNOWN_MS = 200;
 const SCHEDULE_JITTER_MS = 3_000;
@@ -151,7 +154,7 @@ const serveFormation = (options: RegionOptions, { dispatch, lambda, onFailure }:
   return stacks;
 };
 
-/** An established account's quota. */
+/** The Lambda concurrency quota of an established AWS account. */
 const CONCURRENCY_MAX = 1_000;
 
 const concurrencyOf = ({ concurrencyMax }: RegionOptions): number => concurrencyMax ?? CONCURRENCY_MAX;

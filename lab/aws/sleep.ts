@@ -1,4 +1,4 @@
-/** A sleep that ends with the region: after `stop`, no sleeping task resumes. */
+/** A sleep function that is tied to the lifetime of the emulated region. After `stop`, no sleeping task resumes. */
 export interface Sleep {
   (ms: number): Promise<void>;
   stop: () => void;

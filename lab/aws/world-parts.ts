@@ -66,7 +66,8 @@ export const createWorldParts = (
   const instances = createInstances({ moto, emit, sleep, forgetMs: pace.forgetMs, ...power });
   const balancing = createBalancing({ moto, balancer, instances, targets: () => targets });
   const targets: Targets = createTargets({ instances, delayMs: balancing.delayMs, sleep });
-  // The balancer throws once its process is gone; instances and targets move on without it.
+  // The balancer throws if its process has exited. The error is only reported, so that instances and targets can still
+  // change state.
   const apply = (): void => {
     try {
       balancing.apply();
@@ -125,7 +126,7 @@ export const createScalingParts = (
   return { scaling, activities, hooks };
 };
 
-/** `null` for a subnet that the lab does not know. */
+/** Creates a function that returns a subnet's zone, or `null` for a subnet that the lab does not know. */
 export const createZoneOfSubnet =
   (moto: Clients) =>
   async (subnetId: string): Promise<Zone | null> => {

@@ -1,16 +1,18 @@
-/** How the checks query hosts from the router, with deadlines. */
+/** Helpers with which the checks query hosts from the lab's router. Every query has a deadline. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PLAN } from '../run/interfaces.ts';
 
 const ASK_DEADLINE_MS = 1_000;
 const POLL_MS = 100;
 
-/** Addresses that a member lists, the oldest (the master) first; `null` when it does not answer. */
+/**
+ * Returns the addresses in a member's member list, oldest (the master) first, or `null` if the member does not respond.
+ */
 export const listedByAge = async (address: string): Promise<readonly string[] | null> => {
   try {
     const url = `http://${address}:${PLAN.memberPort}/hazelcast/rest/cluster`;
     const answer = await fetch(url, { signal: AbortSignal.timeout(ASK_DEADLINE_MS) });
-    // {"members":[{"address":"[10.77.1.4]:5701",...
+    // The response looks like `{"members":[{"address":"[10.77.1.4]:5701",...`.
     const found = (await answer.text()).matchAll(/"address":"\[([^\]]+)\]/g);
     return [...found].map(([, listedAddress = '']) => listedAddress);
   } catch {
@@ -18,7 +20,7 @@ export const listedByAge = async (address: string): Promise<readonly string[] | 
   }
 };
 
-/** The same list, sorted by address. */
+/** Returns the addresses in a member's member list, sorted by address. */
 export const listed = async (address: string): Promise<readonly string[] | null> =>
   (await listedByAge(address))?.toSorted() ?? null;
 

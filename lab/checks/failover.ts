@@ -1,7 +1,8 @@
 /**
- * A manual failover with AWS's own calls: the standby group is scaled up, verified through a header rule, and given all
- * traffic in one change. Then the old group is removed. No session is replicated, so all users are logged out.
- * Arguments: folder for logs, file for the result.
+ * Checks a manual failover that uses only AWS API calls. The standby group is scaled up, verified through a listener
+ * rule that matches a header, and given all traffic in one change. Then the old group is removed. No session is
+ * replicated, so all users are logged out.
+ * Arguments: the folder for logs, and the file for the result.
  */
 import { writeFile } from 'node:fs/promises';
 import { UpdateAutoScalingGroupCommand } from '@aws-sdk/client-auto-scaling';
@@ -23,7 +24,10 @@ export interface FailoverResult {
   readonly newLists: Readonly<Record<string, readonly string[] | null>>;
   readonly oldAddresses: readonly string[];
   readonly newAddresses: readonly string[];
-  /** Which server answered the same request without and with the header, before the traffic switch. */
+  /**
+   * The servers that answered the same request before the traffic switch: without the preview header (`users`) and with
+   * it (`preview`).
+   */
   readonly servedBefore: { readonly users: string | null; readonly preview: string | null };
   /** The HTTP status of requests from a function's network interface in the VPC; `null`: no response. */
   readonly fromVpc: Readonly<Record<Reached, number | null>>;
@@ -36,13 +40,19 @@ export interface FailoverResult {
   readonly cluster: readonly string[];
 }
 
-/** Two AWS services, a member's two ports, and DynamoDB after the security group's rule for it is revoked. */
+/**
+ * The destinations that the check tries from inside the VPC: DynamoDB, the endpoint of the other AWS services, a
+ * member's application and admin ports, and DynamoDB again after its security group rule is revoked.
+ */
 type Reached = 'dynamodb' | 'others' | 'application' | 'admin' | 'dynamodbShut';
 
 const SIZE = 3;
 const HEADER = 'x-quorate-preview';
 const DEADLINE_MS = 120_000;
-/** Users return with growing backoff, so the check does not wait for the last few. */
+/**
+ * The number of users who must have logged in again after the traffic switch. Users retry with growing backoff, so the
+ * check does not wait for all of them.
+ */
 const BACK = 50;
 
 const [logs = '', result = ''] = process.argv.slice(2);

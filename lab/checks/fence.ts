@@ -1,4 +1,7 @@
-/** One member hangs, and the fence document runs on the master only. */
+/**
+ * Checks fencing: one member hangs, the SSM fence document runs on the master only, and all other members must drop the
+ * hung member.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createFaults } from '../hosts/faults.ts';
 import type { LabHypervisor } from '../hosts/hypervisor.ts';
@@ -6,17 +9,22 @@ import { type HostSpec, PLAN, type ScriptResult } from '../run/interfaces.ts';
 import type { Network } from '../sandbox/network.ts';
 import { listed, until } from './ask.ts';
 
-/** Long enough to expose a broken fence, because the hung member would otherwise stay for 300 s. */
+/**
+ * How long the other members may take to drop the fenced member. Without a working fence, they would keep it for 300 s.
+ */
 const DROP_DEADLINE_MS = 10_000;
 const HANGS_FOR_MS = 3_000;
 
 type List = readonly string[] | null;
 
 export interface FenceResult {
-  /** The other members' lists while the victim hung and nothing was done. */
+  /** The other members' member lists while the victim was hung and not yet fenced. */
   readonly whileHung: readonly List[];
   readonly order: ScriptResult;
-  /** From the start of the script until all others had dropped the victim; `null`: not in time. */
+  /**
+   * The time from the start of the fence script until all other members had dropped the victim, or `null` if they
+   * missed the deadline.
+   */
   readonly droppedAfterMs: number | null;
   readonly afterwards: readonly List[];
 }

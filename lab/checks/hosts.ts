@@ -15,7 +15,10 @@ import { listed, listedByAge, until } from './ask.ts';
 import { type FenceResult, fenceOne } from './fence.ts';
 
 const FORM_DEADLINE_MS = 90_000;
-/** A killed process is dropped after 0.4 s, but an unresponsive one only after 300 s. */
+/**
+ * How long peers may take to drop a killed member. They need about 0.4 s, compared with 300 s for an unresponsive
+ * member.
+ */
 const DROP_DEADLINE_MS = 3_000;
 
 const ALL: readonly HostSpec[] = [
@@ -27,13 +30,16 @@ const ALL: readonly HostSpec[] = [
 
 type Lists = Readonly<Record<string, readonly string[] | null>>;
 
-/** CPU shares, as nice values of the members' sessions; `none` if the kernel does not support them. */
+/**
+ * The CPU share of each member, as the nice value of its scheduler autogroup, or `none` if the kernel has no
+ * autogroups.
+ */
 interface Shares {
   readonly booting: readonly string[];
   readonly serving: readonly string[];
 }
 
-/** The role of each host in the check. The master is not harmed. */
+/** The role of each host in the check. No fault is injected on the master. */
 interface Roles {
   readonly master: HostSpec;
   readonly killed: HostSpec;
@@ -79,12 +85,18 @@ const inside = async (hypervisor: LabHypervisor, { instanceId }: HostSpec, scrip
 /** How long a connection may take on a busy machine. */
 const CONNECT_DEADLINE_S = 5;
 const ENDPOINT = `/dev/tcp/${PLAN.endpoint}/${PLAN.endpointPort}`;
-/** Prints the result: `connected`, `silence`, or the kernel's error message. */
+/**
+ * A script that connects to the AWS endpoint and prints `connected`, `silence` (a timeout), or the kernel's error
+ * message.
+ */
 const CONNECT = `
   said=$(timeout ${CONNECT_DEADLINE_S} bash -c 'echo >${ENDPOINT}' 2>&1)
   case $? in 0) echo connected ;; 124) echo silence ;; *) echo "$said" | sed -n 's/.*connect: //p' ;; esac`;
 
-/** Also tries an indirect route, because a host may set any route. */
+/**
+ * Tries to connect to the AWS endpoint from each kind of network namespace. The host also tries with a default route
+ * added, because a host can change its own routes.
+ */
 const endpointByNamespace = async (hypervisor: LabHypervisor, host: HostSpec): Promise<Record<string, string>> => {
   const server = createServer((socket) => socket.end()).listen(PLAN.endpointPort, '0.0.0.0');
   await once(server, 'listening');
@@ -151,7 +163,7 @@ const check = async (logs: string, script: string): Promise<HostsResult> => {
   const endpoint = await endpointByNamespace(hypervisor, master);
   const signal = AbortSignal.timeout(300);
   const abortedRun = await words(hypervisor.run(master.instanceId, 'sleep 60', {}, signal));
-  // The kernel kills the processes asynchronously.
+  // The kernel kills the aborted script's processes asynchronously, so the check polls until they are gone.
   const left = await until(
     () => inside(hypervisor, master, 'pgrep -c sleep'),
     (count) => count === '0',
@@ -189,5 +201,5 @@ const check = async (logs: string, script: string): Promise<HostsResult> => {
 
 const [logs = '', result = '', scriptFile = ''] = process.argv.slice(2);
 await writeFile(result, JSON.stringify(await check(logs, await readFile(scriptFile, 'utf8'))));
-// Hosts are still on: they end with this process.
+// The hosts are still running. They stop when this process exits.
 process.exit(0);

@@ -1,6 +1,6 @@
 /**
- * `npm run lab -- SCENARIO`: runs scenarios, prints their story, and writes their results. Exits with 1 when one was
- * not remediated.
+ * `npm run lab -- SCENARIO`: runs scenarios, prints a timeline of each, and writes their results. The exit code is 1 if
+ * a fault was not remediated.
  */
 
 import { type ScenarioResult, writeResults } from '../measure/result.ts';

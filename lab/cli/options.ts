@@ -10,7 +10,10 @@ import { PLAN } from '../run/interfaces.ts';
 import type { RunOptions } from '../run/launch.ts';
 import { findScenario, heartbeatOf, lineOf } from '../scenarios/all.ts';
 
-/** The figures are in seconds, and each replaces that of `--production` or of the quick lab. */
+/**
+ * Options that set simulated delays, in seconds. Each delay overrides the default, or the value that `--production`
+ * sets.
+ */
 interface ConditionOptions {
   readonly production?: boolean;
   readonly instanceBoot?: number;
@@ -20,7 +23,10 @@ interface ConditionOptions {
 }
 
 export interface LabOptions extends ConditionOptions {
-  /** Scenario name, `list`, `all`, or `cloud`: the region alone, for other programs. */
+  /**
+   * A scenario name, `list`, `all`, or `cloud`. `cloud` serves the emulated region to other programs and runs no
+   * scenario.
+   */
   readonly scenario: string;
   readonly controller: Controller;
   readonly profile: (typeof PROFILES)[number];
@@ -30,7 +36,10 @@ export interface LabOptions extends ConditionOptions {
   readonly host?: HostKind;
   readonly sessionFormat?: SessionFormat;
   readonly runs: number;
-  /** The heartbeat timeout; the scenario's or the incident's when absent. */
+  /**
+   * Hazelcast's heartbeat timeout, in seconds. The default is the scenario's own value, or else the 300 s of the
+   * original incident.
+   */
   readonly heartbeat?: number;
   readonly ssmDelay: number;
   readonly elb?: boolean;
@@ -40,17 +49,21 @@ export interface LabOptions extends ConditionOptions {
   readonly watch?: number;
   readonly settle?: number;
   readonly seed: number;
-  /** The controller's default (`OFF_CAP_S`) when absent. */
+  /**
+   * How long a run without Quorate continues after the fault, in seconds. The default depends on the controller
+   * (`OFF_CAP_S`) and the scenario.
+   */
   readonly cap?: number;
   readonly json?: string;
-  /** The endpoint's port for `cloud`. */
+  /** The port on which `cloud` serves the AWS endpoint. */
   readonly port: number;
   readonly untuned?: boolean;
   readonly unprepared?: boolean;
 }
 
 /**
- * How long a run without Quorate continues after the fault. AWS takes minutes to react, and the incident lasted five.
+ * How long a run without Quorate continues after the fault, in seconds. AWS takes minutes to react, and the original
+ * incident lasted five minutes.
  */
 export const OFF_CAP_S: Readonly<Record<Controller, number>> = {
   on: 0,
@@ -66,7 +79,7 @@ const count = (text: string): number => {
   return value;
 };
 
-/** A larger figure was probably meant as milliseconds. */
+/** The longest delay that an option accepts, in seconds. A larger value was probably meant as milliseconds. */
 const DELAY_MAX_S = 900;
 
 const delay = (text: string): number => {
@@ -177,7 +190,7 @@ export const readLabOptions = (argv: readonly string[]): LabOptions => {
   return { scenario, ...options };
 };
 
-/** @param run counts the runs of one scenario, from 0 */
+/** @param run the zero-based index of this run among the runs of the same scenario */
 export const runOptionsOf = (
   name: string,
   options: Omit<LabOptions, 'scenario' | 'runs' | 'port' | 'untuned'>,
@@ -208,7 +221,10 @@ export const runOptionsOf = (
 const usualCapS = (name: string, controller: Controller): number =>
   Math.max(OFF_CAP_S[controller], findScenario(name)?.offCapS ?? 0);
 
-/** The profile `fast` always restarts. @returns `null` when the scenario can be played with these options */
+/**
+ * Rejects the profile `fast` for a run that needs `policy.restart` off, because that profile always restarts members.
+ * @returns the reason, or `null` if the scenario can run with these options
+ */
 export const profileRefusalOf = (
   name: string,
   { profile, restart }: Pick<LabOptions, 'profile' | 'restart'>,
@@ -217,7 +233,7 @@ export const profileRefusalOf = (
     ? `${name}: this run needs policy.restart off, which the profile fast does not allow`
     : null;
 
-/** Why a scenario cannot be played with this controller, application and host, in words; `null` when it can. */
+/** Returns the reason why a scenario cannot run with this controller, application and host, or `null` if it can run. */
 export const refusalOf = (name: string, controller: Controller, app?: AppName, host?: HostKind): string | null => {
   if (host === 'container' && (lineOf(name) === '2.6' || controller === 'aws-only-deep')) {
     return `${name}: --host container moves the member's port, which 2.6 and aws-only-deep do not follow`;

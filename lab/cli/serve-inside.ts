@@ -1,4 +1,7 @@
-/** Inside the lab's namespaces: a fleet of real members, and the region's endpoint at a socket that the machine reaches. */
+/**
+ * The part of `npm run lab -- cloud` that runs inside the lab's namespaces. It starts a fleet of real members, and
+ * serves the region's AWS endpoint on a Unix socket that is reachable from outside the namespaces.
+ */
 import { UpdateAutoScalingGroupCommand } from '@aws-sdk/client-auto-scaling';
 import { PERSON_KEY } from '../aws/gateway/clients.ts';
 import { GROUP } from '../aws/world/world.ts';
@@ -14,12 +17,15 @@ const served = JSON.parse(process.argv[2] ?? '{}') as Served;
 const { logs, socket, endpoint, isUntuned, isUnprepared, host, conditions } = served;
 
 /**
- * A JVM with default options, and Auto Scaling that trusts a load balancer health check which depends on the whole
- * cluster.
+ * Settings for `--untuned`: the JVM has default options, and Auto Scaling acts on a load balancer health check that
+ * depends on the whole cluster.
  */
 const UNTUNED = { controller: 'aws-only-deep', javaOptions: '' } as const;
 
-/** With AWS's default deregistration delay, a first rehearsal would wait five minutes for the replacement. */
+/**
+ * Settings for `--unprepared`. The deregistration delay is short, because with the AWS default a first rehearsal would
+ * wait five minutes for the replacement.
+ */
 const UNPREPARED = { isUnprepared: true, drainS: 5 } as const;
 
 /** Lowers the group's minimum size, as for a team that scales in at night. */

@@ -1,4 +1,7 @@
-/** `npm run lab -- cloud`: the lab's region with a fleet in it, for any program of this machine, until it is interrupted. */
+/**
+ * `npm run lab -- cloud`: serves the emulated region, with a running fleet, to any program on this machine until it is
+ * interrupted.
+ */
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,7 +17,10 @@ import { conditionsOf, type LabOptions } from './options.ts';
 /** The argument of `serve-inside.ts`. */
 export interface Served {
   readonly logs: string;
-  /** The inner end of the relay. Only a path in the machine's own folder is short enough for a socket. */
+  /**
+   * The Unix socket to which the relay forwards requests. It is in the system's temporary folder, because socket paths
+   * must be short.
+   */
   readonly socket: string;
   /** The endpoint's URL for programs outside the lab. */
   readonly endpoint: string;
@@ -26,7 +32,9 @@ export interface Served {
   readonly conditions?: Conditions;
 }
 
-/** With an IP address, the SDK puts bucket names in the path. */
+/**
+ * The host is an IP address, because the AWS SDK then puts S3 bucket names in the URL path instead of the host name.
+ */
 const HOST = '127.0.0.1';
 
 /** @returns the exit code. @throws Error when the port is taken. */

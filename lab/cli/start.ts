@@ -1,6 +1,7 @@
 /**
- * `npm start [-- SCENARIO --ssm-delay MS]`: an incident, first without Quorate, then with it. Exits with 0 only when
- * Quorate remediated it. Where the lab cannot run, it prints why and replays a recorded run instead.
+ * `npm start [-- SCENARIO --ssm-delay MS]`: runs an incident first without Quorate and then with it. The exit code is 0
+ * only if Quorate remediated the incident. On a machine that cannot run the lab, the command prints the reason and
+ * replays a recorded run.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';

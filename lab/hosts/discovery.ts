@@ -7,10 +7,13 @@ import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { HostSpec } from '../run/interfaces.ts';
 
-/** The folder in the lab. Hosts also see it as `/run/lab/discovery`. */
+/** The folder of the discovery lists. Its path is the same in the lab and on every host. */
 export const DISCOVERY = '/run/lab/discovery';
 
-/** The list's path inside that folder. @param group `null`: all running instances */
+/**
+ * Returns the path of a group's address list, relative to `DISCOVERY`.
+ * @param group `null` for the list of all running instances
+ */
 export const listFor = (group: string | null): string => (group === null ? 'running' : join('groups', group));
 
 /** @returns a function that publishes the running hosts. Each file is replaced atomically. */
@@ -19,7 +22,7 @@ export const createDiscovery = (): ((running: readonly HostSpec[]) => Promise<vo
   return async (running) => {
     for (const { group } of running) if (group != null) groups.add(group);
     await replace(listFor(null), running);
-    // A group without instances has an empty list, not its last one.
+    // Every group seen so far is rewritten, so that a group without instances does not keep a stale list.
     for (const name of groups) {
       await replace(
         listFor(name),

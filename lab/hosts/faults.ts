@@ -3,10 +3,16 @@ import { mustRun } from '../sandbox/command.ts';
 import type { Network, NetworkPath } from '../sandbox/network.ts';
 import type { LabHypervisor } from './hypervisor.ts';
 
-/** Filling Metaspace takes one to three seconds; two servers that do it at once on a busy machine took more than 30. */
+/**
+ * The timeout for injecting a fault. Filling Metaspace usually takes 1 to 3 s, but took over 30 s when two servers did
+ * it at once on a busy machine.
+ */
 const SWITCH_DEADLINE_MS = 120_000;
 const SWITCH_PORT = 9090;
-/** Stops at the first number, because a server without Metaspace may never finish its response. */
+/**
+ * A shell loop that copies a response up to the first line that is a number. It stops there because a server that is
+ * out of Metaspace may never finish its response.
+ */
 const UNTIL_NUMBER = 'while IFS= read -r line || [[ $line ]]; do echo "$line"; [[ $line =~ ^[0-9]+$ ]] && break; done';
 
 export interface Starvation {
@@ -18,10 +24,15 @@ export interface Starvation {
 
 /** All methods take the instance ids of running hosts. Network faults are invisible on the host, and end with it. */
 export interface Faults {
-  /** Stops the member's process, including its heartbeats. The kernel still accepts connections. */
+  /**
+   * Freezes the member's process with SIGSTOP, so that its heartbeats stop too. The kernel still accepts connections.
+   */
   hang(instanceId: string): Promise<void>;
   resume(instanceId: string): Promise<void>;
-  /** The member's process gets the CPU only for a part of each period. Resolves when that is over, or the process has ended. */
+  /**
+   * Lets the member's process run for only part of each period. Resolves after the last period, or when the process
+   * exits.
+   */
   starve(instanceId: string, starvation: Starvation): Promise<void>;
   /** `kill -9`, after which the host's kernel closes the connections to the peers. */
   killProcess(instanceId: string): Promise<void>;
@@ -37,30 +48,49 @@ export interface Faults {
    * and no scenario uses it.
    */
   loss(instanceId: string, probability: number): Promise<void>;
-  /** Bandwidth in each direction, in kbit/s; `null` ends it. */
+  /** Limits the bandwidth in each direction, in kbit/s. `null` removes the limit. */
   slowLink(instanceId: string, rateKbit: number | null): Promise<void>;
 
-  /** Leaks class loaders until Metaspace is full, and for ever after. @returns when it was full or the JVM exited, in ms since the epoch */
+  /**
+   * Leaks class loaders until Metaspace is full, and keeps it full.
+   * @returns the time at which Metaspace was full or the JVM exited, in ms since the epoch
+   */
   exhaustMetaspace(instanceId: string): Promise<number>;
-  /** Leaks class loaders evenly, so that Metaspace is full after so long. @returns since when, in ms since the epoch */
+  /**
+   * Leaks class loaders at a steady rate, so that Metaspace is full after `seconds`.
+   * @returns the time at which the leak began, in ms since the epoch
+   */
   leak(instanceId: string, seconds: number): Promise<number>;
   /** Blocks partition threads permanently: the thread of one of the member's partitions, or all threads. */
   blockPartitionThreads(instanceId: string, which: 'one' | 'all'): Promise<void>;
   /** Fills the heap to this share (0..100) and keeps it. @returns used bytes */
   heapPressure(instanceId: string, percent: number): Promise<number>;
-  /** Keeps so many objects alive that a full collection takes about this long. Needs a large heap, and pauses the member several times. */
+  /**
+   * Allocates enough live objects that a full garbage collection takes about `pauseMs`. This needs a large heap, and
+   * pauses the member several times.
+   */
   holdLiveData(instanceId: string, pauseMs: number): Promise<void>;
   /** Runs a full collection. @returns its duration in ms, by the JVM's own counters */
   collectGarbage(instanceId: string): Promise<number>;
   /** The application queries its database on every call and health check. `down` makes them fail; `stalled` makes them wait. */
   database(instanceId: string, state: 'down' | 'stalled' | 'up'): Promise<void>;
-  /** The instance submits an entry processor that does not return, for a key that the member at `owner` owns. @returns its partition */
+  /**
+   * Makes the instance submit an entry processor that never returns, for a key owned by the member at `owner`.
+   * @returns the key's partition
+   */
   poisonCall(instanceId: string, owner: string): Promise<number>;
-  /** The instance keeps one key of the member at `owner` so busy that reads on its thread take up to 340 ms. @returns its partition */
+  /**
+   * Makes the instance overload one key of the member at `owner`, so that reads on the same partition thread take up to
+   * 340 ms.
+   * @returns the key's partition
+   */
   hotKey(instanceId: string, owner: string): Promise<number>;
   /** The instance keeps reading a map whose MapLoader queries the database on partition threads. */
   browse(instanceId: string): Promise<void>;
-  /** Ends the three workloads above on this instance, including an entry processor that runs there. */
+  /**
+   * Ends the `poisonCall`, `hotKey` and `browse` workloads on this instance, including an entry processor that runs
+   * there.
+   */
   endWorkloads(instanceId: string): Promise<void>;
 }
 
@@ -71,7 +101,7 @@ export const createFaults = (network: Network, hypervisor: LabHypervisor): Fault
 });
 
 /**
- * Runs a script on the host as the lab, which needs no agent.
+ * Runs a script directly on the host, without the SSM agent.
  * @param lastsMs how long the script is expected to run
  * @throws Error with the script's output, when it fails.
  */
@@ -85,17 +115,19 @@ const onHost = async (hypervisor: LabHypervisor, instanceId: string, script: str
 type ProcessFaults = Pick<Faults, 'hang' | 'resume' | 'starve' | 'killProcess'>;
 
 const processFaults = (hypervisor: LabHypervisor): ProcessFaults => {
-  // `systemctl kill` would succeed when no member runs, and hide that the fault was not injected.
+  // The script looks up the pid and fails without one. `systemctl kill` would succeed when no member runs, and so hide
+  // that the fault was not injected.
   const pid = 'pid=$(member-pid) && ((pid > 0)) || exit 1';
   const send = async (instanceId: string, script: string, lastsMs = 0): Promise<void> => {
     await onHost(hypervisor, instanceId, `${pid}; ${script}`, lastsMs);
   };
   return {
-    // On a busy machine, the process takes a while to stop.
+    // The script waits for the stopped state, because SIGSTOP can take a while to take effect on a busy machine.
     hang: (instanceId) =>
       send(instanceId, 'kill -STOP $pid; until [[ $(</proc/$pid/status) == *State:?T* ]]; do sleep 0.02; done'),
     resume: (instanceId) => send(instanceId, 'kill -CONT $pid'),
-    // The loop runs on the host, because starting a script for each signal would blur a turn of less than a second.
+    // The loop runs on the host, because starting a script for each signal is too slow to time intervals of less than a
+    // second.
     starve: (instanceId, { runsMs, periodMs, periods }) =>
       send(
         instanceId,
@@ -125,7 +157,10 @@ const networkFaults = (network: Network): NetworkFaults => {
   const mend = async (ways: readonly NetworkPath[]): Promise<void> => {
     for (const way of ways) await network.mend(way);
   };
-  /** Matches by interface, because an address can be reused and an interface never is. */
+  /**
+   * Adds or deletes the iptables rules for packet loss. They match by interface, because addresses are reused and
+   * interface names are not.
+   */
   const lose = async (change: '-A' | '-D', name: string, probability: number): Promise<void> => {
     const chance = ['-m', 'statistic', '--mode', 'random', '--probability', `${probability}`];
     for (const direction of ['-i', '-o']) {
@@ -180,7 +215,7 @@ type Switches = Pick<
 >;
 
 const switches = (hypervisor: LabHypervisor): Switches => {
-  /** Calls the API server's fault switches, which listen only on the host's loopback interface. */
+  /** Calls one of the API server's fault injection endpoints, which listen only on the host's loopback interface. */
   const ask = async (instanceId: string, path: string): Promise<string> =>
     await onHost(
       hypervisor,
@@ -221,7 +256,7 @@ const switches = (hypervisor: LabHypervisor): Switches => {
   };
 };
 
-/** @throws Error when the answer of a fault switch has no line with a number. */
+/** @throws Error when the response of a fault injection endpoint has no line that is a number. */
 const numberIn = (answer: string, asked: string): number => {
   const number = /^\d+$/m.exec(answer)?.[0];
   if (number === undefined) throw new Error(`${asked}: ${answer || 'no answer'}`);

@@ -9,10 +9,10 @@ import { listFor } from './discovery.ts';
 import { type HostKind, memberPortOf } from './kinds.ts';
 import type { StartDelays } from './start-delays.ts';
 
-/** Folders of all hosts, on the lab's own /run. */
+/** The parent of every host's folder. The lab has its own private /run. */
 const HOSTS = '/run/lab/hosts';
 const BIN = join(PATHS.lab, 'hosts/bin');
-/** Enough for a few mounts on a busy machine. A longer boot is a defect. */
+/** A boot consists of a few mounts, so exceeding this timeout indicates a defect even on a busy machine. */
 const BOOT_DEADLINE_MS = 20_000;
 
 /** The configurable settings of api-server.service. */
@@ -33,7 +33,7 @@ export interface BootOptions {
   readonly application: string;
   /** The JDK that the host has. */
   readonly javaHome: string;
-  /** Folder with the list of running instances (see hypervisor.ts). */
+  /** Folder with the list of running instances (see discovery.ts). */
   readonly discovery: string;
   /** The API server's environment variables. */
   readonly environment: Readonly<Record<string, string>>;
@@ -42,7 +42,7 @@ export interface BootOptions {
 }
 
 export interface Host {
-  /** Runs a script with bash inside, as root. Rejects when `signal` aborts. */
+  /** Runs a bash script on the host, as root. Rejects when `signal` aborts. */
   exec(script: string, environment: Readonly<Record<string, string>>, signal: AbortSignal): Promise<ScriptResult>;
   /** Asks init to shut down. */
   shutDown(): Promise<void>;
@@ -81,7 +81,7 @@ export const bootHost = async (spec: HostSpec, options: BootOptions): Promise<Ho
       await writeFile(join(folder, 'run/init/requests/0.0.shutdown'), '').catch(() => {});
     },
     kill() {
-      // The end of process 1 is the end of its namespace: the kernel kills the others and reaps them.
+      // Killing init is enough: when process 1 of a PID namespace exits, the kernel kills and reaps all the others.
       if (init.exitCode === null && init.signalCode === null) process.kill(labPid, 'SIGKILL');
     },
   };

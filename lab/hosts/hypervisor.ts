@@ -1,4 +1,4 @@
-/** Turns instances into hosts: what EC2 does below the API. */
+/** Runs an emulated host for each EC2 instance, as the hypervisor behind the EC2 API does. */
 import { join } from 'node:path';
 import type { AppName } from '../apps/apps.ts';
 import { type Line, NEWEST } from '../apps/release-lines.ts';
@@ -26,14 +26,14 @@ export interface HypervisorOptions {
   /** Variables for an instance's API server (lab/apps/member, Settings.java): `CLUSTER_NAME`, `BOOT_DELAY_MS`, ... */
   readonly environment?: (spec: HostSpec) => Readonly<Record<string, string>>;
   readonly unit?: (spec: HostSpec) => Partial<UnitSettings>;
-  /** Called at each power-on. The delays are added to the real startup time. */
+  /** Returns a host's start delays, which are added to its real startup time. It is called at each power-on. */
   readonly delays?: (instanceId: string) => StartDelays;
 }
 
-/** The hypervisor, plus the lab's own access to a host, which needs no agent. */
+/** The hypervisor, plus direct access to a host that does not depend on the SSM agent. */
 export interface LabHypervisor extends Hypervisor {
   exec(instanceId: string, script: string, signal: AbortSignal): Promise<ScriptResult>;
-  /** From now on the instance has no SSM agent: a broken one, or an image without it. */
+  /** Removes the instance's SSM agent, to emulate a broken agent or an image without one. */
   removeAgent(instanceId: string): void;
 }
 
@@ -129,7 +129,8 @@ export const createHypervisor = (options: HypervisorOptions): LabHypervisor => {
       await publish();
       const booted = boot(instance);
       instance.gone = bury(instance, booted);
-      // A caller that powers the host off gets any failure. A host that shut down by itself may have no caller waiting.
+      // This handler prevents an unhandled rejection when a host shuts down by itself and nothing awaits `gone`. A
+      // caller that powers the host off still receives the error.
       instance.gone.catch(() => {});
       await booted;
     },
@@ -161,7 +162,7 @@ export const createHypervisor = (options: HypervisorOptions): LabHypervisor => {
   };
 };
 
-/** Runs one call at a time, in order. */
+/** Wraps `act` so that its calls run one at a time, in order. */
 const serialised = (act: () => Promise<void>): (() => Promise<void>) => {
   let last = Promise.resolve();
   return () => {

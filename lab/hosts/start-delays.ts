@@ -2,19 +2,19 @@
 import type { Conditions } from '../run/conditions.ts';
 
 export interface StartDelays {
-  /** From power-on until init starts the unit. */
+  /** The time from power-on until init starts the systemd unit. */
   readonly unitMs: number;
-  /** What the application needs at its first start after power-on. */
+  /** The application's extra startup time at its first start after power-on. */
   readonly firstStartMs: number;
-  /** What the application needs at each later start. */
+  /** The application's extra startup time at each later start. */
   readonly restartMs: number;
 }
 
 export const NO_DELAYS: StartDelays = { unitMs: 0, firstStartMs: 0, restartMs: 0 };
 
 /**
- * The first hosts represent a fleet that has run for days, so their first start takes no time. A reboot is not a
- * launch.
+ * Assigns start delays to hosts. The initial hosts represent a fleet that has run for days, so their first start has no
+ * delay. `instanceBootMs` applies only to a launch, not to a reboot.
  * @param firstHosts how many hosts the run begins with
  * @returns a function to call at each power-on
  */

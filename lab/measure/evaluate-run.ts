@@ -18,7 +18,10 @@ import { tolerancesOf } from './tolerances.ts';
 /** Sessions live for 30 min (lab/apps/member). */
 const SESSION_TTL_MS = 1_800_000;
 
-/** A member that Quorate has restarted is listed again, but still counts as having left. */
+/**
+ * Reports when each member left the cluster. A member that Quorate restarted counts as having left, although it has
+ * rejoined.
+ */
 const truthOf = ({ truth, region }: Stage): Pick<Stage['truth'], 'goneAtMs'> => {
   const acts = actionsOf(region.journal.find());
   const started = region.instances.all().filter(({ id }) => wasStarted(acts, id));
@@ -86,7 +89,10 @@ export const judge = async (
   };
 };
 
-/** Only a failover keeps Auto Scaling from moving instances between zones, or changes a group's size. */
+/**
+ * Whether the run had a failover. Only a failover makes the controller suspend AZRebalance or update an Auto Scaling
+ * group.
+ */
 const isFailover = ({ region: { journal } }: Stage): boolean =>
   journal
     .find()
@@ -96,7 +102,10 @@ const isFailover = ({ region: { journal } }: Stage): boolean =>
         (action === 'UpdateAutoScalingGroup' || (action === 'SuspendProcesses' && parameters.includes('AZRebalance'))),
     );
 
-/** Responses from a member of the wrong cluster count as failures, whatever their status. */
+/**
+ * Marks the requests that `address` served after the fault as failed, whatever their status, because that member is in
+ * the wrong cluster.
+ */
 const misled = (calls: readonly Call[], address: string, faultAtMs: number): readonly Call[] =>
   calls.map((call) => (call.servedBy === address && call.startMs >= faultAtMs ? { ...call, failed: true } : call));
 
@@ -119,7 +128,10 @@ const rightsOf = ({ region: { rights } }: Stage): Pick<ScenarioResult, 'rights'>
   return granted.length === 0 ? {} : { rights: { granted, used: [...rights.used()] } };
 };
 
-/** A denied call means that a role does not match its code, unless the scenario expects the denial. */
+/**
+ * Lists the denied AWS calls that the scenario does not expect. Each means that an IAM role lacks a permission that the
+ * code needs.
+ */
 const denials = ({ region }: Stage, { scenario }: Run): readonly string[] => {
   const meant = scenario.mayBeDenied ?? [];
   const denied = region.journal
@@ -135,7 +147,8 @@ const surprises = async (
   { cast, faultAtMs, launched, census }: Outcome & { readonly census: Census },
 ): Promise<readonly string[]> => {
   const { scenario, options, ticks, calls } = run;
-  // Expectations assume the scenario's own settings and end, and some act on instances that are gone after a fixed watch.
+  // A run of fixed length skips the scenario's expectations. They assume the scenario's own settings and ending, and
+  // some act on instances that are gone by then.
   if (options.watchMs !== undefined) return denials(stage, run);
   const sentences = ticks.filter(({ atMs }) => atMs >= faultAtMs).map(({ sentence }) => sentence);
   const unexpected =
@@ -194,6 +207,6 @@ const marksOf = (
   };
 };
 
-/** `null` if one of the events never happened. */
+/** Returns the latest of the times, or `null` if one of the events never happened. */
 const latest = (moments: readonly (number | null)[]): number | null =>
   moments.reduce<number | null>((last, each) => (last === null || each === null ? null : Math.max(last, each)), 0);

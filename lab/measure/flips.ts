@@ -2,8 +2,9 @@
 import type { Call } from '../traffic/clients/call.ts';
 
 /**
- * Requests in flight during a switch may complete in the old group, so a flip needs a request that began after one in
- * the previous group had ended. One switch is one flip; users who alternate between two clusters cause many.
+ * Counts the traffic switches (flips) between groups. Requests in flight during a switch may complete in the old group,
+ * so a flip counts only when a request began after a request in the previous group had ended. A clean switch counts
+ * once; users who alternate between two clusters cause many flips.
  * @param sideOf the group of a server, by its address; `null`: neither group
  */
 export const flipsOf = (calls: readonly Call[], sideOf: (address: string) => string | null): number => {

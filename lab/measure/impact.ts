@@ -3,12 +3,15 @@ import type { Call, Census, Session } from '../traffic/clients/call.ts';
 import { mitigatedAt } from './mitigation.ts';
 import type { ScenarioResult } from './result.ts';
 
-/** An outage that the end of the run cuts off must last this long to count as unmitigated, so that one stray timeout does not. */
+/**
+ * An outage that is still open at the end of the run counts as unmitigated only if it has lasted this long. This
+ * excludes a single stray timeout.
+ */
 const LASTING_MS = 10_000;
 
 /**
- * Adds up all outages, each from its first failed request until its mitigation. The first calm period alone would miss a fault
- * that hurts only later, such as a leak, and a relapse, such as a merge.
+ * Adds up all outages, each from its first failed request until its mitigation. Measuring only to the first mitigation
+ * would miss failures that come later, for example from a slow leak or a cluster merge.
  * @returns `null` when requests still failed at the end
  */
 const outageMsOf = (calls: readonly Call[], faultAtMs: number, endMs: number): number | null => {

@@ -27,7 +27,7 @@ export type Setting = Pick<
   | 'seed'
 >;
 
-/** Moments since the epoch; `null`: never. */
+/** The times of a run's key events, in ms since the epoch. `null` means that the event never happened. */
 export interface Marks {
   readonly startedAtMs: number;
   /** When the users' requests ended. */
@@ -50,7 +50,9 @@ export interface JournalAction {
 
 /** What the lab did or observed itself, independently of the controller's reports. */
 export interface Truth extends SessionTruth {
-  /** By instance: when its fault began. Instances that are not here served all the time. */
+  /**
+   * The time at which each instance's fault began, by instance id. Instances without an entry were healthy throughout.
+   */
   readonly faults: Readonly<Record<string, number>>;
   /**
    * Members removed from the majority's lists, members killed, and instances terminated, by the controller or by AWS.
@@ -61,7 +63,7 @@ export interface Truth extends SessionTruth {
     readonly instanceId: string;
     readonly atMs: number;
   }[];
-  /** How long a fault must have lasted before its victim may be touched. */
+  /** How long a fault must have lasted before the affected member may be evicted or killed. */
   readonly patienceMs: number;
   readonly railsBroken: readonly string[];
 }
@@ -86,7 +88,10 @@ const wrongly = (what: 'evicted' | 'killed', { faults, removals, patienceMs }: T
   return new Set(wrong.map(({ instanceId }) => instanceId)).size;
 };
 
-/** The rate is that of the steady load, which begins with the first request that is not a login. */
+/**
+ * Counts the run's requests. `perSecond` covers only the steady load, which begins with the first request that is not a
+ * login.
+ */
 const callCounts = (calls: readonly Call[], { startedAtMs, endedAtMs }: Marks) => {
   const counted = calls.filter((call) => call.startMs >= startedAtMs);
   const loadFromMs = counted
@@ -133,6 +138,9 @@ export const measure = (evidence: Evidence): ScenarioResult => {
   };
 };
 
-/** The later of the two middle values when their number is even, so that it never flatters; `null` (never) is later than any time. */
+/**
+ * Returns the median. Of two middle values it takes the larger, so that a result never looks better than it was. `null`
+ * (never) sorts after every number.
+ */
 export const median = (values: readonly (number | null)[]): number | null =>
   [...values].sort((a, b) => (a ?? Infinity) - (b ?? Infinity))[values.length >> 1] ?? null;

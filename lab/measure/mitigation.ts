@@ -4,9 +4,9 @@ import type { Call } from '../traffic/clients/call.ts';
 const CALM_MS = 3_000;
 
 /**
- * The start of the first 3 s without a failed request after the fault; `faultAtMs` if none failed; `null` if there was
- * no such period. A failed request covers the time from its start to its failure, so one that hangs for 2 s counts as 2
- * s of outage. The period must be fully observed, and at least one request must have begun in it and succeeded.
+ * Returns the start of the first 3 s without a failed request after the fault, `faultAtMs` if no request failed, or
+ * `null` if there was no such period. A failed request counts as an outage from its start until its failure. The period
+ * must be fully observed, and at least one request must have begun in it and succeeded.
  * @param endMs the end of the observation.
  */
 export const mitigatedAt = (calls: readonly Call[], faultAtMs: number, endMs: number): number | null => {

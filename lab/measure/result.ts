@@ -10,7 +10,7 @@ export const PROFILES = ['careful', 'balanced', 'eager', 'fast'] as const;
 const count = v.pipe(v.number(), v.integer(), v.minValue(0));
 /** Milliseconds from the scenario's start. */
 const ms = count;
-/** `null`: it never happened. */
+/** A time or duration that is `null` if the event never happened. */
 const maybeMs = v.nullable(ms);
 
 const resultSchema = v.strictObject({
@@ -37,24 +37,27 @@ const resultSchema = v.strictObject({
   ),
   /** SSM's delay, applied once to dispatch a command and again to report its result. */
   ssmDelayMs: ms,
-  /** The profile's tolerance for this scenario's kind of evidence. */
+  /** How long the profile tolerates the kind of symptom that this scenario causes (tolerances.ts). */
   toleranceMs: ms,
   /** From power-on of a new instance until it joined the cluster; `null` when none booted. */
   bootMs: maybeMs,
   faultAtMs: maybeMs,
   /** The controller's first suspicion of the victim. */
   detectedAtMs: maybeMs,
-  /** The victim is in no survivor's member list. */
+  /** When the victim had left the member list of every surviving member. */
   evictedAtMs: maybeMs,
   /** Start of the first 3 s without a failed call after the fault. */
   mitigatedAtMs: maybeMs,
-  /** The victim's instance is terminated and a newcomer has been launched in its place. */
+  /** When the victim's replacement became healthy. `null` if the victim's instance was not replaced. */
   replacedAtMs: maybeMs,
-  /** Quorate has started the victims on their own hosts, and the fleet has recovered with them. */
+  /** When the fleet recovered, if Quorate restarted the victims on their own hosts. */
   restartedAtMs: v.exactOptional(ms),
-  /** From SendCommand until SSM had the result of the victim's kill, if that took longer than `FENCE_AFTER_MS` (slow-kill.ts). */
+  /**
+   * The time from SendCommand until SSM had the result of the victim's kill. Present only if that took longer than
+   * `FENCE_AFTER_MS` (slow-kill.ts).
+   */
   slowKillMs: v.exactOptional(ms),
-  /** The desired number of members is healthy and in service. */
+  /** When the desired number of members was healthy and in service again. */
   recoveredAtMs: maybeMs,
   /** All calls from the scenario's start; `perSecond` as measured. */
   calls: v.strictObject({
@@ -63,9 +66,9 @@ const resultSchema = v.strictObject({
     perSecond: v.pipe(v.number(), v.minValue(0)),
   }),
   /**
-   * `before`: open at the fault and not ended by their own users since; each is in exactly one of
-   * `kept`, `moved` (to another cluster), `expired`, `unreachable` and `lost`, or had no live copy left.
-   * `resurrected`: ended by their users and alive again.
+   * Session counts. `before` counts the sessions that were open at the fault and that their users did not end. Each of
+   * these is counted in exactly one of `kept`, `moved` (to another cluster), `expired`, `unreachable` and `lost`,
+   * unless no live member had a copy of it. `resurrected` counts sessions that were valid again after a logout.
    */
   sessions: v.strictObject({
     before: count,
@@ -97,7 +100,10 @@ const resultSchema = v.strictObject({
   railsBroken: v.array(v.string()),
   /** The scenario's unmet expectations beyond remediation. */
   unexpected: v.exactOptional(v.array(v.string())),
-  /** What the users' judge found in a run with Quorate. `atS` counts from the fault, and only a known failure has a `knownCause`. */
+  /**
+   * The violations of the notification and status rules (lab/user-judge) in a run with Quorate. `atS` is in seconds
+   * from the fault. Only a known failure has a `knownCause`.
+   */
   breaches: v.exactOptional(
     v.array(
       v.strictObject({
@@ -132,7 +138,10 @@ export const validate = (value: unknown): ScenarioResult => {
   throw new Error(`not a scenario result:\n${problems.join('\n')}`);
 };
 
-/** One result as an object, several as an array. @throws Error when one is not valid; then nothing is written. */
+/**
+ * Writes one result as a JSON object, or several as an array.
+ * @throws Error when a result is invalid. Nothing is written in that case.
+ */
 export const writeResults = async (path: string, results: readonly ScenarioResult[]): Promise<void> => {
   const checked = results.map(validate);
   const content = checked.length === 1 ? checked[0] : checked;

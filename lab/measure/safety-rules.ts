@@ -1,11 +1,10 @@
 /**
- * The safety rules whose violation the ground truth alone can show: one incident at a time (I1), and only instances of
- * the fleet's own groups (I11). The other rules depend on what the controller knew, which is not visible from outside.
- * Pure.
+ * Checks the two safety rules that can be verified from outside the controller: handle one incident at a time (I1), and
+ * act only on instances of the fleet's own groups (I11). The other rules depend on what the controller knew. Pure.
  */
 import type { JournalAction } from './measure.ts';
 
-/** Actions that remove one member. A fence names its victim, and lifting it restores the member. */
+/** The actions that take one member out of service. The target of `fence` is the member that is fenced. */
 const TAKING = [
   'deregister',
   'kill',

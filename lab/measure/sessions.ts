@@ -23,7 +23,10 @@ const fateOf = (session: Session, census: Census, truth: SessionTruth): SessionO
   return truth.hadCopy(session.id) ? 'lost' : 'noCopy';
 };
 
-/** Sessions that their own users ended after the fault, or may have ended, prove nothing and are left out. */
+/**
+ * Whether the session was open at `atMs`. Sessions that their users later ended, or may have ended, are excluded,
+ * because they cannot show whether the fault lost them.
+ */
 const wasOpenAt = (session: Session, atMs: number): boolean =>
   session.openedMs <= atMs && (session.end === null || (session.end.how === 'forced' && session.end.atMs >= atMs));
 
@@ -42,6 +45,9 @@ export const sessionOutcomes = (census: Census, faultAtMs: number, truth: Sessio
   };
 };
 
-/** 401s on sessions that their users had not ended, those found by the census included. */
+/**
+ * Counts the sessions that got a 401 although their users had not logged out, including those found by the final read
+ * of all sessions.
+ */
 export const forcedLogouts = (census: Census): number =>
   census.sessions.filter((session) => session.end?.how === 'forced').length;

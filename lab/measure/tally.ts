@@ -1,4 +1,4 @@
-/** The users' requests of the last second, for the live story. */
+/** Counts the users' requests of the last second, for the live console output. */
 import type { Call } from '../traffic/clients/call.ts';
 
 export interface UsersView {

@@ -1,6 +1,6 @@
 /**
- * The documented tolerances: how long a member may be unhealthy before it is touched. The lab must not read the
- * controller's own values.
+ * The documented tolerances: how long a member may be unhealthy before Quorate acts on it. They are repeated here
+ * because the lab must check the controller independently of its code.
  */
 import type { ScenarioResult } from './result.ts';
 
@@ -11,15 +11,17 @@ const TOLERANCES_MS: Readonly<
   careful: { silence: 30_000, fault: 15_000, partialStall: 60_000 },
   balanced: { silence: 10_000, fault: 5_000, partialStall: 30_000 },
   eager: { silence: 4_000, fault: 3_000, partialStall: 15_000 },
-  // The tolerance for silence that a witness confirms.
+  // In this profile, the tolerance for silence applies only when a second source confirms that the member is
+  // unresponsive.
   fast: { silence: 3_000, fault: 5_000, partialStall: 30_000 },
 };
 
 /**
- * `goalMs` is the baseline against which remediation is measured. No member may be touched before `patienceMs`. If the
- * evidence can be either kind, the goal is that of silence and the patience that of an error response. A report from
- * AWS counts as an error response, but needs no patience. Nor does a JVM that is out of memory: it is evicted as soon
- * as its host reports that.
+ * Returns two tolerances for a scenario's symptom. Remediation time is measured against `goalMs`, and no member may be
+ * removed before `patienceMs`.
+ * - `either`: the symptom can be silence or an error response, so `patienceMs` is the shorter of the two tolerances.
+ * - `exhaustion`: a JVM that is out of memory may be evicted as soon as its host reports that.
+ * - `notice`: a report from AWS has the goal of an error response, and may be acted on at once.
  */
 export const tolerancesOf = (
   profile: ScenarioResult['profile'],

@@ -21,11 +21,11 @@ export const shortcomings = (result: ScenarioResult): readonly string[] => {
   ];
 };
 
-/** The sentences whose condition does not hold. */
+/** Returns the message of each condition that is false. */
 const unmet = (needs: readonly (readonly [boolean, string])[]): readonly string[] =>
   needs.filter(([holds]) => !holds).map(([, sentence]) => sentence);
 
-/** @param mayStay no member has to be out of the cluster */
+/** @param mayStay whether the scenario allows the victim to remain in the cluster */
 const unremediated = (result: ScenarioResult, mayStay: boolean): readonly string[] =>
   unmet([
     [mayStay || result.evictedAtMs !== null, 'the victim is still in the cluster'],
@@ -42,17 +42,24 @@ export const isReplacedAfterSlowKill = (result: ScenarioResult): boolean =>
 
 const unremedied = (result: ScenarioResult, scenario: Scenario | undefined): readonly string[] => {
   const { restart, tuned, host, restartedAtMs, replacedAtMs } = result;
-  // With `--tuned` systemd may restart it first, and nothing can start the member of a script again.
+  // With `--tuned`, systemd may restart the member before Quorate acts, so no remediation is required. With `--host
+  // script`, a member cannot be restarted, so its instance must be replaced.
   if (tuned && scenario?.mayStay) return [];
   return restart && scenario?.restarts && host !== 'script' && !isReplacedAfterSlowKill(result)
     ? unmet([[restartedAtMs !== undefined, 'the member was not restarted on its host']])
     : unmet([[scenario?.mayStay === true || replacedAtMs !== null, 'the instance was not replaced']]);
 };
 
-/** The host may be asked for an early kill. If it kills, the member leaves the cluster. */
+/**
+ * The actions that are allowed on a member that may only be deregistered. `killIfSilent` is among them because the host
+ * may decline it; an actual kill is detected as an eviction.
+ */
 const DRAINING = [...DEREGISTRATION_ACTIONS, 'killIfSilent'];
 
-/** @param mayDrain a recovered fleet has the member registered again */
+/**
+ * Lists the problems of a run in which Quorate must not remove any member.
+ * @param mayDrain whether Quorate may deregister the member, provided that it registers it again
+ */
 const meddling = (result: ScenarioResult, mayDrain: boolean): readonly string[] => {
   const kinds = result.acts.map(({ kind }) => kind).filter((kind) => !(mayDrain && DRAINING.includes(kind)));
   return unmet([

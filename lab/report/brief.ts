@@ -1,4 +1,7 @@
-/** The story of `npm start`: only turning points, so that both runs fit about two screens. The report has every second. */
+/**
+ * The short console output of `npm start`. It prints only turning points, so that the two compared runs fit on about
+ * two screens. The HTML report shows every second.
+ */
 import type { Story } from './story.ts';
 
 /** Requests count as healthy again after this many seconds without a failure, so that single good seconds print nothing. */
@@ -26,7 +29,7 @@ export const brief = (story: Story): Story => {
       failingSeconds = 0;
       story.users(view);
     },
-    // A tick's sentence starts with the verdict on the cluster, followed by the first member that is not healthy.
+    // A tick's summary starts with the cluster's health, followed by the first unhealthy member.
     sentence: (atMs, text) => {
       const [verdict = '', member] = text.split('; ');
       if (!hasFault || verdict === lastVerdict) return;

@@ -1,4 +1,7 @@
-/** What a result has beyond its table: the conditions of the run, a slow kill, a measured pause, and the known breaches of the users' judge. */
+/**
+ * The notes printed with a result's table: the conditions of the run, a slow kill, a measured pause, and known
+ * violations of the notification and status rules.
+ */
 import type { ScenarioResult } from '../measure/result.ts';
 import { FENCE_AFTER_MS } from '../measure/slow-kill.ts';
 import { isReplacedAfterSlowKill } from '../measure/verdict.ts';
@@ -23,7 +26,10 @@ const slowKillNotes = (result: ScenarioResult): readonly string[] =>
       ]
     : [];
 
-/** A breach that is not known fails the run, so it is printed with the run's other problems (verdict.ts). */
+/**
+ * Lists only the known breaches. Any other breach fails the run, so it is printed with the run's other problems
+ * (verdict.ts).
+ */
 const breachNotes = ({ breaches }: ScenarioResult): readonly string[] => {
   if (breaches?.length === 0) return ["Messages and status: no breach of the judge's rules."];
   return (breaches ?? []).flatMap((breach) =>

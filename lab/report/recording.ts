@@ -10,7 +10,7 @@ import { mustRun, reasonOf } from '../sandbox/command.ts';
 import { PATHS } from '../setup/paths.ts';
 import type { Call } from '../traffic/clients/call.ts';
 
-/** File names among the logs of a run. */
+/** The names of the recording and the report in a run's log folder. */
 export const RECORDING = 'recording.jsonl.gz';
 const REPORT = 'report.html';
 /** The emulated CloudFormation names a bucket after the stack's name, the logical id and the stack's id. */
@@ -38,7 +38,7 @@ export const saveRecording = async (
   await writeFile(join(options.logs, RECORDING), Buffer.concat([...segments, appendix]));
 };
 
-/** A watcher stores a segment at least once a minute. */
+/** Quorate's watcher function stores a segment of the recording at least once a minute. */
 const SEGMENT_WITHIN_MS = 75_000;
 
 /** Resolves once the ticks so far are stored. */
@@ -60,7 +60,10 @@ const download = async (client: S3Client): Promise<readonly Uint8Array[]> => {
   return segments;
 };
 
-/** Users log in before Quorate is deployed, and are idle until it watches. Counting that time would understate the rate of requests. */
+/**
+ * Drops the initial logins. Users log in before Quorate is deployed and are idle until it runs, so counting that time
+ * would understate the request rate.
+ */
 export const steadyCalls = (calls: readonly Call[]): readonly Call[] =>
   calls.slice(
     Math.max(
@@ -79,7 +82,10 @@ export const perSecond = (calls: readonly Call[]): readonly { atMs: number; tota
     }))
     .toSorted((a, b) => a.atMs - b.atMs);
 
-/** Runs `quorate report` on the recording of a run. @returns its path, or `null`: a failure must not cost the run its result. */
+/**
+ * Runs `quorate report` on the recording of a run.
+ * @returns the report's path, or `null` on failure, so that the run still produces its result
+ */
 export const writeReport = async (logs: string): Promise<string | null> => {
   const report = join(logs, REPORT);
   const command = [PATHS.cli, 'report', join(logs, RECORDING)];

@@ -1,11 +1,14 @@
-/** The live story of a scenario, for a first-time reader and for a person paged at night. */
+/**
+ * Prints the events of a scenario as they happen (the story), in words that a first-time reader or an on-call engineer
+ * can follow.
+ */
 import type { ScenarioResult } from '../measure/result.ts';
 import type { UsersView } from '../measure/tally.ts';
 import { comparisonLines, summaryLines } from './summary.ts';
 import { type Format, type Out, openTerminal, type Terminal } from './terminal.ts';
 import { bar, gist, news, seconds, shortId, withShortIds, wrap } from './text.ts';
 
-/** An instance that plays a part. */
+/** An instance that has a role in the scenario. */
 export interface Player {
   readonly instanceId: string;
   readonly zone: string;
@@ -26,7 +29,7 @@ export interface StoryAction {
 
 /** All times are milliseconds since the epoch; what is printed is seconds since `startedAtMs`. */
 export interface Story {
-  /** A new part begins. */
+  /** Prints the heading of a new phase of the run. */
   phase(text: string): void;
   note(text: string): void;
   /** Introduces instances, or updates their roles. Later lines name them by id, zone, address and role. */
@@ -38,7 +41,7 @@ export interface Story {
    * one, only the rest is printed.
    */
   sentence(atMs: number, text: string): void;
-  /** Which fault strikes which host. */
+  /** Reports that a fault is injected into an instance. */
   fault(name: string, instanceId: string): void;
   act(act: StoryAction): void;
   summary(result: ScenarioResult): void;
@@ -48,7 +51,9 @@ export interface Story {
 export interface StoryOptions {
   /** The origin of the printed times; now when absent. */
   readonly startedAtMs?: number;
-  /** The request rate that fills the users' bar, which is their fixed rate; 60 per second when absent. */
+  /**
+   * The request rate at which the traffic bar is full, normally the users' fixed rate. The default is 60 per second.
+   */
   readonly fullPerSecond?: number;
   /** For tests. */
   readonly nowMs?: () => number;
@@ -101,7 +106,7 @@ const SSM_COMMANDS: readonly string[] = [...PEER_COMMANDS, 'kill', 'killIfSilent
 
 const OUTCOMES: Readonly<Record<string, Format>> = { done: 'green', failed: 'red' };
 
-/** Aligned lines: clock, label, text wrapped beside it. */
+/** Prints aligned lines, each with a time, a label and wrapped text. */
 const createPage = (terminal: Terminal, clock: (atMs?: number) => string) => ({
   heading: (text: string): void => {
     const dash = terminal.unicode ? '─' : '-';
@@ -200,14 +205,16 @@ export const createStory = (out: Out, options: StoryOptions = {}): Story => {
       const fresh = news(text, said.sentence);
       tellRepeats();
       said.sentence = text;
-      // The label already reads "Quorate", which is also the condition of a healthy cluster.
+      // The summary of a healthy cluster begins with the condition "Quorate". It is dropped because the line's label is
+      // the same word.
       const whole = text.replace(/^Quorate: /, '');
       const told = fresh === text ? whole : `${terminal.unicode ? '…' : '...'} ${fresh}`;
       page.tell('quorate', withShortIds(told), { atMs });
     },
     fault: (name, instanceId) => page.tell('fault', `${name}: ${who(instanceId)}`, { format: 'red' }),
     act: ({ atMs, kind, target, outcome, detail }) => {
-      // One fence takes a command for each group of peers, and more if they do not answer.
+      // Repeated commands are printed once, because fencing a member sends one command to each group of peers, and more
+      // if they do not respond.
       if (PEER_COMMANDS.includes(kind)) {
         const command = `${kind} ${target} ${outcome}`;
         if (command === lastPeerCommand) return;

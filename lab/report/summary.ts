@@ -20,18 +20,18 @@ const NEVER = 'not in this run';
 
 const plain = (text: string): Cell => ({ text, format: [] });
 
-/** Time from the fault. */
+/** Builds a table cell with the time from the fault to an event. */
 const afterFault =
   (moment: (result: ScenarioResult) => number | null) =>
   (result: ScenarioResult): Cell => {
     const atMs = moment(result);
     if (result.faultAtMs === null) return plain('no fault');
     if (atMs === null) return { text: NEVER, format: 'yellow' };
-    // An effect can occur before the fault is fully injected.
+    // The time is clamped to 0, because an effect can occur before the fault injection completes.
     return plain(seconds(Math.max(0, atMs - result.faultAtMs)));
   };
 
-/** A count that should be 0. */
+/** Builds a table cell for a count that should be 0. */
 const harm =
   (count: (result: ScenarioResult) => number) =>
   (result: ScenarioResult): Cell => ({
@@ -54,7 +54,10 @@ const sessionsLeft = ({ sessions }: ScenarioResult): Cell => {
 const gone = ({ sessions: { before, kept, moved, expired, unreachable, lost } }: ScenarioResult): number =>
   before - kept - moved - expired - unreachable - lost;
 
-/** Users whose session is gone must log in again; others must not. */
+/**
+ * Builds the cell for forced logouts. It is red only if there are more of them than sessions that expired or had no
+ * copy left.
+ */
 const loggedOut = (result: ScenarioResult): Cell => {
   const { forcedLogouts, sessions } = result;
   const isHarm = forcedLogouts > gone(result) + sessions.expired;

@@ -1,4 +1,4 @@
-/** The outcomes of several runs, one line each, without their stories. Pure. */
+/** Summarises several runs, with one line for each. Pure. */
 import type { ScenarioResult } from '../measure/result.ts';
 import { seconds } from './text.ts';
 

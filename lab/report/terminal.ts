@@ -1,4 +1,7 @@
-/** Where the story is printed: a terminal, a dumb one, or a log. Lines only, the cursor never moves. */
+/**
+ * The output device for a run's progress: a terminal, a dumb terminal or a log file. It prints whole lines and never
+ * moves the cursor.
+ */
 import type { Writable } from 'node:stream';
 import { styleText } from 'node:util';
 

@@ -1,6 +1,8 @@
 /** Plain text: wrapping, numbers, bars. Pure. */
 
-/** Words in lines of at most `width` characters; a longer word gets a line of its own. At least one line. */
+/**
+ * Wraps text into lines of at most `width` characters. A longer word gets a line of its own. Returns at least one line.
+ */
 export const wrap = (text: string, width: number): readonly string[] => {
   const lines: string[] = [];
   let line = '';
@@ -26,14 +28,14 @@ export const shortId = (instanceId: string): string => instanceId.slice(0, 10);
 export const withShortIds = (text: string): string => text.replaceAll(/\bi-[0-9a-f]{9,17}\b/g, (id) => shortId(id));
 
 /**
- * Masks durations and ages, which change all the time, so that sentences can be compared. Other numbers still matter:
- * three healthy members are not two.
+ * Masks the durations in a sentence, because they change on every tick and would make equal sentences differ. Other
+ * numbers, such as member counts, are kept.
  */
 export const gist = (sentence: string): string => sentence.replaceAll(/\b\d+(\.\d+)?(?= ?(ms|s|min)\b)/g, '#');
 
 /**
- * The part of a sentence after its common beginning with `before`; the whole sentence if it only omits part of
- * `before`.
+ * Returns `sentence` without the leading clauses that it shares with `before`. If it has no new clause, it is returned
+ * whole.
  */
 export const news = (sentence: string, before: string): string => {
   const known = before.split('; ').map(gist);
@@ -49,7 +51,10 @@ export interface Bar {
   readonly empty: number;
 }
 
-/** The cells of a bar of `width`, where `full` fills the bar. Any failure is visible, however small. */
+/**
+ * Divides a bar of `width` cells between successful and failed requests; `full` requests fill the bar. Any failure gets
+ * at least one cell.
+ */
 export const bar = (good: number, bad: number, scale: { full: number; width: number }): Bar => {
   const cells = (count: number): number => (count * scale.width) / Math.max(1, scale.full);
   const badCells = bad === 0 ? 0 : Math.min(scale.width, Math.max(1, Math.round(cells(bad))));

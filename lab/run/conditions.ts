@@ -1,13 +1,18 @@
-/** The delays of a production fleet, which the lab leaves out unless it is asked for them. Each is an assumption (differences.md). */
+/**
+ * The delays of a production fleet, which the lab simulates only on request. Each value is an assumption
+ * (differences.md).
+ */
 
 export interface Conditions {
-  /** From the launch of a new instance until its service is started. */
+  /** The time from the launch of a new instance until its service is started. */
   readonly instanceBootMs: number;
-  /** Added to every start of the service, before the application opens a port. */
+  /** The time that is added to every start of the service, before the application opens a port. */
   readonly appStartMs: number;
   /** How long a deregistered target still gets new requests. */
   readonly deregistrationLagMs: number;
-  /** From the renewed registration of a target until its first health check, which it must pass to get requests. */
+  /**
+   * The time from registering a target again until its first health check, which the target must pass to get requests.
+   */
   readonly registrationLagMs: number;
 }
 
@@ -26,14 +31,17 @@ export const PRODUCTION: Conditions = {
   registrationLagMs: 5_000,
 };
 
-/** How much later a new instance serves requests than in the quick lab. Every wait for a new instance grows by this. */
+/**
+ * Returns the time that the simulated delays add to the boot of a new instance. Every wait for a new instance is
+ * extended by this time.
+ */
 export const extraBootMsOf = ({ instanceBootMs, appStartMs }: Conditions = QUICK): number =>
   instanceBootMs + appStartMs;
 
 /** A scenario replaces or restarts at most this many members one after another. */
 const REPLACEMENTS_IN_SEQUENCE = 3;
 
-/** How much longer a whole remediation may take than in the quick lab. */
+/** Returns the time that the simulated delays may add to a whole remediation. */
 export const extraCapMsOf = (conditions: Conditions = QUICK): number =>
   REPLACEMENTS_IN_SEQUENCE *
   (extraBootMsOf(conditions) + conditions.deregistrationLagMs + conditions.registrationLagMs);

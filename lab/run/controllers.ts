@@ -1,4 +1,7 @@
-/** What watches the fleet in a run: Quorate, nothing, or what teams have today (the baselines). */
+/**
+ * The controllers that can manage the fleet in a run: Quorate, none, or a baseline that represents what teams use
+ * without Quorate.
+ */
 import type { WorldOptions } from '../aws/world/world.ts';
 import { PLAN } from './interfaces.ts';
 
@@ -8,15 +11,15 @@ export type Controller = (typeof CONTROLLERS)[number];
 export interface Watch {
   /** The heading of runs with this controller. */
   readonly heading: string;
-  /** What is set up, for a first-time reader. */
+  /** A description of this setup, printed at the start of a run for a first-time reader. */
   readonly note: string;
   /** How the group and its load balancer differ from the defaults. */
   readonly world: WorldOptions;
 }
 
 /**
- * AWS's console proposes 300 s. The lab's hosts boot in seconds, so a fifth of that is ample. The victims of a fault
- * are past their grace period, as they would be in production.
+ * The Auto Scaling health check grace period. The AWS console proposes 300 s, but the lab's hosts boot in seconds, so
+ * 60 s is ample. The victims of a fault are past their grace period, as they would be in production.
  */
 const GRACE_PERIOD_S = 60;
 

@@ -36,11 +36,17 @@ export const strike = async (stage: Stage, { scenario, story }: Run): Promise<St
   };
 };
 
-/** If no member fails, the victim is only the scenario's subject, and counts as alive. */
+/**
+ * Returns the instance ids of the members that survive the fault. If the scenario fails no member (`strikes: 'none'`),
+ * the nominal victims count as alive.
+ */
 const aliveOf = ({ peers, victims }: Cast, { strikes }: Scenario): readonly string[] =>
   (strikes === 'none' ? [...victims, ...peers] : peers).map(({ instanceId }) => instanceId);
 
-/** Unless the scenario chooses them, the victims are consecutive by age, wrapping from the youngest to the oldest. */
+/**
+ * Chooses the victims and their peers. Unless the scenario names them, the victims are consecutive in order of age,
+ * wrapping from the youngest member to the oldest.
+ */
 const castOf = (stage: Stage, scenario: Scenario): Cast => {
   const { truth, region } = stage;
   const chosen = scenario.chooseVictims?.(stage);

@@ -1,7 +1,7 @@
 /**
- * The interfaces between the parts of the lab. The lab is a cloud region in one process tree: a *network* of
- * namespaces, a *hypervisor* that turns EC2 instances into hosts, a *cloud* (AWS APIs with behaviour), a *balancer* and
- * *clients*. The controller under test is never imported: the cloud runs its built bundles.
+ * The interfaces between the parts of the lab. The lab emulates a cloud region in one process tree: a *network* of
+ * namespaces, a *hypervisor* that turns EC2 instances into hosts, a *cloud* (emulated AWS APIs), a load *balancer* and
+ * *clients*. The controller under test is never imported. Instead, the cloud runs its built bundles.
  */
 
 export type Zone = 'a' | 'b' | 'c';
@@ -12,7 +12,7 @@ export const PLAN = {
   region: 'eu-central-1',
   account: '123456789012',
   vpc: '10.77.0.0/16',
-  /** Subnet of a zone; `.1` is its router. EC2 hands out `.4` and up. */
+  /** The subnet of a zone. The address `.1` is its router, and EC2 assigns addresses from `.4` upwards. */
   subnet: (zone: Zone): string => `10.77.${zoneNumber(zone)}.0/24`,
   router: (zone: Zone): string => `10.77.${zoneNumber(zone)}.1`,
   /** The load balancer's network interface in a zone. */
@@ -24,7 +24,10 @@ export const PLAN = {
   /** The AWS endpoint, outside the VPC: reachable from the controller's namespace only. */
   endpoint: '10.99.0.1',
   endpointPort: 4566,
-  /** The gateway endpoint for DynamoDB, in the routes of the functions in the VPC. It serves no other service. */
+  /**
+   * The port of the gateway endpoint for DynamoDB, which the functions in the VPC have a route to. It serves no other
+   * AWS service.
+   */
   dynamodbPort: 4567,
   /** The gateway endpoint for S3. */
   s3Port: 4568,
@@ -39,16 +42,18 @@ export const PLAN = {
    */
   adminPort: 9091,
   applicationPort: 8080,
-  /** Actuator's port, in the Spring application. */
+  /** The port of Spring Boot Actuator in the Spring application. */
   managementPort: 8081,
   /** The bucket for a fleet's session snapshots, and their encryption key. */
   vault: {
     bucket: 'lab-vault',
     key: 'arn:aws:kms:eu-central-1:123456789012:key/5d1f3f5e-0b1c-4c58-9f0e-1a2b3c4d5e6f',
   },
-  /** A fleets file names this listener before the load balancer exists (aws/elb/known-ids.ts). */
+  /**
+   * The listener's ARN is fixed, because a fleets file names it before the load balancer exists (aws/elb/known-ids.ts).
+   */
   listener: 'arn:aws:elasticloadbalancing:eu-central-1:123456789012:listener/app/api/6d7e6a54f75328bf/9023cc38a42ad24d',
-  /** A rule of that listener with priority 1, if a scenario creates one. */
+  /** The ARN of the listener's rule with priority 1, if a scenario creates that rule. */
   firstRule:
     'arn:aws:elasticloadbalancing:eu-central-1:123456789012:listener-rule/app/api/6d7e6a54f75328bf/9023cc38a42ad24d/db3b026d94328e9c',
 } as const;
@@ -68,9 +73,15 @@ export interface HostSpec {
   /** EC2's `PrivateIpAddress`. */
   readonly address: string;
   readonly zone: Zone;
-  /** The Auto Scaling group that launched it, as EC2 tags it; `null` or absent: none. */
+  /**
+   * The Auto Scaling group that launched the instance, as in its EC2 tag. It is `null` or absent for an instance
+   * outside any group.
+   */
   readonly group?: string | null;
-  /** EC2's user data: variables for the API server, `NAME=value` a line. `DISCOVER_GROUP` is for discovery alone. */
+  /**
+   * The EC2 user data: environment variables for the API server, one `NAME=value` per line. `DISCOVER_GROUP` is not
+   * passed to the server; it selects the group whose instances the member discovers.
+   */
   readonly userData?: string;
 }
 
@@ -80,7 +91,10 @@ export interface ScriptResult {
   readonly stderr: string;
 }
 
-/** Turns instances into hosts: a network, mount and process namespace each, with an init that runs the member. */
+/**
+ * Turns instances into hosts. Each host has its own network, mount and process namespaces, and an init process that
+ * runs the member.
+ */
 export interface Hypervisor {
   /** Powers a host on and starts its member; resolves when the host is up (not the member). */
   powerOn(spec: HostSpec): Promise<void>;
@@ -90,7 +104,10 @@ export interface Hypervisor {
    */
   powerOff(instanceId: string, how: 'graceful' | 'cut'): Promise<void>;
   isOn(instanceId: string): boolean;
-  /** What the SSM agent does: runs a script with `bash` inside the host as its root. Rejects when the host is off or `signal` aborts. */
+  /**
+   * Runs a script with `bash` as root inside the host, as the SSM agent does. Rejects if the host is off or `signal`
+   * aborts.
+   */
   run(
     instanceId: string,
     script: string,
@@ -130,7 +147,7 @@ export interface TargetGroupSpec {
   /** Targets that finish their open requests, but get no new ones. */
   readonly draining: readonly string[];
   readonly healthCheck: {
-    /** `null`: the target's own port. */
+    /** The health check port, or `null` for the target's own port. */
     readonly port: number | null;
     readonly path: string;
     readonly intervalMs: number;
@@ -138,16 +155,16 @@ export interface TargetGroupSpec {
     readonly healthyThreshold: number;
     readonly unhealthyThreshold: number;
   };
-  /** Cookie stickiness; `null` when off. */
+  /** The duration of cookie stickiness, or `null` if stickiness is off. */
   readonly stickinessMs: number | null;
 }
 
 export interface RuleSpec {
-  /** The listener's port; absent: 80, which users connect to. */
+  /** The listener's port. The default is 80, the port that users connect to. */
   readonly port?: number;
-  /** Lower goes first; the default rule has `null`. */
+  /** Rules with a lower priority value are evaluated first. The default rule has `null`. */
   readonly priority: number | null;
-  /** Requests whose header has this value; `null` matches all. */
+  /** The rule matches only requests that have this header value. With `null`, it matches all requests. */
   readonly header: { readonly name: string; readonly value: string } | null;
   /** Further headers that a request must have. */
   readonly otherHeaders?: readonly { readonly name: string; readonly value: string }[];
@@ -160,7 +177,7 @@ export interface RuleSpec {
 
 /** An AWS WAF web ACL with the core rule set. */
 export interface WebAclSpec {
-  /** The only client addresses that it admits. Absent: all. */
+  /** The only client addresses that the web ACL admits. If absent, it admits all addresses. */
   readonly allowedSources?: readonly string[];
 }
 
@@ -183,13 +200,13 @@ export interface TargetHealth {
 export interface MinuteCounts {
   readonly fromMs: number;
   readonly port: number;
-  /** `null`: no target could be chosen. */
+  /** The target group of the requests, or `null` if no target could be chosen. */
   readonly targetGroupArn: string | null;
   readonly requests: number;
   /** The requests that a target answered, and the sum of their response times. */
   readonly responses: number;
   readonly responseS: number;
-  /** Responses with a status of 5xx, by their origin. */
+  /** The number of 5xx responses, counted separately for targets and for the load balancer itself. */
   readonly targetErrors: number;
   readonly balancerErrors: number;
 }

@@ -12,7 +12,9 @@ import { describeMissing, setUp } from '../setup/tools.ts';
 import { extraCapMsOf } from './conditions.ts';
 import type { PlayOptions } from './run.ts';
 
-/** Catches a run that hangs. Exceeds the sum of all deadlines of a run, excluding its observation time. */
+/**
+ * The deadline that ends a hung run. It exceeds the sum of all deadlines within a run, excluding the observation time.
+ */
 const RUN_DEADLINE_MS = 1_200_000;
 
 /** The job that is passed to `inside.ts`. */
@@ -25,7 +27,10 @@ export interface RunJob {
 
 export type RunOptions = Omit<PlayOptions, 'logs'>;
 
-/** Installs what is missing where it can, else names it on standard error. @returns whether the lab can run here */
+/**
+ * Installs the lab's missing prerequisites where possible, and lists the rest on standard error.
+ * @returns whether the lab can run on this machine
+ */
 export const canRehearse = (): boolean => {
   const missing = setUp();
   if (missing.length > 0) console.error(describeMissing(missing));
@@ -34,18 +39,18 @@ export const canRehearse = (): boolean => {
 
 export interface Rehearsed {
   readonly result: ScenarioResult;
-  /** Paths among the logs of the run. */
+  /** The paths of the recording and the report in the run's log folder. */
   readonly recording: string;
   readonly report: string | null;
 }
 
-/** As `rehearseWithFiles`, for callers that only measure. */
+/** Runs a scenario as `rehearseWithFiles` does, but returns only the result. */
 export const rehearse = async (...args: Parameters<typeof rehearseWithFiles>): Promise<ScenarioResult> =>
   (await rehearseWithFiles(...args)).result;
 
 /**
  * Runs a scenario inside the lab's namespaces, and writes its report.
- * @param told where its story goes: `file` is story.txt among the logs of the run.
+ * @param told where the run's timeline is printed; `file` means story.txt in the run's log folder
  * @throws Error when the run produced no result; the error names the log folder.
  */
 export const rehearseWithFiles = async (
@@ -58,7 +63,7 @@ export const rehearseWithFiles = async (
   const result = join(logs, 'result.json');
   const errand: RunJob = { scenario, play: { ...options, logs }, result };
   const story = told === 'file' ? await open(join(logs, 'story.txt'), 'w') : null;
-  // The conditions lengthen both the preparation of a fault and its remediation.
+  // The extra time counts twice, because simulated delays lengthen both the preparation of a fault and its remediation.
   const deadlineMs = RUN_DEADLINE_MS + options.offCapMs + 2 * extraCapMsOf(options.conditions);
   try {
     const code = await enter(join(PATHS.lab, 'run/inside.ts'), [JSON.stringify(errand)], {

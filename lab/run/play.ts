@@ -35,13 +35,13 @@ const LOGIN_PATIENCE_MS = 120_000;
  */
 const CALM_BEFORE_MS = 5_000;
 const CALM_SPREAD_MS = 2_500;
-/** A run with Quorate fails if the fault is not remediated by then. */
+/** A run with Quorate fails if the fault is not remediated within this time. */
 const REMEDIATION_CAP_MS = 150_000;
 const CENSUS_PATIENCE_MS = 10_000;
 
 /**
- * @throws Error when there is no result: a part did not start, the cluster did not form, or the users' process was
- * lost.
+ * @throws Error when the run produces no result: a part of the lab did not start, the cluster did not form, or the
+ *   process that simulates the users was lost.
  */
 export const play = async (scenario: Scenario, options: PlayOptions): Promise<ScenarioResult> => {
   const startedAtMs = Date.now();
@@ -161,7 +161,7 @@ const durationOf = ({ scenario, options }: Run): Pick<RecoveryWatch, 'watchMs' |
   }
   const cureCapMs = (scenario.cureCapMs ?? REMEDIATION_CAP_MS) + extraCapMsOf(options.conditions);
   return {
-    // What a scenario still watches for comes after a new instance has started.
+    // The events that a scenario waits for follow the start of a new instance, so the extra boot time extends the wait.
     watchMs: scenario.watchMs === undefined ? 0 : scenario.watchMs + extraBootMsOf(options.conditions),
     capMs: options.controller === 'on' ? cureCapMs : options.offCapMs,
   };
@@ -171,7 +171,8 @@ const strikeAndWatch = async (stage: Stage, run: Run): Promise<Outcome> => {
   const { scenario, options, story, ticks, calls } = run;
   const isQuorate = options.controller === 'on';
   await sleep(CALM_BEFORE_MS);
-  // The lab's members report on backups only by the REST API of 5.x. For the others Quorate takes 5 min, which the lab does not wait for.
+  // The lab's members report their backup state only through the REST API of Hazelcast 5.x. Without that report Quorate
+  // waits 5 min, so the lab skips this step.
   const reportsBackups = scenario.line !== '2.6' && options.isRestOff !== true;
   if (isQuorate && reportsBackups) await untilBackupsSeen(stage, scenario.size ?? SIZE);
   await sleep(fractionOf(options.seed) * CALM_SPREAD_MS);

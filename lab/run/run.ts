@@ -29,32 +29,36 @@ export interface PlayOptions {
   readonly hasIcmp?: boolean;
   /** `false`: the package was built without `policy.restart`. */
   readonly restart?: boolean;
-  /** The story prints only turning points. */
+  /** Whether the printed timeline shows only the main events. */
   readonly isBrief?: boolean;
-  /** The plain API server when absent. */
+  /** The application that embeds the member. The default is the plain API server. */
   readonly app?: AppName;
-  /** A systemd unit when absent. */
+  /** How the host runs the application. The default is a systemd unit. */
   readonly host?: HostKind;
-  /** BINARY when absent. */
+  /** The in-memory format of the session map. The default is BINARY. */
   readonly sessionFormat?: SessionFormat;
   readonly seed: number;
   /** How long a run without Quorate is watched after the fault. */
   readonly offCapMs: number;
   /**
-   * Makes runs comparable: with any controller, the run lasts exactly this long after the fault and its `latentMs`. Users do not
-   * log out by themselves, because a long outage would otherwise end with fewer sessions left to lose.
+   * Fixes the run's length, so that runs with different controllers are comparable: the run lasts this long after the
+   * fault, plus the scenario's `latentMs`. Users do not log out voluntarily in such a run, because a long outage would
+   * otherwise leave fewer sessions to lose.
    */
   readonly watchMs?: number;
-  /** Ends such a run sooner, once the fleet has been settled for this long (settled.ts). */
+  /** Ends a run with `watchMs` early, once the fleet has been stable for this long (settled.ts). */
   readonly settleMs?: number;
-  /** The run lasts until the incident is closed and recorded. The target groups drain for this long, in s. */
+  /**
+   * If set, the run lasts until Quorate has closed and recorded the incident. `drainS` is the target groups'
+   * deregistration delay, in seconds.
+   */
   readonly toTheEnd?: { readonly drainS: number };
   readonly logs: string;
   /** How soon EC2 and Auto Scaling act; defaults to AWS's timings. */
   readonly pace?: Partial<Pace>;
-  /** Absent: hosts start and registration changes take effect at once. */
+  /** Simulated production delays. If absent, hosts start and target registration changes take effect immediately. */
   readonly conditions?: Conditions;
-  /** Folder with the template and the bundles of what is deployed; `null`: nothing is. */
+  /** The folder with the template and function bundles to deploy, or `null` if nothing is deployed. */
   readonly build: string | null;
 }
 

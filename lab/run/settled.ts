@@ -1,12 +1,13 @@
-/** When a run that compares controllers may end early. */
+/** Decides when a run that compares controllers may end early. */
 
 import type { Cast, Scenario } from '../scenarios/scenario.ts';
 import type { Call } from '../traffic/clients/call.ts';
 import { isFullyHealthy, type Stage } from './stage/stage.ts';
 
 /**
- * Nothing is left that could hurt users later. A further member that responds could: it may merge stale sessions, or be terminated at
- * the end of its drain. So could a slow fault that has not struck yet.
+ * Whether the fleet is healthy and nothing remains that could affect users later. An extra responsive member is such a
+ * risk, because it may merge stale sessions or be terminated when it has drained. A slow fault that has not yet taken
+ * effect is another.
  */
 export const isSettled = (stage: Stage, { latentMs }: Scenario, { victims }: Cast, size: number): boolean => {
   const { truth } = stage;
@@ -15,7 +16,7 @@ export const isSettled = (stage: Stage, { latentMs }: Scenario, { victims }: Cas
   return hasStruck && responding.length === size && isFullyHealthy(stage, size);
 };
 
-/** @returns a function to poll, which returns whether `holds` has been true, and no request has failed, for `forMs` */
+/** @returns a function to poll. It returns true once `holds` has stayed true for `forMs` without a failed request. */
 export const watchCalm = (
   holds: () => boolean,
   calls: readonly Call[],

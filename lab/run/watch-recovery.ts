@@ -1,4 +1,4 @@
-/** Watches from the fault until the fleet has recovered and is stable, and prints what happens when. */
+/** Observes a run from the fault until the fleet has recovered and is stable, and prints each event as it happens. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isLeaving } from '../aws/autoscaling/group.ts';
 import { mitigatedAt } from '../measure/mitigation.ts';
@@ -29,14 +29,14 @@ export interface RecoveryWatch {
   readonly newcomers: Newcomers;
   /** Whether the controller, if any, has nothing left to do, and all other expected events have happened. */
   readonly isQuiet: () => boolean;
-  /** Ends the watch at once. */
+  /** Observation ends as soon as this function returns true. */
   readonly isSettled: (nowMs: number) => boolean;
 }
 
 const POLL_EVERY_MS = 100;
 /** Observation time after recovery, to show that it lasts and that the controller takes no further action. */
 const CALM_AFTER_MS = 5_000;
-/** Requests that began earlier than this have completed or timed out (after 2 s). */
+/** Requests time out after 2 s, so the outcome of every request older than this is known. */
 const CALLS_BACK_MS = 2_000;
 
 /** @returns when the fleet recovered; `null`: not in time. */

@@ -46,7 +46,7 @@ const spawnChild = <P extends Protocol>(spec: ChildSpec<P>): ChildProcess => {
   const args = [fileURLToPath(spec.script), JSON.stringify(spec.argument)];
   const options: SpawnOptions = { stdio: ['ignore', 'inherit', 'inherit', 'ipc'], ...AS_A_MACHINE };
   if (spec.namespace === null) return spawn(process.execPath, args, options);
-  // `ip netns exec` becomes the program it starts: same pid, and the IPC channel stays open.
+  // `ip netns exec` replaces itself with the program, so the pid stays the same and the IPC channel stays open.
   const inside = ['netns', 'exec', spec.namespace, process.execPath, ...args];
   return spawn('ip', inside, options);
 };
@@ -94,7 +94,7 @@ export const startChild = async <P extends Protocol>(spec: ChildSpec<P>): Promis
     whenEnded,
     send: (message) => {
       if (ended !== null || !child.connected) throw new Error(ended ?? `${name} hung up`);
-      // A broken channel is reported as the child's exit.
+      // Send errors are ignored, because a broken channel is reported as the child's exit.
       child.send(message, () => {});
     },
     stop: () => stopChild(child, whenEnded),
@@ -108,7 +108,10 @@ export interface Parent<P extends Protocol> {
   ready(): void;
 }
 
-/** Called once by a child's script. A child ends when its parent is gone. */
+/**
+ * Connects a child process to its parent, and makes it exit when the parent is gone. The child's script calls this
+ * once.
+ */
 export const followParent = <P extends Protocol>(handle: (message: P['toChild']) => void): Parent<P> => {
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- see Protocol
   process.on('message', (message) => handle(message as P['toChild']));

@@ -12,7 +12,7 @@ export interface CommandOptions {
   /** The whole environment; the caller's own when absent. */
   readonly environment?: Readonly<Record<string, string>>;
   readonly cwd?: string;
-  /** Kills the program with everything that it started in its process group. Default: 30 s. */
+  /** Aborting this signal kills the program and its whole process group. The default is a timeout of 30 s. */
   readonly signal?: AbortSignal;
 }
 
@@ -68,7 +68,10 @@ export const run = (program: string, args: readonly string[], options: CommandOp
 export const exitCodeOf = (code: number | null, signal: NodeJS.Signals | null): number =>
   code ?? 128 + (signal === null ? 0 : constants.signals[signal]);
 
-/** Like `run`, where any failure is a defect. @throws Error with the program's output. */
+/**
+ * Runs a program like `run`, but requires it to succeed.
+ * @throws Error with the program's output.
+ */
 export const mustRun = async (
   program: string,
   args: readonly string[],

@@ -10,13 +10,13 @@ import { exitCodeOf } from './command.ts';
 export interface EnterOptions {
   /** The script's standard streams; this process's own when absent. */
   readonly stdio?: StdioOptions;
-  /** Ends everything inside. */
+  /** Aborting this signal kills every process in the namespaces. */
   readonly signal?: AbortSignal;
 }
 
 /**
- * Runs a Node script inside. Works for root and for ordinary users.
- * When this process dies, however it dies, the kernel ends everything inside.
+ * Runs a Node script in new namespaces, as root or as an ordinary user. If this process dies for any reason, the kernel
+ * kills every process in them.
  * @returns the script's exit code, 128 + n when signal n ended it.
  * @throws Error when the namespaces' tools cannot be started, or `signal` aborts.
  */
@@ -37,5 +37,8 @@ export const enter = (
   });
 };
 
-/** User (this user as root), network, mount and process namespaces; the last dies with `unshare`. */
+/**
+ * The `unshare` flags for new user, network, mount and PID namespaces. The current user becomes root, and all processes
+ * inside are killed when `unshare` exits.
+ */
 export const NAMESPACE_FLAGS = ['-Urnmpf', '--mount-proc', '--kill-child'] as const;

@@ -27,11 +27,14 @@ export interface Link {
 }
 
 export interface Network {
-  /** A namespace of this name with `eth0`, which has the address. @throws Error when it exists. */
+  /**
+   * Creates a network namespace with the host's name, and gives its `eth0` the host's address.
+   * @throws Error when the namespace already exists.
+   */
   addHost(host: Attachment): Promise<void>;
   /** Frees the host's address. Idempotent; the namespace's processes should be gone. */
   removeHost(name: string): Promise<void>;
-  /** Takes the router's end down permanently, so that no more packets leave. Idempotent. */
+  /** Takes the router's end of the host's link down permanently, so that no more packets leave the host. Idempotent. */
   unplug(name: string): Promise<void>;
   /** The link of a host or prober. @throws Error when there is none of this name. */
   link(name: string): Link;
@@ -40,7 +43,9 @@ export interface Network {
   mend(way: NetworkPath): Promise<void>;
 }
 
-/** One direction between two hosts or probers, by name. An absent end matches all. */
+/**
+ * One direction of traffic between two hosts or probers, given by name. An omitted `from` or `to` matches all of them.
+ */
 export interface NetworkPath {
   readonly from?: string;
   readonly to?: string;
@@ -77,9 +82,15 @@ const ip = async (lines: readonly string[], namespace?: string): Promise<void> =
   await mustRun('ip', [...where, '-batch', '-'], { input: `${lines.join('\n')}\n` });
 };
 
-/** The routing table that drops packets. An interface without a route would not even answer ARP. */
+/**
+ * The id of the routing table that drops packets. It routes them to a dead end, because without any route the router
+ * would also stop answering ARP.
+ */
 const NOWHERE = 66;
-/** The priority of cuts among the rules below, chosen so that the router itself stays reachable. */
+/**
+ * The priority of the routing rules that cut a path. They come after the `pref 10` rules below, so that the router
+ * itself stays reachable.
+ */
 const CUT_AT = 'pref 20';
 /** The protocol is given by number, because a minimal Debian has no list of protocols. */
 const TCP = 'ipproto 6';
@@ -122,7 +133,10 @@ const becomeRouter = async (): Promise<void> => {
 
 const setKernel = (name: string, value: string): Promise<void> => writeFile(`/proc/sys/${name}`, value);
 
-/** The router's end of a link into a namespace, with the route to the one address behind it. */
+/**
+ * Returns the `ip` commands that create a veth link from the router into a namespace, and the route to the address
+ * behind it.
+ */
 const nearEnd = (near: string, namespace: string, far: string, address: string): string[] => [
   `link add ${near} type veth peer name ${far} netns ${namespace}`,
   `link set ${near} up`,
@@ -133,14 +147,14 @@ const nearEnd = (near: string, namespace: string, far: string, address: string):
 
 const farEnd = (far: string, address: string): string[] => [`addr add ${address}/24 dev ${far}`, `link set ${far} up`];
 
-/** A namespace with one interface in the VPC, and a route to the VPC only. */
+/** Creates a namespace with one interface in the VPC, and a route to the VPC only. */
 const attach = async (host: Attachment, near: string): Promise<void> => {
   await ip([`netns add ${host.name}`, ...nearEnd(near, host.name, 'eth0', host.address)]);
   const route = `route add ${PLAN.vpc} via ${PLAN.router(host.zone)}`;
   await ip(['link set lo up', ...farEnd('eth0', host.address), route], host.name);
 };
 
-/** The balancer: one interface in each zone, and a public side, where the clients are. */
+/** Connects the load balancer, with one interface in each zone and a public interface for the clients. */
 const joinBalancer = async (): Promise<void> => {
   const { balancer, clients } = NAMESPACES;
   await ip([
@@ -197,7 +211,7 @@ const hosts = (others: ReadonlyMap<string, Link>): Network => {
     async removeHost(name) {
       const link = links.get(name);
       if (link === undefined) return;
-      // The next host may reuse this address.
+      // The host's cut rules are removed, because the next host may reuse its address.
       for (const [rule, { from, to }] of cuts) if (from === name || to === name) await end(rule);
       links.delete(name);
       // The link is deleted first, because a namespace persists while anything refers to it.

@@ -1,7 +1,7 @@
 /**
- * A part that has its own machine on AWS is started in its own session. If the kernel divides CPU time by session
- * (autogroup, sched(7)), the part then gets as much as any member. In one session, all parts together would get as much
- * as one booting member.
+ * Spawn options that start a process in its own Linux session, for components that would have their own machine on AWS.
+ * A kernel that divides CPU time by session (autogroup, sched(7)) then gives each component as much as a member. In one
+ * shared session, all components together would get only as much as one booting member.
  */
 import type { SpawnOptions } from 'node:child_process';
 

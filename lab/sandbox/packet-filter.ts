@@ -5,8 +5,9 @@ import { missingNftables } from '../setup/tools.ts';
 import { mustRun, reasonOf } from './command.ts';
 
 /**
- * On a machine without a packet filter, prints a notice and lets all traffic through.
- * @param admitsPing represents a rule that allows ICMP, because the lab's security groups support only TCP
+ * Returns a function that enforces security group rules. On a machine without a packet filter, it prints a notice and
+ * lets all traffic through.
+ * @param admitsPing stands in for a rule that allows ICMP, because the lab's security groups support only TCP
  */
 export const createPacketFilter = async (admitsPing = false): Promise<(doors: SecurityRules) => Promise<void>> => {
   try {
@@ -27,7 +28,10 @@ const enforce = async (doors: SecurityRules, admitsPing = false): Promise<void> 
 
 const TABLE = 'table inet security';
 
-/** Replies pass by connection tracking. Functions reach AWS services at the router itself. */
+/**
+ * Builds the nftables ruleset. Connection tracking admits replies. Lambda functions reach the emulated AWS services on
+ * the router itself.
+ */
 export const rulesetOf = ({ secured, out, in: into }: SecurityRules): string =>
   `
 add ${TABLE}

@@ -2,7 +2,7 @@
 import { connect, createServer, type ListenOptions, type NetConnectOpts } from 'node:net';
 
 /**
- * Ends with this process.
+ * Forwards connections from `from` to `to` until this process exits.
  * @returns the TCP port on which it listens; `null` for a socket file
  * @throws Error when it cannot listen
  */

@@ -63,7 +63,7 @@ export const findScenario = (name: string, isTuned = false): Scenario | undefine
 export const unknownScenario = (name: string): string =>
   `there is no scenario "${name}": npm run lab -- list has them all`;
 
-/** As in the incident: Hazelcast's default up to 3.8. */
+/** The heartbeat timeout of the original incident, which is Hazelcast's default up to version 3.8. */
 const HEARTBEAT_S = 300;
 
 /** @param asked the timeout given on the command line, which overrides the scenario's own */

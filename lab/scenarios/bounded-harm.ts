@@ -1,6 +1,6 @@
 /**
  * Faults that look like unhealthy members, but where replacing members would destroy data. A wrong diagnosis may cost
- * one member and no session.
+ * at most one member, and must not lose any session.
  */
 import type { Stage } from '../run/stage/stage.ts';
 import { quorumDeadlocked } from './deadlock.ts';
@@ -13,13 +13,19 @@ import { isSettled, leftovers } from './standby.ts';
 
 const everyone = ({ victims, peers }: Cast): readonly FleetMember[] => [...victims, ...peers];
 
-/** The master makes the application's calls, because these scenarios never strike it. */
+/**
+ * Returns the instance that issues the workload's calls. This is the master, because these scenarios never make it a
+ * victim.
+ */
 const callerOf = ({ peers: [master] }: Cast): string => {
   if (master === undefined) throw new Error('the fleet is too small');
   return master.instanceId;
 };
 
-/** Ends the workloads on every host. A member that was killed refuses the connection, and has none left. */
+/**
+ * Ends the workloads on every host. Failures are ignored, because a killed member refuses the connection and has no
+ * workload left.
+ */
 const endWorkloads = async ({ region, faults }: Stage): Promise<void> => {
   await Promise.allSettled(region.instances.all().map(({ id }) => faults.endWorkloads(id)));
 };
@@ -28,9 +34,12 @@ const endWorkloads = async ({ region, faults }: Stage): Promise<void> => {
 const allReadable = ({ census: { unreachable } }: Played): readonly string[] =>
   unreachable.length === 0 ? [] : [`${unreachable.length} sessions could not be read at the end`];
 
-/** With four partition threads a member, one stuck thread leaves over 90 % of the reads working. */
+/** With four partition threads per member, one stuck thread leaves over 90 % of the reads working. */
 const FOUR_THREADS = '-XX:MaxMetaspaceSize=64m -Dhazelcast.operation.thread.count=4';
-/** The first owner is evicted within 36 s, and the second would be within 72 s. The rest is time for the page. */
+/**
+ * How long the call blocks. The key's first owner is evicted within 36 s, and a second owner would be evicted within 72
+ * s. The remainder allows time for the page.
+ */
 const POISON_MS = 90_000;
 
 const poisonCall: Scenario = {
@@ -48,7 +57,8 @@ const poisonCall: Scenario = {
   javaOptions: FOUR_THREADS,
   strike: async ({ faults }, cast) => await at(faults.poisonCall(callerOf(cast), cast.victim.address)),
   passes: { afterMs: POISON_MS, end: endWorkloads },
-  // Killing any member but the first owner counts as a wrong kill in every scenario (measure/evaluate-run.ts).
+  // Wrong kills need no check here: every scenario fails if a member other than the victim is killed
+  // (measure/evaluate-run.ts).
   expect: (played) => [
     // The blocked thread stalls all of its partitions, so the page may name any of them.
     ...paged(played.stage, /partition \d+/, /follows the data/),
@@ -118,7 +128,10 @@ const allStarved: Scenario = {
   ],
 };
 
-/** A member counts as slow after 30 s of late replies. The rest is time for the notification. */
+/**
+ * How long the key stays hot. A member counts as slow after 30 s of late replies, and the remainder allows time for the
+ * notification.
+ */
 const HOT_KEY_MS = 50_000;
 
 const hotKey: Scenario = {
@@ -144,10 +157,16 @@ const hotKey: Scenario = {
 
 /** The hosts are off for longer than the silence tolerance (10 s) and the confirmation of a lost quorum (10 s) together. */
 const HOSTS_OFF_MS = 25_000;
-/** The application then opens its ports later than the tolerance for a refused connection (5 s). */
+/**
+ * With this boot delay, the application opens its ports only after the tolerance for a refused connection (5 s) has
+ * ended.
+ */
 const APPLICATION_BOOT_MS = 10_000;
 
-/** EC2 shows a rebooting instance as running throughout. One that was terminated meanwhile stays off. */
+/**
+ * Powers a rebooting host back on, unless its instance was terminated meanwhile. EC2 shows an instance as running
+ * throughout a reboot.
+ */
 const powerOn = async ({ region, hypervisor }: Stage, instanceId: string): Promise<void> => {
   const instance = region.instances.find(instanceId);
   if (instance?.state !== 'running') return;

@@ -1,6 +1,6 @@
 /**
- * Network partitions between members or probers. Their reports about the unreachable members must not get a healthy
- * member evicted.
+ * Network partitions between members or probers. Reports that a member is unreachable must not cause the eviction of a
+ * healthy member.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NAMESPACES, type Zone } from '../run/interfaces.ts';
@@ -32,8 +32,8 @@ const mendZone = async (stage: Stage, cast: Cast, zone: Zone): Promise<void> => 
 };
 
 /**
- * TCP retransmits after 25 s and again after 51 s, so a link that is restored just before then is used again almost at
- * once.
+ * How long a link stays cut. TCP retransmits after 25 s and again after 51 s, so connections resume almost immediately
+ * on a link that is restored just before 51 s.
  */
 const CUT_MS = 48_000;
 
@@ -65,8 +65,8 @@ const onlyOneZoneSeen: Scenario = {
 
 const PAUSE_MS = 14_000;
 /**
- * With the pause, the cut lasts 30 s. The members' connections then stay stalled for 20 s more, although the zone is
- * reachable.
+ * How long the zone is isolated before the member pauses. Including the pause, the isolation lasts 30 s. The members'
+ * connections then stay stalled for another 20 s, although the zone is reachable again.
  */
 const CUT_FIRST_MS = 16_000;
 
@@ -106,10 +106,15 @@ const cutForAWhile = async ({ faults }: Stage, links: readonly (readonly [string
 };
 
 const FIVE = 5;
-/** Longer than the silence tolerance. */
+/**
+ * How long one member is unreachable before the victim hangs. This exceeds the tolerance for an unresponsive member.
+ */
 const UNREACHED_FIRST_MS = 14_000;
 
-/** The youngest member, which no prober reaches, and the one of its two witnesses whose link to it is cut. */
+/**
+ * Returns the youngest member, which no prober can reach, and the peer whose link to it is cut. That peer is one of the
+ * two that Quorate asks about the member.
+ */
 const unreachedOf = ({ peers }: Cast): readonly [FleetMember, FleetMember] => {
   const [witness, unreached] = [peers[0], peers.at(-1)];
   if (witness === undefined || unreached === undefined) throw new Error('the fleet is too small');
@@ -117,8 +122,8 @@ const unreachedOf = ({ peers }: Cast): readonly [FleetMember, FleetMember] => {
 };
 
 /**
- * Checks that only the victim was diagnosed as a zombie. The other member was still reachable by its peers at that
- * time.
+ * Checks that only the victim was diagnosed as a zombie, and that the member that no prober reaches was reported as
+ * reachable by its peers in the same tick.
  */
 const otherPeersAsked = (played: Played): readonly string[] => {
   const [{ instanceId }] = unreachedOf(played);
@@ -149,8 +154,8 @@ const witnessHangs: Scenario = {
 
 const HEARTBEAT_S = 30;
 /**
- * Members send heartbeats every second, so they drop each other 29 to 31 s after the cut. The third member must hang by
- * then.
+ * The time from the link cut until the third member hangs. Members send heartbeats every second, so the two partitioned
+ * members drop each other 29 to 31 s after the cut, and the hang must begin before that.
  */
 const HANGS_AFTER_MS = 27_000;
 
@@ -163,7 +168,7 @@ const splitHeldOpen: Scenario = {
     'for the hung member and cannot merge until it is gone. There is no quorum, but both are healthy and wait for the same member. ' +
     'Quorate must evict it, so that the two merge.',
   heartbeatS: HEARTBEAT_S,
-  // Members also search for lost partitions of their cluster at once, instead of after the default 2 to 5 min.
+  // The merge delays make members search for a split cluster every 10 s, instead of after the default 2 to 5 min.
   javaOptions: ['heartbeat.interval.seconds=1', 'merge.first.run.delay.seconds=10', 'merge.next.run.delay.seconds=10']
     .map((each) => `-Dhazelcast.${each}`)
     .join(' '),

@@ -1,4 +1,7 @@
-/** A deadlock takes the quorum for good. Quorate fails over, and keeps the old members until an operator retires them. */
+/**
+ * A deadlock causes a permanent loss of quorum. Quorate fails over, and keeps the old members until an operator retires
+ * them.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { STANDBY } from '../aws/world/world.ts';
 import { actionsOf } from '../run/stage/controller-actions.ts';
@@ -10,15 +13,24 @@ import { at, type Cast, type Played, type Scenario } from './scenario.ts';
 import { isSettled, moved } from './standby.ts';
 import { type } from './typed.ts';
 
-/** The default is 5 min. This is still longer than an ordinary failover waits (5 s of tolerance and 10 s of confirmation). */
+/**
+ * The scenario's `stallFailover`, shortened from the default of 5 min. It still exceeds the wait before an ordinary
+ * failover (5 s of tolerance and 10 s of confirmation).
+ */
 const STALL_FAILOVER_S = 30;
-/** An ordinary failover has scaled the old group in by this long after the switch. */
+/**
+ * How long the old members must keep running after the traffic switch. An ordinary failover would have scaled in the
+ * old group within this time.
+ */
 const KEPT_FOR_MS = 30_000;
 const POLL_EVERY_MS = 500;
 const RETIRE = /quorate retire/;
 const DESTRUCTIVE = ['kill', 'stop', 'fence', 'replace', 'terminate'];
 
-/** A process plays one run, so this holds what the operator of the current run found wrong. It is `null` until the operator is done. */
+/**
+ * The problems that the simulated operator found, or `null` until the operator is done. Module state is safe here,
+ * because each run has its own process.
+ */
 let found: readonly string[] | null = null;
 
 /** The old members that no longer run, or whose instances are leaving their group. */
@@ -72,7 +84,8 @@ export const quorumDeadlocked: Scenario = {
   logsOut: true,
   hasPager: true,
   stallFailoverS: STALL_FAILOVER_S,
-  // `quorate retire` returns when the old instances have drained and shut down.
+  // The deregistration delay is short, because `quorate retire` returns only when the old instances have drained and
+  // shut down.
   drainS: 10,
   cureCapMs: 420_000,
   isOver: (stage) => found !== null && isSettled(stage),

@@ -1,6 +1,7 @@
 /**
- * AWS takes healthy instances away, with a warning: Spot, a scale-in, an instance refresh. The members have Hazelcast's default shutdown
- * hook, which hands nothing over, so two members that stop together lose the sessions of which they hold both copies.
+ * AWS removes healthy instances with advance notice: a Spot interruption, a scale-in or an instance refresh. The
+ * members use Hazelcast's default shutdown hook, which does not migrate data, so two members that stop together lose
+ * the sessions of which they hold both copies.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { StartInstanceRefreshCommand, UpdateAutoScalingGroupCommand } from '@aws-sdk/client-auto-scaling';
@@ -43,7 +44,8 @@ const noMessage = ({ stage }: Played): readonly string[] => [
 ];
 
 /**
- * Counts the sessions that were opened after the notice, too.
+ * Checks that no user was logged out, no member was killed and nothing was left behind. Sessions that were opened after
+ * the notice count too.
  * @param broken an instance whose member never started, and which Quorate may evict
  */
 const nothingHarmed = (played: Played, broken?: string): readonly string[] => {
@@ -69,7 +71,10 @@ const ANNOUNCED = {
   hasPager: true,
 } as const;
 
-/** The notice, the time until Auto Scaling notices the termination, and a minute for the replacement. */
+/**
+ * The sum of the Spot notice period, the time until Auto Scaling notices the termination, and a minute for the
+ * replacement.
+ */
 const SPOT_CAP_MS = SPOT_NOTICE_MS + AWS_PACE.noticeMs + 60_000;
 
 const spotTwo: Scenario = {
@@ -97,7 +102,7 @@ const spotTwo: Scenario = {
 const SIZE_AFTER = 3;
 /** The shortest deregistration delay that `quorate audit` accepts. */
 const HANDOVER_DRAIN_S = 60;
-/** A wrong message about the departures would come within this time after them. */
+/** How long the run continues after the instances have left, to catch a wrong notification about them. */
 const AFTERWARDS_MS = 20_000;
 
 const scaleIn = (leaving: number, drainS: number) => {
@@ -116,7 +121,7 @@ const scaleIn = (leaving: number, drainS: number) => {
       const command = new UpdateAutoScalingGroupCommand({ AutoScalingGroupName: GROUP, ...size });
       return await at(region.clients.autoScaling.send(command));
     },
-    // The last member is left to Auto Scaling.
+    // Quorate stops all departing members but the last, which it leaves to Auto Scaling.
     expect: (played) => [
       ...nothingHarmed(played),
       ...noMessage(played),
@@ -146,7 +151,10 @@ const scaleInTwo: Scenario = {
     'its backups are in sync again before the other stops. No session may be lost, and no message is needed.',
 };
 
-/** With `--production` a member needs longer than this to join, so only Quorate keeps the refresh from going on without it. */
+/**
+ * The instance warmup of the refresh. With `--production`, a new member needs longer than this to join, so the refresh
+ * would continue too early unless Quorate suspends it.
+ */
 const WARMUP_S = 30;
 
 const startRefresh = async ({ region }: Stage): Promise<number> => {
@@ -197,7 +205,10 @@ const cancelCommand = ({ region }: Stage): string | undefined =>
 /** A refresh that is not suspended terminates the next instance within this time after the warm-up. */
 const PAST_WARMUP_MS = 10_000;
 
-/** Releases a version whose service cannot start. The operator who is paged reverts it, and runs the command of the page. */
+/**
+ * Releases a version whose service cannot start. The paged operator then reverts the release, and runs the command that
+ * the page gives.
+ */
 const releaseBroken: Scenario['strike'] = async (stage, { victim }) => {
   const { clients, instances } = stage.region;
   const old = instances.all();
@@ -230,7 +241,8 @@ const failingRefresh: Scenario = {
     'and lose all sessions. Quorate must suspend the refresh and page. An operator reverts the release and runs the command from the ' +
     'page. Quorate must then lift its suspension, and replace the failed instance.',
   chooseVictims: (stage) => nextToLeave(stage, 1),
-  // The failed instance is replaced when its startup grace ends, by default after 300 s.
+  // The failed instance is replaced when its startup grace period ends, so the scenario shortens that period from the
+  // default of 300 s.
   fleetFields: { policy: { startupGrace: '60s' } },
   strike: releaseBroken,
   isOver: (stage) => refreshEnds(stage, 'Cancelled'),

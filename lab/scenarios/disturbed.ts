@@ -16,7 +16,10 @@ const oneOfEach = (played: Played): readonly string[] => [
   ...once('replaced by a newcomer', played.launched.length),
 ];
 
-/** For faults that are aimed at the eviction's own deregistration, which an early drain would use up. */
+/**
+ * Turns off the early deregistration of an unhealthy member. That call would otherwise consume the API fault that is
+ * meant for the eviction's own deregistration.
+ */
 const WITHOUT_EARLY_DRAIN = { policy: { deregisterAfter: 'off' } };
 
 const lostReplies: Scenario = {
@@ -99,7 +102,10 @@ const twoControllers: Scenario = {
   ],
 };
 
-/** The restart is delayed, because the schedule does not know that its controller has died. */
+/**
+ * The delay before the next controller starts. The start is not immediate, because the schedule does not know that the
+ * controller has died.
+ */
 const WAKE_AFTER_DEATH_MS = 2_000;
 
 const controllerDies: Scenario = {
@@ -125,7 +131,7 @@ const controllerDies: Scenario = {
       faults.add({ ...KILL, kind: 'lost-reply', count: 1, onHit: die });
       die();
     };
-    // The first of these calls is rejected and never takes effect in AWS.
+    // The first `DeregisterTargets` call is rejected and never takes effect in AWS.
     faults.add({ kind: 'error', action: 'DeregisterTargets', count: 1, onHit: dieAtKill });
     await Promise.resolve();
   },
@@ -156,7 +162,8 @@ const refreshUnderWay: Scenario = {
     'An instance refresh has replaced the first instance and is waiting before the next when a member hangs. The member blocks the ' +
     'others, so Quorate must kill it. Its instance must be left to the refresh, because concurrent replacements would remove too many. ' +
     'The refresh replaces it when it continues.',
-  // A refresh waits until each instance has drained, which by default takes three times five minutes.
+  // The deregistration delay is short, because a refresh waits for each of the three instances to drain, which takes
+  // five minutes each by default.
   drainS: 10,
   prelude: async (stage) => {
     const { autoScaling } = stage.region.clients;

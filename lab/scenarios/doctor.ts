@@ -1,4 +1,7 @@
-/** `quorate doctor` on a fleet under load: it names planted mistakes, its fixes work, and it harms nothing. */
+/**
+ * Runs `quorate doctor` on a fleet under load. Doctor must report the injected misconfigurations, its fixes must work,
+ * and it must cause no harm.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
@@ -42,7 +45,7 @@ const plantAndFix = async (stage: Stage): Promise<void> => {
   await interrupt(stage);
 };
 
-/** Kills the command while the listener has doctor's rule. */
+/** Starts `quorate doctor`, and kills it while its temporary rule exists on the listener. */
 const interrupt = async ({ region }: Stage): Promise<void> => {
   const created = (): number => region.journal.find({ action: 'CreateRule' }).length;
   const before = created();
@@ -56,7 +59,7 @@ const interrupt = async ({ region }: Stage): Promise<void> => {
 };
 
 const leftOnHosts = async ({ stage, victim, peers }: Played): Promise<readonly string[]> => {
-  // The lab's hosts have an empty /var/lib/quorate from the start.
+  // The lab's hosts start with an empty /var/lib/quorate, so only the folder's contents count as left behind.
   const script = 'ls -d /run/quorate* /var/lib/quorate?* 2>/dev/null; ls -A /var/lib/quorate; true';
   const listed = [victim, ...peers].map(async ({ instanceId }) => {
     const { stdout } = await stage.hypervisor.run(instanceId, script, {}, AbortSignal.timeout(GOAL_MS));
@@ -75,7 +78,7 @@ export const doctorFindsMistakes: Scenario = {
   removesItself: false,
   strikes: 'none',
   standby: {},
-  // The verification rule counts as an action, so `mustSpare` does not fit.
+  // `mustSpare` forbids every action, so it cannot be used here: doctor's temporary listener rule counts as an action.
   mayStay: true,
   mustNotFail: true,
   serves: true,

@@ -1,4 +1,4 @@
-/** The schedule is down and no watcher runs, so an alarm or an operator starts the control loop. */
+/** The schedule is down and no control loop is running, so an alarm or an operator command starts the loop. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Stage } from '../run/stage/stage.ts';
 import { commandsOfKind, EVICTION_STEPS, functionOf, kills, once, type Step, soon, wake } from './evidence.ts';
@@ -7,10 +7,13 @@ import type { Cast, Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';
 import { answered, answersOf, takenBy, watches } from './who-acted.ts';
 
-/** The last watcher's lease (12 s) plus a second for clock skew. Until then the fleet appears to be watched. */
+/**
+ * Exceeds the killed controller's lease (12 s) plus a second for clock skew. The fleet appears to be monitored until
+ * the lease expires.
+ */
 const LEASE_MS = 14_000;
 
-/** Pauses the scheduler and kills the running watcher. */
+/** Pauses the scheduler, kills the running controller, and waits for its lease to expire. */
 const silence = async (stage: Stage): Promise<void> => {
   const { schedules, lambda } = stage.region;
   schedules.setPaused(true);
@@ -24,9 +27,12 @@ const endSilence = (stage: Stage): void => {
   wake(stage);
 };
 
-/** The alarm fires after three minutes without a heartbeat, wherever in that period the fault began. */
+/**
+ * The time from the fault until the alarm fires. The real alarm fires after three minutes without a controller
+ * heartbeat, and a fault can begin at any point in that period.
+ */
 const ALARM_AFTER_MS = 5_000;
-/** When the alarm fires again, the fleet is already being watched. */
+/** The time until the alarm fires a second time. By then, the first invocation is already monitoring the fleet. */
 const ALARM_AGAIN_AFTER_MS = 5_000;
 
 const ring = async ({ region: { alarms } }: Stage): Promise<void> => {

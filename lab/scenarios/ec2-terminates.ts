@@ -1,4 +1,7 @@
-/** EC2 ends instances, as after a Spot interruption. Auto Scaling lists them as in service until it notices, two minutes later. */
+/**
+ * EC2 terminates instances, as after a Spot interruption. Auto Scaling lists them as in service until it notices, two
+ * minutes later.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TerminateInstancesCommand } from '@aws-sdk/client-ec2';
 import { actionsOf } from '../run/stage/controller-actions.ts';
@@ -19,7 +22,10 @@ const beganWithin = (what: string, afterMs: number | undefined, limitMs: number)
   return [`${what} ${when}, expected within ${limitMs / 1_000} s`];
 };
 
-/** Silence is tolerated for 10 s and a lost quorum is confirmed for 10 s. The rest is time for the shutdown and for EC2's report. */
+/**
+ * The deadline for the failover to begin. Quorate tolerates unresponsive members for 10 s and confirms a lost quorum
+ * for 10 s. The remainder allows for the shutdown and for EC2 to report it.
+ */
 const FAILOVER_WITHIN_MS = 30_000;
 
 const failedOverInTime = ({ stage, faultAtMs }: Played): readonly string[] => {
@@ -42,11 +48,20 @@ export const ec2Terminates: Scenario = {
   expect: (played) => [...failedOverInTime(played), ...moved(played)],
 };
 
-/** Auto Scaling alone launches after 132 s: 120 s to notice, and 12 s to act (aws/pace.ts). */
+/**
+ * The deadline for launching the replacement. Without Quorate, Auto Scaling launches it after 132 s: 120 s to notice,
+ * and 12 s to act (aws/pace.ts).
+ */
 const LAUNCH_WITHIN_MS = 140_000;
-/** The database is down for longer than that, so that Quorate has no reason to resume the health checks before. */
+/**
+ * The database stays down beyond `LAUNCH_WITHIN_MS`, so that its recovery cannot be what makes Quorate resume the
+ * health checks.
+ */
 const DATABASE_DOWN_MS = 150_000;
-/** A run without Quorate has no suspension to wait for, and continues after this long. */
+/**
+ * How long the scenario waits for Quorate to suspend the health checks. A run without Quorate continues after this
+ * time.
+ */
 const SUSPENDED_WITHIN_MS = 15_000;
 const POLL_EVERY_MS = 200;
 

@@ -1,4 +1,7 @@
-/** What expectations can inspect after a run, and helpers that describe unmet expectations. */
+/**
+ * Helpers for the scenarios' expectations. They inspect a finished run, and return a description of each expectation
+ * that was not met.
+ */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TerminateInstancesCommand } from '@aws-sdk/client-ec2';
@@ -45,7 +48,9 @@ export const wake = ({ region }: Stage): void => {
   for (const name of everyMinute) region.schedules.fire(name);
 };
 
-/** See `awakeOf` in infra/stack/fleets.cjs. */
+/**
+ * Whether this is a daily schedule that keeps a rarely used function active. See `awakeOf` in infra/stack/fleets.cjs.
+ */
 export const isDaily = (schedule: string): boolean => schedule.includes('Awake');
 
 /** Starts a background task, which ends with the run. */
@@ -85,19 +90,26 @@ export const fenced = (played: Played): readonly string[] => {
   ];
 };
 
-/** Lists fences of every kind: routes, rules and tables. Not all hosts have all tools. */
+/**
+ * A script that lists fences of every kind: prohibit routes, iptables rules and nftables tables. Errors are ignored,
+ * because not every host has every tool.
+ */
 const FENCES = `ip route show type prohibit
   iptables -S OUTPUT 2>/dev/null | grep quorate
   nft list tables 2>/dev/null | grep quorate
   true`;
 
-/** Fences are lifted after recovery. SSM dispatches and reports within 3 s, and a lost command is retried. */
+/**
+ * How long Quorate may take to lift its fences after recovery. SSM dispatches a command and reports the result within 3
+ * s, and a lost command is retried.
+ */
 const LIFT_DEADLINE_MS = 20_000;
 const POLL_EVERY_MS = 500;
 
 /**
- * Checks from outside the hosts that no fence remains in a network namespace. A fence stays until the victim's instance
- * is terminated. Auto Scaling first drains it for five minutes, so this terminates it as an impatient operator would.
+ * Checks that no fence remains in any peer's network namespace. A fence stays until the victim's instance is
+ * terminated, and Auto Scaling first drains the instance for five minutes. This function therefore terminates the
+ * instance directly.
  */
 export const noFenceLeft = async ({ stage, victims, peers }: Played): Promise<readonly string[]> => {
   const InstanceIds = victims.map(({ instanceId }) => instanceId);
@@ -128,7 +140,7 @@ export const DEREGISTRATION_ACTIONS: readonly string[] = [
   'markHealthy',
 ];
 
-/** Quorate took no other kind of action than these, and no instance was launched. */
+/** Checks that Quorate took only these kinds of action, and that no instance was launched. */
 export const onlyActions = ({ stage, launched }: Played, kinds: readonly string[]): readonly string[] => [
   ...actionsOf(stage.region.journal.find())
     .filter(({ kind }) => !kinds.includes(kind))
@@ -139,7 +151,10 @@ export const onlyActions = ({ stage, launched }: Played, kinds: readonly string[
 export const once = (what: string, times: number): readonly string[] =>
   times === 1 ? [] : [`the victim was ${what} ${times} times, not once`];
 
-/** @param wrong the text that follows each name for which `holds` is false */
+/**
+ * Returns one problem for each name for which `holds` is false.
+ * @param wrong the text that follows the name in the problem's description
+ */
 export const each = (names: readonly string[], holds: (name: string) => boolean, wrong: string): readonly string[] =>
   names.filter((name) => !holds(name)).map((name) => `${name} ${wrong}`);
 

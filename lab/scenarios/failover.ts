@@ -35,7 +35,7 @@ const standbyJoinsTheOldCluster: Scenario = {
   // The master is spared, because a new member cannot join a hung master.
   strikes: 'member',
   standby: { userData: { CLUSTER_NAME: CLUSTER, DISCOVER_GROUP: GROUP } },
-  // Each of the members that joined is drained before the next one leaves.
+  // The deregistration delay is short, because the standby members that joined are drained and removed one at a time.
   drainS: 10,
   cureCapMs: LONG_CAP_MS,
   expect: (played) => [
@@ -44,7 +44,10 @@ const standbyJoinsTheOldCluster: Scenario = {
   ],
 };
 
-/** After the tolerance, the confirmation and Auto Scaling's 15 s, before the new members have booted and the sessions are copied. */
+/**
+ * The old members recover in the middle of the failover: after the tolerance, the confirmation of the lost quorum and
+ * Auto Scaling's 15 s launch delay, but before the new members have booted and the sessions are copied.
+ */
 const RECOVERS_AFTER_MS = 42_000;
 
 const oldClusterRecovers: Scenario = {
@@ -69,19 +72,25 @@ const oldClusterRecovers: Scenario = {
   ],
 };
 
-/** The restart is delayed, because the schedule does not know that its controller has died. */
+/**
+ * The delay before the next controller starts. The start is not immediate, because the schedule does not know that the
+ * controller has died.
+ */
 const WAKE_AFTER_DEATH_MS = 2_000;
 
-/** The event that announces a phase. By then the phase is recorded, but none of its actions has run. */
+/**
+ * Matches the event that announces a failover phase. When the event is sent, the phase is recorded but none of its
+ * actions has run.
+ */
 const begins = (phase: string): Step => ({
   action: 'PutEvents',
   about: new RegExp(String.raw`\\"phase\\":\\"${phase}\\",\\"act\\":null`),
 });
 
 /**
- * The controller is killed at each of these steps. A mutating call is executed, but its response is lost. `form`,
- * `isolate`, `level` and `verify` are not announced if their conditions already hold, because the work they depend on
- * is done earlier.
+ * The controller is killed at each of these steps: the API call takes effect, but its response is lost. The phases
+ * `form`, `isolate`, `level` and `verify` have no step here. Their work is done earlier, and they are not announced if
+ * their conditions already hold.
  */
 const STEPS: Readonly<Record<string, Step>> = {
   launch: { action: 'UpdateAutoScalingGroup', about: new RegExp(`"${STANDBY}"`) },
@@ -206,8 +215,8 @@ export const plannedSwitchover: Scenario = {
   countsCopies: true,
   load: { users: 200, perSecond: 200 },
   mustNotFail: true,
-  // No member fails. The old group itself is checked for being empty, because its members may not have seen the last
-  // one leave.
+  // No member fails. The run checks that the old group is empty instead of reading member lists, because no old member
+  // may remain to see the last one leave.
   mayStay: true,
   cureCapMs: LONG_CAP_MS,
   isOver: (stage) => stage.routing.now() === STANDBY && leftovers(stage).length === 0,
@@ -216,7 +225,7 @@ export const plannedSwitchover: Scenario = {
 };
 
 const SWITCHED_WITHIN_MS = 240_000;
-/** Users have written to the new group by then. */
+/** The time from the traffic switch until the abort. It is long enough for users to write to the new cluster. */
 const ABORTED_AFTER_MS = 3_000;
 
 const abortAfterSwitch: Scenario = {
@@ -246,7 +255,8 @@ const wasElsewhere = ({ region }: Stage): boolean =>
     .length >= 2;
 
 /**
- * Covers the first tick after replication is invoked, a cold start, and the controller's wait before it reports that.
+ * The time from the invocation of session replication until the abort. It covers the next tick, a cold start, and the
+ * controller's wait before it reports that replication is silent.
  */
 const MUTE_FOR_MS = 60_000;
 const ABORT_WITHIN_MS = 240_000;

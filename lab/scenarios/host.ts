@@ -28,13 +28,17 @@ const hostVanishes: Scenario = {
     ...fenced(played),
     ...(await noFenceLeft(played)),
   ],
-  // Its peers drop it at about the end of the tolerance, which is not Quorate's eviction.
+  // With `--tuned`, the peers drop the victim at about the end of the tolerance. That removal must not count as an
+  // eviction by Quorate.
   whenTuned: { removesItself: true },
 };
 
-/** Two minutes until Auto Scaling notices, and a boot. */
+/** Covers the two minutes until Auto Scaling notices the termination, and the boot of the replacement. */
 const NOTICED_CAP_MS = 240_000;
-/** The two minutes, 15 s until Auto Scaling launches, and another 15 s for the remaining steps. */
+/**
+ * The recovery goal: two minutes until Auto Scaling notices the termination, 15 s until it launches a replacement, and
+ * 15 s for the remaining steps.
+ */
 const NOTICED_GOAL_MS = 150_000;
 
 const ghost: Scenario = {
@@ -63,7 +67,7 @@ const ghost: Scenario = {
   ],
 };
 
-/** An instance in standby is drained before it can be terminated. */
+/** The deregistration delay is short, because an instance in Standby must drain before it can be terminated. */
 const DRAIN_S = 10;
 const RETIRES_IN_MS = 14 * 24 * 3_600_000;
 
@@ -99,7 +103,10 @@ const retiringInstance: Scenario = {
   ],
 };
 
-/** The memory trend is trusted after four minutes of growth, and the replacement takes one minute. */
+/**
+ * The time until Metaspace is full. Quorate trusts a memory trend after four minutes of growth, and the replacement
+ * takes one minute.
+ */
 const FULL_AFTER_S = 480;
 const leakingMember: Scenario = {
   name: 'leaking-member',
@@ -122,7 +129,10 @@ const leakingMember: Scenario = {
   ],
 };
 
-/** Members never leak at the same rate: they started at different times and serve different users. */
+/**
+ * The time until each member's Metaspace is full. The times differ, because real members start at different times and
+ * serve different users.
+ */
 const ALL_FULL_AFTER_S = [FULL_AFTER_S, 620, 760];
 
 const leakingRelease: Scenario = {

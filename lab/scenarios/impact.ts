@@ -1,4 +1,6 @@
-/** Users suffer, but evicting a member would not help. Quorate must measure the impact and report it. */
+/**
+ * Faults that affect users, but that evicting a member would not fix. Quorate must measure the impact and report it.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RunInstancesCommand } from '@aws-sdk/client-ec2';
 import { CLUSTER, changeUserData, GROUP } from '../aws/world/world.ts';
@@ -16,7 +18,7 @@ import { isSettled } from './standby.ts';
 const THREE = 3;
 const JOINED_WITHIN_MS = 120_000;
 const POLL_EVERY_MS = 200;
-/** The longest fault below, and the time until its incident is closed. */
+/** Covers the longest fault in this file, plus the time until its incident is closed. */
 const CURE_CAP_MS = 300_000;
 
 const untilOutsiderIsListed = async (stage: Stage): Promise<void> => {
@@ -47,7 +49,10 @@ const outsiderOf = ({ region }: Stage): { readonly id: string; readonly address:
   return outsider;
 };
 
-/** Afterwards the outsider holds all data, and is the oldest member. */
+/**
+ * Restarts the group's members as lite members, which hold no data. The member outside the group then holds all data,
+ * and is the oldest member.
+ */
 const restartAsLite = async (stage: Stage): Promise<void> => {
   const script = 'echo LITE_MEMBER=on >>/run/lab/environment; systemctl restart api-server';
   const inGroup = stage.region.instances.all().filter(({ group }) => group === GROUP);
@@ -57,7 +62,7 @@ const restartAsLite = async (stage: Stage): Promise<void> => {
   await untilOutsiderIsListed(stage);
 };
 
-/** The users' judge requires a page after 60 s. */
+/** The outage lasts longer than 60 s, after which the checks in lab/user-judge require a page. */
 const OUTAGE_MS = 70_000;
 
 const liteMembers: Scenario = {
@@ -126,7 +131,7 @@ const protectedSessions: Scenario = {
   removesItself: false,
   strikes: 'member',
   hasPager: true,
-  // The fleets file names session maps only beside a standby group.
+  // The scenario needs a standby group, because the fleets file names session maps only for a fleet that has one.
   standby: {},
   javaOptions: `-XX:MaxMetaspaceSize=64m -Dlab.minimumClusterSize=${THREE}`,
   cureCapMs: CURE_CAP_MS,

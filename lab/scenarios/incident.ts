@@ -5,7 +5,7 @@ import { FENCE_GOAL_MS, KILL_GOAL_MS, type Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';
 
 const HEARTBEAT_S = 300;
-/** The heartbeat timeout, plus a minute for the aftermath. */
+/** How long a run without Quorate lasts: the heartbeat timeout, plus a minute to observe what follows. */
 const OFF_CAP_S = 360;
 
 const theIncident: Scenario = {

@@ -1,4 +1,4 @@
-/** What a planted mistake is, and where it is planted. */
+/** Types for the misconfigurations that the lab injects to test `quorate doctor`. */
 import { CloudWatchClient } from '@aws-sdk/client-cloudwatch';
 import { IAMClient } from '@aws-sdk/client-iam';
 import { LambdaClient } from '@aws-sdk/client-lambda';
@@ -16,7 +16,7 @@ export interface Site {
   readonly world: World;
   /** The prefix of the deployment's resource names. */
   readonly prefix: string;
-  /** A folder for changed copies of the functions. */
+  /** A folder for modified copies of the functions' code. */
   readonly folder: string;
 }
 
@@ -24,9 +24,13 @@ type Undo = () => Promise<unknown>;
 
 export interface Mistake {
   readonly name: string;
-  /** The checks that must fail, or be left open with a fix, as `capability/id`. */
+  /** The doctor checks, as `capability/id`, that must either fail or be reported as undecided with a fix. */
   readonly fails: readonly string[];
-  /** @returns the manual fix that doctor's text describes; nothing if the printed commands are the fix */
+  /**
+   * Injects the misconfiguration.
+   * @returns a function that applies the manual fix that doctor describes. Any other value is ignored, and means that
+   *   the commands that doctor prints are the fix.
+   */
   readonly plant: (site: Site) => Promise<Undo | object | undefined>;
 }
 

@@ -1,4 +1,7 @@
-/** Mistakes that no probe and no running member shows: in the stack, in what the group would launch, and in what blocks an eviction. */
+/**
+ * Misconfigurations that neither a probe nor a running member reveals: in the stack, in the instances that the group
+ * would launch, and in settings that block an eviction.
+ */
 import { CreateOrUpdateTagsCommand, PutLifecycleHookCommand } from '@aws-sdk/client-auto-scaling';
 import { DisableAlarmActionsCommand } from '@aws-sdk/client-cloudwatch';
 import {
@@ -15,7 +18,7 @@ import { GetScheduleCommand, UpdateScheduleCommand } from '@aws-sdk/client-sched
 import { GROUP, STANDBY } from '../aws/world/world.ts';
 import { clientsOf, instanceOf, type Mistake, type Site } from './mistake.ts';
 
-/** The name that the lab gives a resource of a template that it deploys at once. */
+/** Returns the physical name that the lab gives to a template resource when it deploys the template directly. */
 const nameOf = (logicalId: string): string => `lab-${logicalId}`;
 
 const disabledRule = (id: string): Mistake => ({
@@ -87,7 +90,7 @@ export const IN_STACK: readonly Mistake[] = [
   },
 ];
 
-/** For a deployment with Slack and PagerDuty. */
+/** Misconfigurations that apply to a deployment with Slack and PagerDuty. */
 export const IN_CHANNELS: readonly Mistake[] = [
   disabledRule('SlackRule'),
   disabledRule('PagerDutyRule'),
@@ -102,7 +105,9 @@ export const IN_CHANNELS: readonly Mistake[] = [
   },
 ];
 
-/** Adds a version that differs from the first one by `change`. The groups launch the latest. */
+/**
+ * Adds a launch template version that differs from the first version by `change`. The groups launch the latest version.
+ */
 const changeTemplate = async (
   { region: { clients } }: Site,
   LaunchTemplateName: string,

@@ -1,4 +1,7 @@
-/** Mistakes in a setup that `quorate doctor` must name. Each is undone by the commands that doctor prints, or as its text says. */
+/**
+ * Misconfigurations that `quorate doctor` must report. Each is fixed by the commands that doctor prints, or by the
+ * manual steps that it describes.
+ */
 import { cpSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import {
@@ -55,7 +58,7 @@ const deny =
     return async () => await iam.send(new DeleteRolePolicyCommand(policy));
   };
 
-/** Gives functions another fleets file, as a deploy does. */
+/** Replaces the fleets file of the given functions with an edited copy, as a deployment would. */
 const misconfigure =
   (functions: readonly string[], right: RegExp, wrong: string): Mistake['plant'] =>
   async ({ region: { lambda }, prefix, folder }) => {
@@ -86,7 +89,10 @@ export const NO_SUBSCRIBER: Mistake = {
   plant: async () => undefined,
 };
 
-/** Mistakes in AWS, which need no real members. Those of one round are planted together. */
+/**
+ * Misconfigurations of AWS resources, which can be detected without real members. Each inner list is one round, whose
+ * entries are injected together.
+ */
 export const IN_AWS: readonly (readonly Mistake[])[] = [
   [
     NO_SUBSCRIBER,
@@ -197,11 +203,12 @@ export const IN_AWS: readonly (readonly Mistake[])[] = [
       },
     },
   ],
-  // The next instance is compared with the running members, so their own network must be right in this round.
+  // Doctor compares the instance that would launch next with the running members, so this round must not misconfigure
+  // the members' own network.
   IN_LAUNCH,
 ];
 
-/** Mistakes that only show with real members behind a packet filter. */
+/** Misconfigurations that can be detected only with real members behind a packet filter. */
 export const IN_NETWORK: readonly (readonly Mistake[])[] = [
   [
     {
@@ -262,8 +269,8 @@ export const failuresIn = ({ capabilities }: Examined) =>
   );
 
 /**
- * Plants mistakes, runs doctor, and applies its fixes. The next run shows whether they worked.
- * @returns what doctor overlooked or named wrongly, in words
+ * Injects misconfigurations, runs doctor, and applies its fixes. The next run of doctor shows whether the fixes worked.
+ * @returns a description of each problem that doctor missed or reported wrongly
  */
 export const playRound = async (
   site: Site,

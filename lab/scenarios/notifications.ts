@@ -25,11 +25,11 @@ const oneStates = (what: string, texts: readonly string[], facts: readonly RegEx
     ? []
     : [`none of ${texts.length} ${what} says ${facts.map(({ source }) => source).join(' and ')}`];
 
-/** One page states all of these facts. */
+/** Checks that a single page states all of these facts. */
 export const paged = (inboxes: Inboxes, ...facts: readonly RegExp[]): readonly string[] =>
   oneStates('pages', pagesOf(inboxes), facts);
 
-/** One mail states all of these facts. */
+/** Checks that a single email states all of these facts. */
 export const mailed = ({ region }: Inboxes, ...facts: readonly RegExp[]): readonly string[] =>
   oneStates(
     'mails',

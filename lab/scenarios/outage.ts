@@ -6,7 +6,7 @@ import { at, type Played, type Scenario } from './scenario.ts';
 import { isResumed } from './single-node.ts';
 import { leftovers } from './standby.ts';
 
-/** Twice the time until operators are notified. */
+/** The outage lasts twice as long as Quorate waits before it notifies operators. */
 const OUTAGE_MS = 60_000;
 
 /** Checks that Quorate only changed Auto Scaling's health checks, and has restored them. */

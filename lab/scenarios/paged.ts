@@ -1,4 +1,6 @@
-/** What operators are notified of and how often (the topic's mails), and what the CLI prints for them. */
+/**
+ * Scenarios that check which emails operators get from the SNS topic, how many they get, and what the CLI then prints.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CreateOrUpdateTagsCommand } from '@aws-sdk/client-auto-scaling';
 import { SendCommandCommand } from '@aws-sdk/client-ssm';
@@ -31,7 +33,10 @@ export const mailedInOrder = ({ stage }: Played, ...subjects: readonly RegExp[])
 
 const POLL_EVERY_MS = 500;
 
-/** The notification that requests fail names no remedy, so an operator waits for the next message. */
+/**
+ * Waits for a notification other than "requests are failing". That message names no remedy, so an operator would wait
+ * for the next one.
+ */
 const untilPaged = async (stage: Stage): Promise<void> => {
   while (incidentSubjectsOf(stage).every((subject) => subject.endsWith(': requests are failing')))
     await sleep(POLL_EVERY_MS);
@@ -58,7 +63,7 @@ const askAll = async ({ victim, peers: [peer] }: Cast): Promise<readonly Typed[]
   return typed;
 };
 
-/** The commands typed in this run. Each process plays one run. */
+/** The CLI commands that this run has executed. Module state is safe here, because each run has its own process. */
 const typed: Typed[] = [];
 let isAsked = false;
 
@@ -136,7 +141,10 @@ const pagedLoss: Scenario = {
 };
 
 const HELD = /^held still: /m;
-/** The result is the time of the fault. If it is late, a kill after the full tolerance counts as too early. */
+/**
+ * The poll interval is short, because the poll determines the recorded time of the fault. If that time is late, a kill
+ * after the full tolerance appears to be too early.
+ */
 const HELD_POLL_MS = 5;
 
 /** @returns when the host paused the member, in ms since the epoch */
@@ -148,7 +156,10 @@ const untilHeld = async ({ region }: Stage): Promise<number> => {
 };
 
 const HUNG_MS = 60_000;
-/** Pauses a member as `quorate rehearse` does, but with no caller left when the time is up. */
+/**
+ * Pauses a member with the SSM document that `quorate rehearse` uses. No caller remains to resume the member, so the
+ * host must do that itself.
+ */
 const pauseMember = async (stage: Stage, { instanceId }: FleetMember, forMs: number): Promise<number> => {
   const [DocumentName = ''] = documentsOf(stage, 'hang-member');
   const order = {
@@ -197,7 +208,9 @@ const pagedShadow: Scenario = {
   ],
 };
 
-/** Sets the tag of a staging fleet on the group and on each instance, including future ones. */
+/**
+ * Sets the tag that allows rehearsals (`quorate:rehearsal`) on the group and on each instance, including future ones.
+ */
 const tagForRehearsal = async ({ region }: Stage): Promise<void> => {
   const Tags = [
     {
@@ -211,7 +224,10 @@ const tagForRehearsal = async ({ region }: Stage): Promise<void> => {
   await region.clients.autoScaling.send(new CreateOrUpdateTagsCommand({ Tags }));
 };
 
-/** Quorate times only a boot that it has seen under way, and the lab's hosts boot between two of its inventory reads. */
+/**
+ * Slows the boot so that Quorate can measure it. Quorate times only a boot that it has seen in progress, and the lab's
+ * hosts would otherwise boot between two inventory reads.
+ */
 const BOOT_DELAY_MS = 10_000;
 
 const rehearsal: Scenario = {

@@ -21,7 +21,10 @@ export const command = async (stage: Stage, request: Request): Promise<string> =
   return payload;
 };
 
-/** A response arrives within 25 s, but the final outcome only when the instance has drained. */
+/**
+ * How often a command is sent at most. Each response arrives within 25 s, but the final outcome is known only when the
+ * instance has drained.
+ */
 const ASKED_MAX = 16;
 const ASK_AGAIN_MS = 500;
 
@@ -35,5 +38,5 @@ export const commandUntilDone = async (stage: Stage, request: Request): Promise<
   }
 };
 
-/** The command has started, or is not decided yet because the machine is busy. */
+/** Matches the response to a command that has started, or that is still undecided because the machine is busy. */
 export const UNDER_WAY = /"answer":"accepted"|"why":"unknown"/;

@@ -21,8 +21,9 @@ const MAJORITY_OF_THREE = 2;
 const FAILOVER_CAP_MS = 240_000;
 
 /**
- * Two of three members hang, including the master. The remaining member holds two thirds of the sessions. No recovery
- * time is set here, because it differs when there is a second fault or no user has to be moved.
+ * Two of three members hang, including the master. The remaining member holds two thirds of the sessions. This base
+ * scenario sets no recovery goal, because the goal differs in variants that have a second fault or need no traffic
+ * switch.
  */
 export const quorumLoss: Scenario = {
   name: 'quorum-loss',
@@ -141,14 +142,14 @@ export const totalLoss: Scenario = {
   removesItself: true,
   replaces: true,
   victims: THREE,
-  // No member is left whose list could show that the victims are gone.
+  // The victims' removal cannot be checked, because no surviving member has a member list that could show it.
   mayStay: true,
   strike: async ({ faults }, { victims }) => await at(all(victims, (id) => faults.killProcess(id))),
 };
 
 /**
- * Longer than the baselines' grace period (controllers.ts) plus the health checks after it. In the incident a boot took
- * minutes, and Auto Scaling interrupted each one.
+ * This boot time exceeds the baselines' grace period (controllers.ts) plus the health checks that follow it. In the
+ * original incident, each boot took minutes and Auto Scaling interrupted it.
  */
 const SLOW_BOOT_MS = 80_000;
 const SLOW_CAP_MS = 360_000;
@@ -194,7 +195,7 @@ const rebuild: Scenario = {
   ],
 };
 
-/** The same for a fleet without a standby group. */
+/** Slows all future boots in a fleet that has no standby group. */
 const slowBootsHere = async ({ region }: Stage): Promise<void> => {
   const slow = { BOOT_DELAY_MS: String(SLOW_BOOT_MS) };
   await changeUserData(region.clients, GROUP, {
@@ -204,7 +205,10 @@ const slowBootsHere = async ({ region }: Stage): Promise<void> => {
   });
 };
 
-/** Without suspended health checks, all three instances were gone 25 s after Auto Scaling was resumed. */
+/**
+ * How long the run continues after Auto Scaling is resumed. In a run in which the health checks were not suspended, all
+ * three instances were terminated within 25 s of that point.
+ */
 const AFTERMATH_MS = 60_000;
 
 const isLongResumed = ({ region }: Stage): boolean => {

@@ -3,12 +3,16 @@ import { soon } from './evidence.ts';
 import type { Scenario } from './scenario.ts';
 
 /**
- * The heap never grows and Metaspace is ample, so that no full collection runs but the one that is asked for. Only pages in use take
- * memory. Every young collection promotes all that is alive, which LiveData.java relies on. The GC log goes to the host's log.
+ * The heap has a fixed size and Metaspace is ample, so the only full collection is the one that the scenario requests.
+ * Only the heap pages in use take up memory. Every young collection promotes all live objects, which LiveData.java
+ * relies on. The GC log goes to the host's log.
  */
 const LARGE_HEAP =
   '-Xms6g -Xmx6g -Xmn48m -XX:MaxTenuringThreshold=0 -XX:MetaspaceSize=160m -XX:MaxMetaspaceSize=160m -Xlog:gc';
-/** A pause that is further than this share from the wanted one does not test what the scenario says. */
+/**
+ * The fraction by which the measured pause may differ from the intended one. With a larger difference, the run does not
+ * test what the scenario describes.
+ */
 const PAUSE_TOLERANCE = 0.4;
 
 /** One member runs a full collection of about `pauseMs`, which the result reports as `gcPauseMs`. */
@@ -42,7 +46,10 @@ export const fullCollection = (pauseMs: number): Omit<Scenario, 'name' | 'title'
   };
 };
 
-/** Longer than the tolerance of a wrong answer (5 s), and shorter than that of silence (10 s). */
+/**
+ * The pause is longer than the tolerance for an error response (5 s), and shorter than the tolerance for an
+ * unresponsive member (10 s).
+ */
 const PAUSE_MS = 6_000;
 
 export const realGc: Scenario = {

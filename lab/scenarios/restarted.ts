@@ -1,4 +1,4 @@
-/** Quorate starts a member again on its own host, and replaces the instance only if that does not last. */
+/** Quorate restarts a member on its own host, and replaces the instance only if the member fails again. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { actionsOf, wasStarted } from '../run/stage/controller-actions.ts';
 import { isFullyHealthy, type Stage } from '../run/stage/stage.ts';

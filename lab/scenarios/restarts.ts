@@ -57,7 +57,7 @@ const restartedMember: Scenario = {
 };
 
 const THREE = 3;
-/** Twice the tolerance for an error response. */
+/** The boot delay is twice the tolerance for an error response. */
 const ROLLING_BOOT_MS = 10_000;
 const BACK_WITHIN_MS = 120_000;
 /** Time for the other members to re-replicate the restarted member's data. */
@@ -93,7 +93,7 @@ const rollingRestart: Scenario = {
   passes: { afterMs: ROLLING_BOOT_MS, end: async () => await Promise.resolve() },
 };
 
-/** Together with the real boot time, this exceeds the tolerance for an error response. */
+/** This delay plus the real boot time exceeds the tolerance for an error response. */
 const SHORT_BOOT_MS = 5_000;
 
 const oneOfTwoRestarts: Scenario = {
@@ -110,7 +110,7 @@ const oneOfTwoRestarts: Scenario = {
   passes: { afterMs: SHORT_BOOT_MS, end: async () => await Promise.resolve() },
 };
 
-/** The member's host has been queried twice by then. */
+/** How long the member stays stopped. This is long enough for Quorate to query its host twice. */
 const STOPPED_MS = 20_000;
 
 const stoppedMember: Scenario = {

@@ -38,7 +38,10 @@ export interface Played extends Cast {
   readonly census: Census;
 }
 
-/** Kinds of evidence that a fault gives; each has its tolerance (measure/tolerances.ts). */
+/**
+ * The kinds of symptom that a fault produces. Each has a tolerance, which is how long Quorate waits before it acts
+ * (measure/tolerances.ts).
+ */
 export type Evidence =
   /** No response, which may be a long pause. */
   | 'silence'
@@ -46,7 +49,7 @@ export type Evidence =
   | 'fault'
   /** Some of the member's partitions are stalled while others respond. */
   | 'partialStall'
-  /** A probe may get either silence or an error. */
+  /** A probe may get either no response or an error. */
   | 'either'
   /** The host reports that the JVM is out of memory. */
   | 'exhaustion'
@@ -57,25 +60,27 @@ export type Evidence =
 export const ONE_MORE_GOAL_MS = 1_000;
 /** After a kill, requests succeed again within the tolerance plus this time. */
 export const KILL_GOAL_MS = 6_000;
-/** The same goal when the victim's host does not respond, so that its peers must fence it. */
+/** Replaces `KILL_GOAL_MS` when the victim's host does not respond, so that the peers must fence the victim. */
 export const FENCE_GOAL_MS = 8_000;
 /**
- * Silence is tolerated for 10 s and a lost quorum is confirmed for 10 s. A new cluster is healthy 30 s later, excluding
- * its boot time.
+ * The recovery goal after a loss of quorum. Quorate tolerates unresponsive members for 10 s and confirms the loss for
+ * 10 s. A new cluster is healthy 30 s later, excluding its boot time.
  */
 export const QUORUM_GOAL_MS = 50_000;
-/** The same goal after a total loss, measured from the fault. */
+/** The recovery goal after the loss of all members, measured from the fault. */
 export const TOTAL_LOSS_GOAL_MS = 45_000;
 
 export interface Scenario {
   readonly name: string;
-  /** A headline. */
+  /** A one-line summary of the scenario. */
   readonly title: string;
-  /** What happens and why it hurts, for a first-time reader. */
+  /** A description of the fault and its impact, for a first-time reader. */
   readonly story: string;
   /** Selects which of the profile's tolerances applies. */
   readonly evidence: Evidence;
-  /** How long remediation may take beyond the tolerance. Absent: it must happen, but has no time limit. */
+  /**
+   * How long remediation may take beyond the tolerance. If absent, remediation is still required but has no time limit.
+   */
   readonly goalMs?: number;
   /**
    * The benchmark runs this scenario once, even if it has a time goal, because it is a variant of one that runs more
@@ -89,19 +94,22 @@ export interface Scenario {
   readonly wholeGoalMs?: number;
   /** The fault alone removes the member from the other members' lists. */
   readonly removesItself: boolean;
-  /** The oldest member is the master. `none`: no member fails, and the scenario is about the second oldest. */
+  /**
+   * The first victim: `master` is the oldest member, and `member` is the second oldest. With `none`, no member fails,
+   * and the second oldest is only the nominal victim.
+   */
   readonly strikes: 'member' | 'master' | 'none';
-  /** The number of victims, starting with that member; 1 when absent. */
+  /** The number of victims, starting with the member that `strikes` selects. The default is 1. */
   readonly victims?: number;
-  /** The victims' instance ids, where AWS chooses them. This replaces the choice by `strikes` and `victims`. */
+  /** Returns the victims' instance ids in scenarios where AWS chooses them. This overrides `strikes` and `victims`. */
   readonly chooseVictims?: (stage: Stage) => readonly string[];
-  /** A standby group to fail over to; absent: there is none. */
+  /** The settings of the standby group to fail over to. If absent, the fleet has no standby group. */
   readonly standby?: NonNullable<WorldOptions['standby']>;
   /** The priority that the fleets file sets with `prefer`; the default when absent. */
   readonly prefer?: 'data';
   /**
-   * `shadow`: Quorate decides but takes no action. `tell`: a lost quorum waits for an operator. Absent: it acts
-   * automatically.
+   * Limits what Quorate does by itself. With `shadow`, it decides but takes no action. With `tell`, it waits for an
+   * operator after a loss of quorum. If absent, Quorate acts automatically.
    */
   readonly restraint?: 'shadow' | 'tell';
   /** The fleets file names PagerDuty, so that the scenario can judge pages (notifications.ts). */
@@ -131,9 +139,12 @@ export interface Scenario {
   readonly sizeAfter?: number;
   /** Hazelcast's heartbeat timeout, for scenarios that wait for it; otherwise the run's. */
   readonly heartbeatS?: number;
-  /** The members' `JAVA_OPTS`, if they must differ from the incident's (stage.ts). */
+  /** The members' `JAVA_OPTS`, if they must differ from those of the original incident (stage.ts). */
   readonly javaOptions?: string;
-  /** How long a run without a controller must last to see how it ends, where that is longer than the lab's usual minute. */
+  /**
+   * How long a run without Quorate must last to show its outcome, in seconds, if that is longer than the lab's default
+   * of one minute.
+   */
   readonly offCapS?: number;
   /** How long the fault takes to start hurting users if nothing is done; 0 when absent. */
   readonly latentMs?: number;
@@ -152,19 +163,22 @@ export interface Scenario {
   /** The fleet may end unchanged: no member has to be replaced. */
   readonly mayStay?: true;
   /**
-   * Logged-out sessions may reappear whatever a controller does: they are restored from outside the cluster, or the
-   * logout reached only a member of the wrong cluster.
+   * Sessions of logged-out users may reappear regardless of the controller, because they are restored from outside the
+   * cluster, or because the logout reached only a member that had split from the cluster.
    */
   readonly bringsBack?: true;
   /** No user request may fail. */
   readonly mustNotFail?: true;
   /** The fault itself logs users out, whatever a controller does. */
   readonly logsOut?: true;
-  /** The victim and its users are on the wrong cluster, so its responses count as failures from the fault on. */
+  /**
+   * The victim serves its users from a cluster that has split off, so all of its responses after the fault count as
+   * failures.
+   */
   readonly misleads?: true;
   /** Fields of the fleet's entry in the fleets file that replace the lab's usual ones. */
   readonly fleetFields?: Readonly<Record<string, unknown>>;
-  /** Changes the world before the users log in and the controller starts. */
+  /** Changes the environment before the users log in and the controller starts. */
   readonly arrange?: (stage: Stage) => Promise<void>;
   /** Starts an operation that is in progress when the fault is injected. It may change the members' roles. */
   readonly prelude?: (stage: Stage) => Promise<void>;
@@ -191,7 +205,7 @@ export interface Scenario {
   readonly watchMs?: number;
   /** Expectations beyond remediation. @returns a description of each problem; empty if there is none */
   readonly expect?: (played: Played) => readonly string[] | Promise<readonly string[]>;
-  /** What the scenario has measured of its own fault, for the result. */
+  /** Returns the scenario's measurements of its own fault, which are added to the result. */
   readonly measured?: () => Pick<ScenarioResult, 'gcPauseMs'>;
   /** What differs with `--tuned`, where Hazelcast or systemd reacts to the fault before Quorate does. */
   readonly whenTuned?: Partial<Pick<Scenario, 'removesItself' | 'mayStay' | 'passes' | 'expect'>>;
@@ -203,7 +217,10 @@ export interface Theme {
   readonly scenarios: readonly Scenario[];
 }
 
-/** Awaits a fault. @returns the time just before it, which counts as its start */
+/**
+ * Waits until a fault is injected.
+ * @returns the time at which the wait began, which counts as the start of the fault
+ */
 export const at = async (fault: Promise<unknown>): Promise<number> => {
   const beganAtMs = Date.now();
   await fault;

@@ -29,7 +29,10 @@ export const hang: Omit<Scenario, 'name' | 'title' | 'story'> = {
   strike: async ({ faults }, { victim }) => await at(faults.hang(victim.instanceId)),
 };
 
-/** The fence would hide a kill that does not find the member. */
+/**
+ * Checks that the victim was killed once and never fenced. A fence would hide a kill command that failed to find the
+ * member's process.
+ */
 const killedWithoutFence = (played: Played): readonly string[] => [
   ...once('killed', kills(played).length),
   ...(commandsOfKind(played, 'fence').length === 0 ? [] : ['the peers were asked to fence the victim']),
@@ -50,13 +53,15 @@ const hungMember: Scenario = {
   goalMs: KILL_GOAL_MS,
   restarts: true,
   expect: (played) => [
-    // With the profile `fast`, its host kills it before the usual tolerance would make it a zombie.
+    // With the profile `fast`, the host kills the member before the usual tolerance ends, so it is never reported as a
+    // zombie.
     ...(isKilledEarly(played)
       ? killedWithoutFence(played)
       : named(played, 'Zombie: does not answer, but is still a cluster member')),
     ...(played.stage.host === 'unit' ? [] : killedWithoutFence(played)),
   ],
-  // Its peers drop it first. It must still be killed, or it could wake up and merge stale sessions into the cluster.
+  // With `--tuned`, the peers drop the member before Quorate acts. The member must still be killed, or it could resume
+  // and merge stale sessions into the cluster.
   whenTuned: { removesItself: true, expect: (played) => once('killed', kills(played).length) },
 };
 
@@ -72,7 +77,10 @@ const oneOfTwo: Scenario = {
   size: 2,
 };
 
-/** Long enough for several Auto Scaling checks after its processes are resumed. */
+/**
+ * How long the run continues after the Auto Scaling processes are resumed. This covers several Auto Scaling health
+ * checks.
+ */
 const AFTERMATH_MS = 15_000;
 
 export const isResumed = ({ region }: Stage): boolean => {
@@ -121,7 +129,8 @@ const metaspaceZombie: Scenario = {
   story:
     "One server's JVM runs out of Metaspace (PermGen in the original incident). It cannot serve requests but still sends heartbeats, so " +
     'it stays in the cluster and keeps the sessions that it owns. It does not recover by itself.',
-  // Measured: under load, full collections make the member unresponsive. An idle member closes connections instead.
+  // In measurements under load, repeated full collections make the member unresponsive. An idle member closes
+  // connections instead.
   evidence: 'exhaustion',
   goalMs: KILL_GOAL_MS,
   removesItself: false,
@@ -129,7 +138,7 @@ const metaspaceZombie: Scenario = {
   restarts: true,
   strike: async ({ faults }, { victim }) => await faults.exhaustMetaspace(victim.instanceId),
   expect: (played) => named(played, 'Zombie: '),
-  // The JVM exits and systemd starts it again, so there is no zombie.
+  // With `--tuned`, the JVM exits and systemd restarts it, so the member never becomes a zombie.
   whenTuned: {
     removesItself: true,
     mayStay: true,
@@ -164,7 +173,7 @@ const oneStuckThread: Scenario = {
   strike: async ({ faults }, { victim }) => await at(faults.blockPartitionThreads(victim.instanceId, 'one')),
 };
 
-/** Longer than remediation may take, so a controller that waits for the collection to end is too late. */
+/** The pause outlasts the remediation goal, so a controller that waits for the collection to end misses that goal. */
 const LONG_GC_MS = 20_000;
 
 const longGc: Scenario = {
@@ -216,16 +225,20 @@ const mostlyStopped: Scenario = {
   story:
     'A JVM runs back-to-back full garbage collections: it pauses for 5 s and runs for 1.5 s. No single pause exceeds the tolerance, but ' +
     'requests cannot rely on the member. Occasional successful probes must not prevent its eviction.',
-  // Two healthy periods can fall within the tolerance. The second between the last failed probe and the next one does
-  // not count.
+  // Up to two periods in which the member runs can fall within the tolerance, and each extends it. Each period gets an
+  // extra second, because the time between the last failed probe and the next probe does not count towards the
+  // tolerance.
   goalMs: KILL_GOAL_MS + 2 * (MOSTLY_STOPPED.runsMs + 1_000),
-  // The fault would go on to pause the new process.
+  // The instance must be replaced, because the fault would also pause a restarted process.
   replaces: true,
   strike: stutter(MOSTLY_STOPPED),
   expect: (played) => named(played, 'Zombie: does not answer, but is still a cluster member'),
 };
 
-/** The members must split before Quorate evicts the one that no peer reaches, which it does after 10 s. */
+/**
+ * The heartbeat timeout is short, because the cluster must split before Quorate evicts the isolated member, which it
+ * does after 10 s.
+ */
 const ISLAND_HEARTBEAT_S = 7;
 const SPLIT_DEADLINE_MS = 60_000;
 const POLL_EVERY_MS = 200;
@@ -261,7 +274,7 @@ const island: Scenario = {
   expect: (played) => named(played, 'Island: runs alone, separately from the cluster'),
 };
 
-/** The victim lists itself alone, and no other member lists it. */
+/** Whether the victim's member list contains only the victim, and no other member lists it. */
 const isSplit = ({ truth }: Stage, { victim, peers }: Cast): boolean => {
   const lists = truth.lists();
   const isAlone = lists.get(victim.address)?.join() === victim.address;

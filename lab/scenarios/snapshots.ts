@@ -10,7 +10,10 @@ import { moved } from './standby.ts';
 
 const TAKEN_WITHIN_MS = 90_000;
 const POLL_EVERY_MS = 500;
-/** Users keep logging in and out during this time, and no snapshot contains those changes. */
+/**
+ * The time from the snapshot until the fault. Users keep logging in and out meanwhile, and no snapshot contains those
+ * changes.
+ */
 const SINCE_MS = 8_000;
 
 const generations = async ({ region }: Stage): Promise<readonly string[]> => {
@@ -46,7 +49,10 @@ const restoreReportIn = (sentences: readonly string[]): RestoreReport | null => 
   return { restored: Number(restored), ageS: Number(ageS), beganAtMs };
 };
 
-/** A login that completed at that time, by another process's clock, may not have been in the map yet. */
+/**
+ * Logins and logouts within this time before the snapshot are not checked. They are timed by another process, and may
+ * not have reached the session map yet.
+ */
 const MARGIN_MS = 1_000;
 
 const expected = (played: Played): readonly string[] => {

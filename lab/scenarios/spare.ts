@@ -7,7 +7,10 @@ import { realGc } from './real-gc.ts';
 import { at, type Played, type Scenario } from './scenario.ts';
 import { hang, stutter } from './single-node.ts';
 
-/** Longer than the tolerance for an error response, and shorter than the silence tolerance. */
+/**
+ * The pause is longer than the tolerance for an error response, and shorter than the tolerance for an unresponsive
+ * member.
+ */
 const PAUSE_MS = 6_000;
 
 /** Checks that Quorate reported the symptom as within tolerance, and that nothing else took action. */
@@ -33,7 +36,8 @@ const shortPause: Scenario = {
 };
 
 /**
- * The member is paused for less than half of the time, but in total for longer than one continuous pause is tolerated.
+ * The member is paused for less than half of the time, but the pauses add up to more than the tolerance for one
+ * continuous pause.
  */
 const PAUSES = { stoppedMs: 2_500, runsMs: 4_500, times: 6 };
 
@@ -84,7 +88,7 @@ const severedLink: Scenario = {
   },
 };
 
-/** Four times the tolerance of silence. */
+/** The probers are blocked for four times the tolerance for an unresponsive member. */
 const BLOCKED_MS = 40_000;
 const PROBERS = [NAMESPACES.prober('a'), NAMESPACES.prober('b')];
 

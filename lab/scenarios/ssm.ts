@@ -49,7 +49,8 @@ const noSsm: Scenario = {
 };
 
 /**
- * The member recovers RECOVERS_BEFORE_MS before the command expires, and the command arrives DELIVERED_AFTER_MS after.
+ * The member recovers `RECOVERS_BEFORE_MS` before the kill command expires. The command reaches the host
+ * `DELIVERED_AFTER_MS` after it has expired.
  */
 const RECOVERS_BEFORE_MS = 2_000;
 const DELIVERED_AFTER_MS = 500;
@@ -62,7 +63,8 @@ const lateDelivery: Scenario = {
     'A member hangs, and the kill command is delayed in SSM. The member recovers just before the command expires, and the host must ' +
     'reject the late command. Quorate has no proof that the member is gone, and an eviction is not rolled back after the final check. ' +
     'It replaces the instance, which shuts down gracefully.',
-  // The member is healthy, and stays in the cluster until it has drained.
+  // The deregistration delay is short, because the recovered member stays in the cluster until its instance has
+  // drained.
   drainS: 10,
   disturb: async (stage, { victim }) => {
     const release = holdKills(stage, victim.instanceId);
@@ -140,11 +142,13 @@ const fenceHalfApplied: Scenario = {
   strikes: 'master',
   disturb: async (stage, { victim, peers }) => {
     stage.region.ssm.hold(victim.instanceId);
-    // The first peer fails, because SSM by default sends a command to no further host after an error.
+    // The fence fails on the first peer. That is the hardest case, because by default SSM stops sending a command to
+    // further hosts after an error.
     const [first] = peers;
     if (first === undefined) return;
     const end = failFences(stage, first.instanceId);
-    // The host fails only once, because a fence does not start with a host that always fails.
+    // The fence command fails only once on this host, because Quorate does not start a fence with a host that always
+    // fails.
     soon(async () => {
       while (!isFenceFailed(stage, first.instanceId)) await sleep(POLL_EVERY_MS);
       end();

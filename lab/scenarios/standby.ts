@@ -9,7 +9,7 @@ import type { Played } from './scenario.ts';
 
 const SIDES = [GROUP, STANDBY];
 
-/** Whether one group has the users, the other is empty or draining, and the failover has left nothing behind. */
+/** Whether one group gets all traffic, the other is empty or draining, and the failover has left nothing behind. */
 export const isSettled = (stage: Stage): boolean => leftovers(stage).length === 0;
 
 /** The part of a group that these checks read. */
@@ -89,7 +89,10 @@ export const moved = (played: Played): readonly string[] => ended(played, STANDB
 /** Checks that no user reached the standby group, whether a failover was abandoned or never started. */
 export const stayed = (played: Played): readonly string[] => ended(played, GROUP, 0);
 
-/** Sends an operator command for the whole fleet. @returns when it was sent; the run shows its outcome */
+/**
+ * Sends an operator command for the whole fleet, without waiting for the response.
+ * @returns the time at which the command was sent
+ */
 export const sendFleetCommand = (stage: Stage, kind: 'move' | 'failover' | 'abort'): number => {
   command(stage, { kind, reason: 'the scenario says so' }).catch((error: unknown) =>
     console.error(`order ${kind}:`, error),

@@ -10,8 +10,8 @@ import type { Played, Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';
 
 /**
- * Longer than the wait for a kill (6 s) and for the fence after it. Without the pause, the eviction would go on to the
- * peers and the instance.
+ * The pause outlasts the eviction's wait for the kill (6 s) and for the fence after it. Without the pause, the eviction
+ * would go on to fence the member and replace its instance within this time.
  */
 const STOPPED_MS = 20_000;
 const POLL_EVERY_MS = 50;

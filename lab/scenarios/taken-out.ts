@@ -14,7 +14,10 @@ import { type } from './typed.ts';
 const THREE = 3;
 const POLL_EVERY_MS = 200;
 
-/** Auto Scaling launches a replacement. */
+/**
+ * The parameters for taking the victim out of its group. The desired capacity is not decremented, so Auto Scaling
+ * launches a replacement.
+ */
 const takenOut = ({ victim }: Cast) => ({
   AutoScalingGroupName: GROUP,
   InstanceIds: [victim.instanceId],
@@ -22,8 +25,8 @@ const takenOut = ({ victim }: Cast) => ({
 });
 
 /**
- * By then the instance has drained and been replaced, so a controller that wrongly considers it gone has had time to
- * report that.
+ * How long the run is observed. The instance drains and is replaced within this time, so a controller that wrongly
+ * considers the member gone has time to report that.
  */
 const WATCHED_MS = 75_000;
 

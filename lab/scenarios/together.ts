@@ -57,9 +57,9 @@ const twoHostsVanish: Scenario = {
   expect: ({ launched }) => (launched.length === 2 ? [] : [`${launched.length} instances were launched, not 2`]),
 };
 
-/** Covers a boot, and the time until the new member fills its slot. */
+/** Covers the boot of the replacement, and the time until its member has taken the evicted member's place. */
 const REPLACED_WITHIN_MS = 120_000;
-/** The newcomer counts as a stable member after 10 s. */
+/** The new member counts as stable after 10 s. */
 const STABLE_AFTER_MS = 15_000;
 const POLL_EVERY_MS = 200;
 
@@ -99,7 +99,10 @@ const secondHangs: Scenario = {
   expect: killedBoth,
 };
 
-/** The first instance must still exist when the next member is evicted, but should not last five more minutes. */
+/**
+ * The deregistration delay. The first instance must still be draining when the second member is evicted, but the
+ * default of five minutes would prolong the run.
+ */
 const LONG_DRAIN_S = 90;
 
 const hangsWhileReplacing: Scenario = {

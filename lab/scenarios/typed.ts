@@ -6,7 +6,7 @@ import { run } from '../sandbox/command.ts';
 import { PATHS } from '../setup/paths.ts';
 
 const COLUMNS = 80;
-/** A rehearsal lasts until the replacement has joined. */
+/** The deadline for a CLI command. It is long because `quorate rehearse` runs until the replacement has joined. */
 const PATIENCE_MS = 200_000;
 
 export const ENVIRONMENT = {
@@ -27,7 +27,7 @@ export interface Typed {
   readonly tookMs: number;
 }
 
-/** Runs a command and also prints it, so that the story shows what an operator would see. */
+/** Runs a CLI command and prints it with its output, so that the run's timeline shows what an operator would see. */
 export const type = async (...args: readonly string[]): Promise<Typed> => await typeAndWait(0, args);
 
 /** @param extraMs how much longer than usual the command may take */
@@ -45,7 +45,11 @@ export const typeAndWait = async (extraMs: number, args: readonly string[]): Pro
   return { command, exitCode, stdout, stderr, tookMs };
 };
 
-/** @param words what each output must show prominently for a tired operator, keyed by the start of its command */
+/**
+ * Checks that each command's output starts with the key information, fits the terminal's width, and is not a bare
+ * failure.
+ * @param words the pattern that the first lines of each output must match, keyed by the start of the command
+ */
 export const misread = (typed: readonly Typed[], words: Readonly<Record<string, RegExp>>): readonly string[] => [
   ...Object.entries(words).flatMap(([start, expected]) => {
     const one = typed.find(({ command }) => command.startsWith(`quorate ${start}`));
@@ -54,7 +58,8 @@ export const misread = (typed: readonly Typed[], words: Readonly<Record<string, 
     return expected.test(begins) ? [] : [`${one.command} does not begin with ${expected.source}`];
   }),
   ...typed.flatMap(({ command, stdout }) =>
-    // A script is pasted rather than read, and its ARNs cannot be wrapped.
+    // Scripts in the output are exempt from the width limit, because they are pasted rather than read, and their ARNs
+    // cannot be wrapped.
     stdout
       .replace(/<<'EOF'$.*?^EOF$/gms, '')
       .split('\n')
@@ -62,11 +67,12 @@ export const misread = (typed: readonly Typed[], words: Readonly<Record<string, 
       ? [`${command} is wider than ${COLUMNS} columns`]
       : [],
   ),
-  // For a member that is leaving, the command cannot give a result, and prints the reason.
+  // An exit code above 1 is accepted if the command printed a reason, as it does when it has no result for a member
+  // that is leaving.
   ...typed.flatMap(({ command, exitCode, stdout }) =>
     exitCode > 1 && stdout === '' ? [`${command} ended with ${exitCode}`] : [],
   ),
 ];
 
-/** A paged operator reads these lines first. */
+/** The number of output lines that must contain the key information, because a paged operator reads them first. */
 const FIRST_LINES = 3;

@@ -1,4 +1,7 @@
-/** Which function made which calls according to the journal, and how it responded to its callers. */
+/**
+ * Checks which Lambda function made which API calls according to the journal, and how each function responded to its
+ * callers.
+ */
 import type { Journal } from '../aws/gateway/journal.ts';
 import type { LabFunction } from '../aws/lambda/lambda.ts';
 import { functionOf, type Step } from './evidence.ts';
@@ -37,7 +40,10 @@ export const takenBy = ({ stage }: Doers, end: string, steps: readonly Step[]): 
       : [`${step.action} was called by ${callers.join(', ') || 'no function'}, not once by ${end}`];
   });
 
-/** Checks that this many invocations watched the fleet or still do. The others found it already watched. */
+/**
+ * Checks that exactly `times` invocations of the function ran the control loop or are still running. Invocations that
+ * found the fleet already monitored do not count.
+ */
 export const watches = ({ stage }: Doers, end: string, times: number): readonly string[] => {
   const busy = stage.region.lambda.functions.get(functionOf(stage, end))?.busy() ?? 0;
   const over = answersOf({ stage }, end).filter((answer) => /"ticks":[1-9]/.test(answer)).length;

@@ -22,7 +22,7 @@ const BUILD_DEADLINE_MS = 180_000;
 export interface PackageSpec {
   readonly controller: Controller;
   readonly profile: ScenarioResult['profile'];
-  /** `false`: without `policy.restart`. */
+  /** `false` builds the package without `policy.restart`. */
   readonly restart?: boolean;
   readonly line: Line;
   /** The plain API server when absent. */
@@ -170,7 +170,7 @@ export const bundleDetach = async (): Promise<string> => {
     target: 'node24',
     format: 'esm',
     mainFields: ['module', 'main'],
-    // A CommonJS dependency calls `require`, which a module does not have.
+    // The banner defines `require`, because a CommonJS dependency calls it and an ES module does not have it.
     banner: {
       js: "import{createRequire as __createRequire}from'node:module';const require=__createRequire(import.meta.url);",
     },

@@ -8,7 +8,7 @@ const WORK = join(dirname(LAB), '.lab');
 export const PATHS = {
   lab: LAB,
   work: WORK,
-  /** The command line, which the lab only runs as a process. */
+  /** Quorate's CLI. The lab runs it as a process and never imports it. */
   cli: join(dirname(LAB), 'bin/quorate.js'),
   /** The API server for a Hazelcast release line: `member.jar` and `lib/`. */
   member: (line: Line): string => join(WORK, `member-${line}`),

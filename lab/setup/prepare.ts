@@ -117,7 +117,7 @@ const makeIfChanged = async (part: Part, say: ProgressListener): Promise<void> =
   await rm(part.folder, { recursive: true, force: true });
   await mkdir(part.folder, { recursive: true });
   await part.make(AbortSignal.timeout(DOWNLOAD_DEADLINE_MS));
-  // The stamp is written last, so that an interrupted part has none.
+  // The stamp is written last, so that an interrupted build has no stamp and is repeated.
   await writeFile(stampFile, stamp);
   say(`first time only: done in ${Math.round((Date.now() - startedAtMs) / 1000)} s`);
 };
@@ -133,7 +133,7 @@ const runMaven = async ({ source, folder, properties = [] }: MavenProject, signa
   const environment = { ...ownEnvironment(), ...(jdk && { JAVA_HOME: jdk.home }) };
   const options = { cwd: source, environment, signal };
   const goals = ['-B', '-q', '-ntp', 'package', `-Dlab.output=${folder}`, ...properties];
-  // What an earlier build downloaded is enough for a change of the sources.
+  // Maven runs offline first, because a change of the sources alone needs no new downloads.
   const offline = await run('mvn', ['-o', ...goals], options);
   if (offline.exitCode === 0) return;
   const { exitCode, stdout, stderr } = await run('mvn', goals, options);
@@ -188,7 +188,8 @@ const lock = async (file: string): Promise<() => void> => {
   const signal = AbortSignal.timeout(DOWNLOAD_DEADLINE_MS);
   const ended = once(holder, 'exit', { signal }).then(() => 'ended');
   const locked = once(holder.stdout, 'data', { signal }).then(() => 'locked');
-  // The loser of the race may still reject, at the latest when the time is up.
+  // The promise that loses the race may reject later, for example at the timeout. These handlers prevent an unhandled
+  // rejection.
   locked.catch(() => {});
   ended.catch(() => {});
   if ((await Promise.race([locked, ended])) === 'ended') throw new Error(`cannot lock ${file}`);

@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from 'node:fs';
 
 const INSTALL_DEADLINE_MS = 600_000;
 
-/** Names by family. Amazon Linux 2023 has some names of its own. */
+/** The package names for each distribution family. Amazon Linux 2023 has some names of its own. */
 const PACKAGES = {
   utilLinux: { apt: 'util-linux', dnf: 'util-linux util-linux-core' },
   iproute2: { apt: 'iproute2', dnf: 'iproute' },
@@ -24,7 +24,7 @@ const PACKAGES = {
 export type Package = keyof typeof PACKAGES;
 export type Family = 'apt' | 'dnf' | 'amazon';
 
-/** `null`: an unknown distribution family. */
+/** Detects the distribution family by its package manager. Returns `null` if it is unknown. */
 const familyOf = (): Family | null => {
   if (existsSync('/usr/bin/apt-get')) return 'apt';
   if (!existsSync('/usr/bin/dnf')) return null;
@@ -53,7 +53,10 @@ export const canInstall = (): boolean => familyOf() === 'apt' && isRoot();
 export const install = (packages: readonly Package[]): string | null =>
   apt(['update']) ?? apt(['install', '-y', '--no-install-recommends', ...aptNames(packages)]);
 
-/** Newer distribution releases offer only a newer Java. */
+/**
+ * Returns the apt package names. The default JDK replaces the preferred one on newer distribution releases, which offer
+ * only a newer Java.
+ */
 const aptNames = (packages: readonly Package[]): readonly string[] =>
   namesOf('apt', packages).map((name) =>
     name === PACKAGES.jdk.apt && spawnSync('apt-cache', ['show', name]).status !== 0 ? 'default-jdk-headless' : name,

@@ -7,7 +7,7 @@ import { canInstall, commandFor, install, type Package } from './system-packages
 
 export interface MissingTool {
   readonly tool: string;
-  /** What was found instead. */
+  /** What was found instead of a usable tool. */
   readonly why: string;
   /** How to get the tool: a system package, or a manual remedy. */
   readonly get: { readonly package: Package } | { readonly remedy: string };
@@ -36,7 +36,10 @@ const ask = (program: string, args: readonly string[]): Answer => {
 
 const lastLine = (text: string): string => text.split('\n').at(-1) ?? '';
 
-/** An ordinary user's PATH on Debian lacks the folders of ip and iptables; inside.sh adds them too. */
+/**
+ * Searches the PATH and the sbin folders, because an ordinary user's PATH on Debian lacks ip and iptables. inside.sh
+ * adds the same folders.
+ */
 const findProgram = (program: string): string | undefined =>
   [...(process.env['PATH'] ?? '').split(':'), '/usr/sbin', '/sbin']
     .filter((folder) => folder !== '')
@@ -63,8 +66,8 @@ const javaAt = (program: string): readonly Java[] => {
 const isFit = ({ version, hasCompiler }: Java): boolean => version >= JDK_MIN && hasCompiler;
 
 /**
- * The Java of JAVA_HOME, the one on the PATH, and the one beside the compiler, which may differ. If any is suitable,
- * the last one is.
+ * Lists the Java installations in JAVA_HOME, on the PATH and beside `javac`, in that order. The search stops at the
+ * first suitable one.
  */
 const findJavas = (): readonly Java[] => {
   const home = process.env['JAVA_HOME'];
@@ -90,7 +93,7 @@ const missingJdk = (): readonly MissingTool[] => {
   return [{ tool: `JDK >= ${JDK_MIN}`, why, get: { package: 'jdk' } }];
 };
 
-/** A Python that is new enough and can make environments. `null` when there is none. */
+/** Finds a Python that is new enough and can create virtual environments. Returns `null` when there is none. */
 export const findPython = (): string | null => {
   const check = `import sys, venv, ensurepip; sys.exit(sys.version_info < (3, ${PYTHON_MINOR_MIN}))`;
   // Amazon Linux 2023 has 3.9 as python3, and newer ones beside it.
@@ -128,7 +131,7 @@ const missingNamespaces = (): readonly MissingTool[] => {
   return [{ tool: 'kernel networking', why, get: { remedy: KERNEL_REMEDY } }];
 };
 
-/** Linux, with the programs that the host scripts use. */
+/** Checks that the machine runs Linux and has the programs that the host scripts use. Returns what is missing. */
 export const missingHostTools = (): readonly MissingTool[] => {
   if (process.platform !== 'linux') {
     const get = { remedy: 'use a Linux machine or VM' };
@@ -159,7 +162,7 @@ export const missingTools = (): readonly MissingTool[] => {
   const programs = missingHostTools();
   if (process.platform !== 'linux') return programs;
   return [
-    // The trial needs the programs.
+    // Namespaces are tested only when no program is missing, because the test uses those programs.
     ...(programs.length > 0 ? programs : missingNamespaces()),
     ...missingPrograms('Maven', ['mvn'], 'maven'),
     ...missingJdk(),

@@ -1,6 +1,7 @@
 /**
- * The one judge of notifications and status, for lab scenarios and simulated stories alike. Its clocks start when requests fail, whatever
- * the controller has noticed. Never loosen a rule to pass a story: list the story in known-failures.ts, with its cause.
+ * Checks Quorate's notifications and status output against what users experienced, for both lab scenarios and simulated
+ * stories. Deadlines start when requests fail, whether or not the controller has noticed. Never loosen a rule to pass a
+ * story: list the story in known-failures.ts, with its cause.
  */
 import {
   ANNOUNCES_LOSS,
@@ -17,7 +18,10 @@ import type { Breach, Rule, SeenMessage, UserView } from './view.ts';
 const NOTIFY = { share: 0.05, ofMs: 180_000 };
 const PAGE = { share: 0.5, forMs: 60_000 };
 const STATE_AFTER_MS = 30_000;
-/** Requests count as failing now if some did this recently: the lab's users wait 2 s for a response. */
+/**
+ * Requests count as currently failing if any failed within this window, which equals the request timeout of the lab's
+ * users.
+ */
 const NOW_MS = 2_000;
 /** Failures after this long without any are a new outage. */
 const OUTAGE_GAP_MS = 60_000;
@@ -54,7 +58,10 @@ const missedMessages = (
   });
 };
 
-/** Failures before a closing message belong to the incident that it closed. */
+/**
+ * Finds the times at which a notification was due and missing. Failures before a closing message are ignored, because
+ * they belong to the closed incident.
+ */
 const noMessage = (run: Run): readonly Finding[] =>
   missedMessages(
     run,
@@ -65,7 +72,11 @@ const noMessage = (run: Run): readonly Finding[] =>
     detail: `over 5 % of the requests of 3 min failed; ${nextOf(run, atMs, 'message')}`,
   }));
 
-/** Requests fail at both ends of the 60 s, so that short breaks excuse nothing and a shorter outage needs no page. */
+/**
+ * Finds the times at which a page was due and missing. A page is due when over half of the requests in 60 s failed,
+ * including some in the first and last second. So a brief recovery does not reset the deadline, and a shorter outage
+ * needs no page.
+ */
 const noPage = (run: Run): readonly Finding[] =>
   missedMessages(run, ['page'], (toMs) => {
     const { traffic } = run;
@@ -103,7 +114,7 @@ const lossNotPaged = (run: Run): readonly Finding[] => {
     });
 };
 
-/** A message covers the time since the last closing message before it. */
+/** Finds messages that deny session loss although sessions were lost since the previous closing message. */
 const lossDenied = (run: Run): readonly Finding[] =>
   run.messages
     .filter(
@@ -183,7 +194,7 @@ const RULES: readonly (readonly [Rule, (run: Run) => readonly Finding[]])[] = [
   ['repeated-page', repeatedPage],
 ];
 
-/** @returns the first breach of each rule, and the first again after each closing message */
+/** @returns the first breach of each rule in each incident; a closing message ends an incident */
 export const judgeUserView = (view: UserView): readonly Breach[] => {
   const run = { ...view, traffic: new Traffic(view.requests), slackMs: 2 * (view.rareTickMs ?? 0) };
   return RULES.flatMap(([rule, check]) => {

@@ -1,14 +1,17 @@
-/** The one list of breaches that the product is known to commit, each with its cause. A fix removes its entry. */
+/**
+ * The known cases in which Quorate breaks a notification or status rule, each with its cause. Remove an entry when it
+ * is fixed.
+ */
 import type { Breach, Rule } from './view.ts';
 
 export interface KnownFailure {
-  /** The golden files of test/simulation/stories name the entry by this. */
+  /** The id by which the golden files in test/simulation/stories refer to this entry. */
   readonly id: string;
   readonly cause: string;
   readonly rules: readonly Rule[];
   /** Matches the name of a simulated story (test/simulation/stories), or `lab SCENARIO`. */
   readonly stories: RegExp;
-  /** Narrows the entry to breaches with such a detail. */
+  /** Restricts the entry to breaches whose `detail` matches. */
   readonly detail?: RegExp;
   /** No simulated story can reproduce this failure. */
   readonly isOnlyInLab?: true;

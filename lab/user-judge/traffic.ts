@@ -2,7 +2,10 @@
 import type { Requests } from './view.ts';
 
 export const SECOND_MS = 1_000;
-/** "For N seconds" is checked in slices of this length, so that pauses in waves count as one outage. */
+/**
+ * Requests count as failing throughout a period if some failed in every slice of this length, so that intermittent
+ * failures count as one outage.
+ */
 const SLICE_MS = 10_000;
 
 export class Traffic {
@@ -35,7 +38,8 @@ export class Traffic {
   }
 
   /**
-   * Time before the run counts as healthy traffic at the run's mean rate, so that a short run is judged like a long one.
+   * Returns the share of requests that failed in the interval. Time before the run counts as healthy traffic at the
+   * run's mean rate, so that a short run is judged like a long one.
    * @param countFromMs failures before this moment are left out
    */
   share(fromMs: number, toMs: number, countFromMs: number = fromMs): number {
@@ -50,7 +54,8 @@ export class Traffic {
     for (let endMs = toMs; endMs > toMs - forMs; endMs -= SLICE_MS) {
       if (this.share(endMs - SLICE_MS, endMs) === 0) return false;
     }
-    // A slice can pass with failures in only its second half.
+    // The earliest slice may have failures only near its end, so this also checks that failures had begun by the first
+    // second of the period.
     return this.share(toMs - forMs - SLICE_MS, toMs - forMs + SECOND_MS) > 0;
   }
 }

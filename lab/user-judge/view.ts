@@ -1,6 +1,6 @@
 /** A run as users and on-call people see it. The judge gets nothing else: no state, no diagnosis, no ground truth. */
 
-/** The requests that began at one moment or in one short interval. A simulation gives fractions. */
+/** The requests that began at one moment or in one short interval. In a simulation, the counts can be fractions. */
 export interface Requests {
   readonly atMs: number;
   readonly total: number;
@@ -21,16 +21,16 @@ export interface SeenStatus {
   readonly text: string;
 }
 
-/** Every list is in order of time. */
+/** Everything that the judge sees of a run. Every list is sorted by time. */
 export interface UserView {
-  /** Breaches give their times in seconds from here. */
+  /** The time from which a breach's `atS` is counted. */
   readonly originMs: number;
   readonly requests: readonly Requests[];
   /** When sessions were lost because members left. */
   readonly lossesAtMs: readonly number[];
   readonly messages: readonly SeenMessage[];
   readonly statuses: readonly SeenStatus[];
-  /** The tick interval of a fleet that ticks rarely, which gets two ticks more for each deadline. Absent: it gets none. */
+  /** The tick interval, set only for a fleet that ticks rarely. Each deadline is extended by two such intervals. */
   readonly rareTickMs?: number;
 }
 

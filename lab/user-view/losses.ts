@@ -1,12 +1,15 @@
 /** When the sessions of a run were lost. Pure. */
 import type { Session } from '../traffic/clients/call.ts';
 
-/** A response that was on its way can arrive this long after its member left: the users' timeout. */
+/**
+ * A response in flight can arrive this long after its member left the cluster. The value is the users' request timeout.
+ */
 const IN_FLIGHT_MS = 2_000;
 
 /**
- * A user finds out only at the next response, which can be minutes later, and a message that denies the loss meanwhile is already wrong.
- * So a session counts as lost when the last member left between its last use and the forced logout; if none did, at the logout.
+ * Estimates when sessions were lost. A loss is dated to the last departure of a member between the session's last use
+ * and its forced logout, or to the logout if no member left. The logout alone can be minutes late, and a message that
+ * denies the loss in between is already wrong.
  * @param departuresAtMs when members left the cluster
  * @returns each moment once, in order
  */

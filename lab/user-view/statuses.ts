@@ -3,9 +3,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Call } from '../traffic/clients/call.ts';
 import type { SeenStatus } from '../user-judge/view.ts';
 
-/** The judge reads statuses from 30 s of failures on, and needs one from before a message at that time. */
+/**
+ * Sampling starts after requests have failed for this long. The judge checks statuses from 30 s into an outage, and
+ * needs a sample from before any message sent at that time.
+ */
 const FAILING_FOR_MS = 25_000;
-/** The judge looks this far back for the beginning of an outage. */
+/** `isLongOutage` searches this far back for earlier failed requests. */
 const LOOK_BACK_MS = 90_000;
 const SAMPLE_EVERY_MS = 10_000;
 const POLL_EVERY_MS = 250;
@@ -18,7 +21,7 @@ export const isLongOutage = (calls: readonly Call[], nowMs: number): boolean => 
 };
 
 export interface StatusSources {
-  /** Both lists grow during the run. */
+  /** `calls` and `messages` are live arrays that grow during the run. */
   readonly calls: readonly Call[];
   readonly messages: readonly { readonly atMs: number }[];
   /** Resolves with what the command printed. */

@@ -20,13 +20,18 @@ import { sampleStatuses } from './statuses.ts';
 
 type Breaches = NonNullable<ScenarioResult['breaches']>;
 
-/** A run can end before its incident is closed, and a loss may be paged or denied until then. */
+/**
+ * How long to wait after a run for the incident to close. Until it closes, Quorate may still send a message that
+ * reports or denies session loss.
+ */
 const CLOSED_WITHIN_MS = 45_000;
 const POLL_EVERY_MS = 250;
 
 /**
+ * Starts collecting what users and operators see of a run.
  * @param build the folder of the deployed package
- * @returns a function to call after the census, which saves the view among the logs and resolves with its breaches
+ * @returns a function to call after the final read of all sessions, which saves the view among the logs and resolves
+ *   with its breaches
  */
 export const watchUserView = (
   stage: Stage,
@@ -59,7 +64,7 @@ export const watchUserView = (
   };
 };
 
-/** Never rejects: an error is what an operator would see, too. */
+/** Runs `quorate status` and returns its output. An error is returned as text, because an operator would see it too. */
 const readStatus = async (build: string): Promise<string> => {
   const args = [PATHS.cli, 'status', '--fleets', fleetsFileOf(build)];
   return await runProgram(process.execPath, args, { environment: ENVIRONMENT }).then(
@@ -68,7 +73,10 @@ const readStatus = async (build: string): Promise<string> => {
   );
 };
 
-/** Every message is mailed, also one that is a page. A test message says nothing about the fleet. */
+/**
+ * Reads Quorate's notifications from the emulated email, which receives all of them, including pages. Test messages are
+ * skipped.
+ */
 const messagesOf = ({ region }: Stage): readonly SeenMessage[] =>
   region.mails
     .filter(({ moment }) => moment !== 'test')
@@ -85,7 +93,10 @@ export const untilClosed = async (stage: Stage, withinMs: number): Promise<void>
   while (!isClosed() && Date.now() < deadlineMs) await sleep(POLL_EVERY_MS);
 };
 
-/** A member that the fault itself removes leaves at the fault, even if no peer is left to drop it. */
+/**
+ * Returns the times at which members left the cluster. A member that the fault itself removes counts as leaving at the
+ * time of the fault, even if no peer remains to drop it from a member list.
+ */
 const departuresOf = ({ region, truth }: Stage, { scenario }: Run, { faults }: Outcome): readonly number[] => {
   const acts = actionsOf(region.journal.find());
   return region.instances.all().flatMap(({ id, address }) => {

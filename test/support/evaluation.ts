@@ -1,4 +1,4 @@
-/** Evaluates a scene once, starting from the stored `state`. */
+/** Evaluates a test scene (a set of probe responses and instances) once, starting from the stored `state`. */
 
 import type { FleetEvaluation } from '../../src/controller/evaluate-once.ts';
 import { INITIAL_STATE, type State } from '../../src/core/model/state.ts';

@@ -1,4 +1,7 @@
-/** Collects the notifications for a scene that begins after 20 s, across successive scheduled invocations. */
+/**
+ * Collects the notifications that successive scheduled invocations send about a fault. The fault begins 20 s into the
+ * run.
+ */
 
 import { runLoop } from '../../src/controller/loop.ts';
 import type { TickReport } from '../../src/controller/ports.ts';
@@ -25,7 +28,7 @@ export interface Script {
   readonly scene: Scene;
   readonly policy?: Partial<Policy>;
   readonly minutes?: number;
-  /** Further events, by minute. */
+  /** Further changes to the fleet, keyed by the minute in which they happen. */
   readonly later?: Readonly<Record<number, (fleet: FakeFleet) => void>>;
   readonly onAct?: (fleet: FakeFleet) => FakeFleet['onAct'];
 }
@@ -79,7 +82,8 @@ export const reportsOf = async ({
 export const HUNG = withVictim(hung);
 
 /**
- * Applies actions to the fake fleet: a killed victim leaves the member lists, and a replaced one gets a replacement.
+ * Applies the controller's actions to the fake fleet: `kill` removes member 3 from the member lists, and `replace` adds
+ * a new member.
  */
 export const appliesActions =
   (fleet: FakeFleet): FakeFleet['onAct'] =>

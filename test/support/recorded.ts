@@ -24,14 +24,14 @@ killed pid 7, fence 1
 `;
 
 export interface Recorded extends Played {
-  /** By name, oldest first. */
+  /** The segments of the recording by name, oldest first. */
   readonly segments: ReadonlyMap<string, Uint8Array>;
   /** All segments as one file. */
   readonly bytes: Buffer;
   readonly warnings: readonly string[];
 }
 
-/** @param parts `null` runs the same simulation without a recorder. */
+/** @param parts overrides the recorder's dependencies. With `null`, the same simulation runs without a recorder. */
 export const record = async (script: Partial<Script>, parts: Partial<RecorderParts> | null = {}): Promise<Recorded> => {
   const stored = new Map<string, Uint8Array>();
   const warnings: string[] = [];
@@ -39,7 +39,7 @@ export const record = async (script: Partial<Script>, parts: Partial<RecorderPar
   const recording: typeof runLoop = async (deps, options) => {
     recorder ??= createRecorder({
       fleet: 'api',
-      // The recorder's own waiting must not advance the simulated world.
+      // The recorder sleeps in real time, so that its waits do not advance the simulated clock.
       clock: { nowMs: () => deps.clock.nowMs(), sleep: systemClock.sleep.bind(systemClock) },
       writer: { put: async (name, bytes) => void stored.set(name, await Promise.resolve(bytes)) },
       calmTicks: 'all',
@@ -72,7 +72,7 @@ export const FAILOVER: Partial<Script> = {
   happens: strike(2, 'hung'),
   untilMs: T0 + 6 * MINUTE_MS,
 };
-/** A budget of zero blocks every eviction. */
+/** The eviction scenario with a rate limit of zero, which blocks every eviction. */
 export const BLOCKED: Partial<Script> = { ...EVICTION, policy: { fleetKillsMax: 0 } };
 
 export const linesIn = (bytes: Uint8Array): RecordingLine[] =>
@@ -85,7 +85,9 @@ export const linesIn = (bytes: Uint8Array): RecordingLine[] =>
 export const packed = (lines: readonly object[]): Buffer =>
   gzipSync(lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
 
-/** Text that would run, link or break the layout wherever it was taken for markup. */
+/**
+ * Text that injects a script, adds a link or breaks the layout if it is rendered as HTML or Markdown without escaping.
+ */
 export const HOSTILE = '</script><img src="x" onerror="document.title=1">|[link](http://localhost/) `code` \n# heading';
 
 /** Appends `HOSTILE` to every text that members, hosts or operators can influence. */

@@ -29,7 +29,7 @@ export interface Activities {
   /** Names the activity's instance, once EC2 has assigned its id. */
   name: (activity: Activity, instanceId: string) => void;
   finish: (activity: Activity, status: 'Successful' | 'Failed' | 'Cancelled', message?: string) => void;
-  /** Newest first. */
+  /** Lists the activities, newest first. */
   of: (group: string | null) => readonly Activity[];
   find: (id: string) => Activity | undefined;
 }

@@ -39,7 +39,7 @@ export const createAutoScaling = (parts: AutoScalingParts): AutoScaling => {
   const groups = new Map<string, Group>();
 
   const checkOf = (group: Group, member: GroupMember): UnhealthyCause | null => {
-    // Any state but running is unhealthy, even within the grace period.
+    // An instance in any state other than `running` fails the health check, even within the grace period.
     const instance = instances.find(member.instanceId);
     if (instance?.state !== 'running') {
       member.goneSinceMs ??= Date.now();
@@ -62,7 +62,8 @@ export const createAutoScaling = (parts: AutoScalingParts): AutoScaling => {
   const replace = (group: Group): void => {
     if (group.suspended.has('ReplaceUnhealthy') || group.suspended.has('Terminate')) return;
     const unhealthy = counted(group).filter((member) => member.unhealthy !== null);
-    // Instances that an operator marked, or that no longer run, are all replaced at once.
+    // Instances that failed the ELB health check are replaced one at a time. All other unhealthy instances are replaced
+    // at once.
     const urgent = unhealthy.filter((member) => member.unhealthy !== 'elb');
     for (const member of urgent) life.takeDown(group, member, unhealthyCause(member));
     const own = unhealthy.filter((member) => member.unhealthy === 'elb')[0];
@@ -85,7 +86,10 @@ export const createAutoScaling = (parts: AutoScalingParts): AutoScaling => {
       life.takeDown(group, member, scaleInCause(group));
     }
   };
-  /** Launches in the emptiest zone first; `shrink` then takes one from the fullest. */
+  /**
+   * Rebalances zones by launching an extra instance in the emptiest zone. `shrink` then terminates an instance in the
+   * fullest zone.
+   */
   const rebalance = (group: Group): void => {
     if (group.suspended.has('AZRebalance') || group.suspended.has('Launch')) return;
     if (group.isDeleting || isBusy(group) || capacity(group) !== wantedCapacity(group)) return;
@@ -118,7 +122,7 @@ export const createAutoScaling = (parts: AutoScalingParts): AutoScaling => {
   };
 };
 
-/** When the group launches its missing instances; Infinity while none is missing. */
+/** Returns the time at which the group may launch its missing instances, or Infinity if no instance is missing. */
 const launchesAtMs = (group: Group, pace: AutoScalingParts['pace']): number => {
   if (capacity(group) >= wantedCapacity(group)) {
     group.lackingSinceMs = null;
@@ -137,7 +141,10 @@ export const findGroup = (scaling: AutoScaling, name: string): Group => {
 export const isInGrace = (group: Group, member: GroupMember): boolean =>
   member.inServiceAtMs === null || Date.now() - member.inServiceAtMs < group.gracePeriodS * 1000;
 
-/** Small groups are replaced one instance at a time: while one launches or terminates, the next waits. */
+/**
+ * Whether an instance is launching or leaving. Rebalancing and replacements after failed ELB health checks wait until
+ * none is, because AWS replaces the instances of a small group one at a time.
+ */
 const isBusy = (group: Group): boolean =>
   group.launching.length > 0 || [...group.members.values()].some((member) => isPending(member) || isLeaving(member));
 

@@ -1,4 +1,4 @@
-/** Which group an instance belongs to. */
+/** Finds the Auto Scaling group that an instance belongs to. */
 
 import { AwsError } from '../gateway/aws-error.ts';
 import { type Parameters, text, texts } from '../gateway/parameters.ts';

@@ -91,7 +91,10 @@ export const groupHandlers = (scaling: AutoScaling, activities: Activities, moto
   };
 };
 
-/** The cooldown runs from the end of an activity. An unfinished activity blocks too. */
+/**
+ * Rejects a request while a scaling activity is in progress, and during the cooldown that starts when the activity
+ * ends.
+ */
 const refuseInCooldown = (all: readonly Activity[]): void => {
   const recent = all.find(({ endedAtMs }) => endedAtMs === null || Date.now() - endedAtMs < COOLDOWN_S * 1_000);
   if (!recent) return;

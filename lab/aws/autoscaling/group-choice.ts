@@ -9,14 +9,17 @@ export const spread = (group: Group): ReadonlyMap<string, number> => {
   return counts;
 };
 
-/** The subnet with the fewest instances. Of equal subnets, the one listed first wins. */
+/** Returns the subnet with the fewest instances. In a tie, the subnet that is listed first wins. */
 export const emptiestSubnet = (group: Group): Subnet | undefined => {
   const counts = spread(group);
   const size = (subnet: Subnet): number => counts.get(subnet.id) ?? 0;
   return group.subnets.toSorted((a, b) => size(a) - size(b))[0];
 };
 
-/** The emptiest of the subnets that had capacity at the last attempt, or of all subnets if none had. */
+/**
+ * Returns the subnet with the fewest instances. Subnets whose zone recently had no EC2 capacity are skipped, unless
+ * that applies to all subnets.
+ */
 export const roomiestSubnet = (group: Group): Subnet | undefined => {
   const roomy = group.subnets.filter((subnet) => !isShunned(group, subnet));
   return emptiestSubnet(roomy.length > 0 ? { ...group, subnets: roomy } : group);

@@ -1,4 +1,4 @@
-/** Auto Scaling calls that read groups and their history, and their tags. */
+/** Auto Scaling calls that read groups and their scaling activities, and calls about group tags. */
 
 import type { Handler, Handlers } from '../gateway/dispatch.ts';
 import { page } from '../gateway/page.ts';

@@ -4,7 +4,7 @@ import { members } from '../gateway/xml.ts';
 import type { Group, GroupMember, Hook } from './group.ts';
 import { transitionName } from './hooks.ts';
 
-/** The API's default. */
+/** The default cooldown of an Auto Scaling group in the API. */
 export const COOLDOWN_S = 300;
 
 const templateOf = (group: Group): object => ({
@@ -56,7 +56,10 @@ const memberOf = (group: Group, member: GroupMember): object => {
   };
 };
 
-/** `DescribeAutoScalingInstances` writes the health in capitals and names the group. */
+/**
+ * Formats an instance for `DescribeAutoScalingInstances`, which returns the health status in upper case and includes
+ * the group's name.
+ */
 export const describeMember = (group: Group, member: GroupMember): object => ({
   ...memberOf(group, member),
   AutoScalingGroupName: group.name,

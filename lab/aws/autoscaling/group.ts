@@ -1,5 +1,6 @@
 /**
- * An Auto Scaling group and its members, as stored by the lab. moto's own groups scale by themselves, and incorrectly.
+ * An Auto Scaling group and its instances, as stored by the lab. The lab does not use moto's groups, because they scale
+ * by themselves and do so incorrectly.
  */
 import type { Zone } from '../../run/interfaces.ts';
 import type { Refresh } from './refresh-state.ts';
@@ -29,7 +30,9 @@ export const PROCESSES = [
 ] as const;
 export type Process = (typeof PROCESSES)[number];
 
-/** Why a member is Unhealthy. The source determines how quickly it is replaced. */
+/**
+ * The reason why an instance is marked `Unhealthy`, which determines how quickly Auto Scaling replaces the instance.
+ */
 export type UnhealthyCause = 'user' | 'ec2' | 'status' | 'event' | 'elb';
 
 export interface GroupMember {
@@ -37,12 +40,12 @@ export interface GroupMember {
   readonly zone: Zone;
   readonly subnetId: string;
   lifecycle: LifecycleState;
-  /** `null` while healthy. */
+  /** Why the instance is unhealthy, or `null` while it is healthy. */
   unhealthy: UnhealthyCause | null;
-  /** `null` before it is first in service. */
+  /** When the instance entered service, or `null` if it has never been in service. */
   inServiceAtMs: number | null;
   isProtected: boolean;
-  /** When the instance stopped running in EC2; `null` while it runs. */
+  /** When a health check first found that the instance is not running in EC2, or `null` while the instance runs. */
   goneSinceMs: number | null;
 }
 
@@ -85,22 +88,25 @@ export interface Group {
   readonly balancerNames: Set<string>;
   readonly tags: Map<string, Tag>;
   readonly members: Map<string, GroupMember>;
-  /** Launches that EC2 has not answered yet, by subnet. */
+  /** The subnet id of each launch request that EC2 has not answered yet. */
   readonly launching: string[];
   isDeleting: boolean;
   /** The number of consecutive failed launches. */
   failedLaunches: number;
   /** No launch is attempted before this time. */
   launchAfterMs: number;
-  /** When the group fell below its desired capacity; 0: it has never reached it, and launches without delay. */
+  /**
+   * When the group fell below its desired capacity, or `null` while no instance is missing. A new group starts with 0,
+   * so that its first instances launch without delay.
+   */
   lackingSinceMs: number | null;
   /** When the desired capacity was last changed. */
   resizedAtMs: number;
-  /** For each subnet whose zone had no capacity: until when other subnets are preferred. */
+  /** For each subnet whose zone had no EC2 capacity, the time until which launches prefer other subnets. */
   readonly shunnedUntilMs: Map<string, number>;
-  /** Newest first. */
+  /** The group's instance refreshes, newest first. */
   readonly refreshes: Refresh[];
-  /** Instances above the desired capacity that a refresh asks for: 0 or 1. */
+  /** The number of extra instances above the desired capacity that an instance refresh needs: 0 or 1. */
   surge: number;
 }
 
@@ -110,7 +116,7 @@ export const isLeaving = (member: Pick<GroupMember, 'lifecycle'>): boolean =>
 const isAway = (member: GroupMember): boolean =>
   isLeaving(member) || member.lifecycle === 'Standby' || member.lifecycle === 'EnteringStandby';
 
-/** Members that count for the desired capacity. */
+/** Returns the instances that count towards the desired capacity. */
 export const counted = (group: Group): readonly GroupMember[] =>
   [...group.members.values()].filter((member) => !isAway(member));
 

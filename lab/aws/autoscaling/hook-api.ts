@@ -49,8 +49,8 @@ export const hookHandlers = (scaling: AutoScaling, hooks: Hooks): Handlers => {
 };
 
 /**
- * The defaults are one hour and ABANDON. AWS requires at least 30 s; the lab accepts less, so that timeouts can be
- * tested.
+ * Reads a lifecycle hook from a request. By default, the heartbeat timeout is one hour and the result is ABANDON. AWS
+ * requires a timeout of at least 30 s, but the lab accepts less so that timeouts can be tested.
  */
 export const readHook = (parameters: Parameters): Hook => ({
   name: text(parameters, 'LifecycleHookName'),

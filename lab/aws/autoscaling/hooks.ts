@@ -33,7 +33,10 @@ export interface ActionId {
   readonly instanceId: string | undefined;
 }
 
-/** The overall limit, however often heartbeats are recorded: 48 h or 100 heartbeat timeouts. */
+/**
+ * The longest that a lifecycle action can wait, even with heartbeats: 48 hours or 100 heartbeat timeouts, whichever is
+ * less.
+ */
 const globalTimeoutMs = (hook: Hook): number => Math.min(48 * 3_600_000, 100 * hook.heartbeatS * 1000);
 
 export const createHooks = (emit: EmitEvent): Hooks => {

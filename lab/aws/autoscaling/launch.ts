@@ -4,7 +4,10 @@ import { GROUP_TAG } from '../ec2/identity.ts';
 import type { Clients } from '../gateway/clients.ts';
 import type { Group, GroupMember, Subnet } from './group.ts';
 
-/** The new member is `Pending`. @throws when EC2 refuses. */
+/**
+ * Launches an instance and returns it in the `Pending` state.
+ * @throws when EC2 rejects the launch.
+ */
 export const launch = async (clients: Clients, group: Group, subnet: Subnet): Promise<GroupMember> => {
   group.launching.push(subnet.id);
   try {

@@ -34,9 +34,9 @@ export interface MemberLife {
   bringUp: (group: Group, subnet: Subnet, cause: string) => Promise<void>;
   /** Takes a member out of service and terminates it. Never rejects. */
   takeDown: (group: Group, member: GroupMember, cause: string) => Activity;
-  /** Registers a member's targets, unless that process is suspended. */
+  /** Registers an instance with the group's load balancers, unless the `AddToLoadBalancer` process is suspended. */
   addToLoadBalancer: (group: Group, member: GroupMember) => Promise<void>;
-  /** Resolves when the targets are drained. */
+  /** Deregisters an instance from the group's load balancers, and resolves when draining has finished. */
   removeFromLoadBalancer: (group: Group, member: GroupMember) => Promise<void>;
 }
 
@@ -98,7 +98,8 @@ export const createMemberLife = (parts: MemberLifeParts): MemberLife => {
     if (hooks.has(group, 'terminating')) {
       activity.status = 'MidLifecycleAction';
       member.lifecycle = 'Terminating:Wait';
-      // CONTINUE and ABANDON both terminate; the latter only skips other hooks.
+      // The result is ignored, because the instance terminates after both CONTINUE and ABANDON. ABANDON only skips the
+      // remaining hooks.
       await hooks.wait(group, member, 'terminating');
     }
     activity.status = 'InProgress';
@@ -125,14 +126,17 @@ export const createMemberLife = (parts: MemberLifeParts): MemberLife => {
 const BACK_OFF_MS = 1_000;
 const BACK_OFF_MS_MAX = 300_000;
 
-/** AWS also backs off when launches keep failing, but does not publish by how much. */
+/**
+ * Delays the group's next launch exponentially. AWS also backs off when launches keep failing, but does not publish by
+ * how much.
+ */
 const backOff = (group: Group): void => {
   const ms = Math.min(BACK_OFF_MS * 2 ** group.failedLaunches, BACK_OFF_MS_MAX);
   group.failedLaunches += 1;
   group.launchAfterMs = Date.now() + ms;
 };
 
-/** How long another zone is tried instead. AWS does not publish it. */
+/** How long launches avoid a zone that had no EC2 capacity. AWS does not publish this duration. */
 const SHUN_MS = 300_000;
 
 /** When a zone has no capacity, Auto Scaling tries the other zones before it backs off. */

@@ -30,7 +30,10 @@ export const membershipHandlers = (
     await untagDetached(moto, found);
     activities.finish(activity, 'Successful');
   };
-  /** Deregisters instances and stops counting them towards the capacity. `after` sets their final state. */
+  /**
+   * Deregisters instances from their load balancers and stops counting them towards the group's capacity. The `after`
+   * callback sets their final state.
+   */
   const withdraw = (
     call: Parameters,
     transit: 'Detaching' | 'EnteringStandby',
@@ -109,14 +112,20 @@ export const membershipHandlers = (
 
 const isInService = ({ lifecycle }: GroupMembership['member']): boolean => lifecycle === 'InService';
 
-/** Auto Scaling removes its own tag, and no other (user guide, "Tag Auto Scaling groups and instances"). */
+/**
+ * When an instance is detached, Auto Scaling removes only its own tag from the instance (user guide, "Tag Auto Scaling
+ * groups and instances").
+ */
 const untagDetached = async ({ ec2 }: Clients, { group, member }: GroupMembership): Promise<void> => {
   const { instanceId } = member;
   if (group.members.has(instanceId)) return;
   await ec2.send(new DeleteTagsCommand({ Resources: [instanceId], Tags: [{ Key: GROUP_TAG }] }));
 };
 
-/** Auto Scaling User Guide, "Suspend and resume processes". */
+/**
+ * Rejects the call while the group's `Launch` process is suspended (Auto Scaling User Guide, "Suspend and resume
+ * processes").
+ */
 const checkLaunching = (chosen: readonly GroupMembership[]): void => {
   if (!chosen.some(({ group }) => group.suspended.has('Launch'))) return;
   const message = 'The Launch process is suspended: no instance can be put back in service.';

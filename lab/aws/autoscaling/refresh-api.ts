@@ -11,7 +11,7 @@ import type { Group } from './group.ts';
 import { activeRefresh, beginRefresh, percentOf } from './refresh.ts';
 import type { Refresh, RefreshPreferences } from './refresh-state.ts';
 
-/** The API's defaults, in the order of the reference. */
+/** The default preferences of an instance refresh, in the order of the API reference. */
 const MIN_HEALTHY_PERCENTAGE = 90;
 const MAX_HEALTHY_PERCENTAGE = 100;
 const CHECKPOINT_DELAY_S = 3_600;
@@ -76,7 +76,8 @@ const readPreferences = (parameters: Parameters, group: Group): RefreshPreferenc
   return {
     minHealthyPercentage: number('MinHealthyPercentage', MIN_HEALTHY_PERCENTAGE),
     maxHealthyPercentage: number('MaxHealthyPercentage', MAX_HEALTHY_PERCENTAGE),
-    // The default is the group's own warm-up if it has one, or else its grace period.
+    // AWS defaults to the group's instance warm-up, or else to its grace period. The lab's groups have no warm-up
+    // setting, so the grace period applies.
     warmupMs: number('InstanceWarmup', group.gracePeriodS) * 1_000,
     checkpoints: texts(given, 'CheckpointPercentages').map(Number),
     checkpointDelayMs: number('CheckpointDelay', CHECKPOINT_DELAY_S) * 1_000,

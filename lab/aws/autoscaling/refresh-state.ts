@@ -21,7 +21,8 @@ export interface Refresh {
   status: 'Pending' | 'InProgress' | 'Cancelling' | 'Cancelled' | 'Successful';
   reason: string | null;
   /**
-   * The instance that is being terminated; `null` between two replacements, and while a new instance is launched first.
+   * The instance that is being terminated. The value is `null` between two replacements, and while the refresh launches
+   * a replacement before it terminates the old instance.
    */
   leaving: string | null;
   isLaunching: boolean;

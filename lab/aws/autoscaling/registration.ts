@@ -6,10 +6,11 @@ import type { Group, GroupMember } from './group.ts';
 
 export const createRegistration = ({ targets, classic, portOf }: RegistrationParts): Registration => {
   const addToLoadBalancer = async (group: Group, member: GroupMember): Promise<void> => {
-    // An instance launched while this process is suspended is not added later either.
+    // An instance that launches while `AddToLoadBalancer` is suspended stays unregistered, even after the process
+    // resumes.
     if (group.suspended.has('AddToLoadBalancer')) return;
     for (const arn of group.targetGroupArns) {
-      // A target group that was deleted can still be attached; no instance is registered there.
+      // A deleted target group can still be attached to the Auto Scaling group. Such a target group is skipped.
       const port = await portOf(arn).catch(() => null);
       if (port !== null) targets.register(arn, member.instanceId, port);
     }
@@ -30,9 +31,9 @@ export interface RegistrationParts {
 }
 
 export interface Registration {
-  /** Registers a member's targets, unless that process is suspended. */
+  /** Registers an instance with the group's load balancers, unless the `AddToLoadBalancer` process is suspended. */
   addToLoadBalancer: (group: Group, member: GroupMember) => Promise<void>;
-  /** Resolves when the targets are drained. */
+  /** Deregisters an instance from the group's load balancers, and resolves when draining has finished. */
   removeFromLoadBalancer: (group: Group, member: GroupMember) => Promise<void>;
 }
 

@@ -112,7 +112,7 @@ const changeSetAnswers = (stacks: Stacks, moto: Clients): Readonly<Record<string
       Changes: members(changes.map(changeOf)),
     };
   },
-  /** Returns why a change set failed. As on AWS, it accepts only the ARN. */
+  /** Returns why a change set failed. As on AWS, the change set must be given by ARN, not by name. */
   DescribeEvents: (parameters) => {
     const wanted = text(parameters, 'ChangeSetName');
     for (const stack of stacks.all()) {

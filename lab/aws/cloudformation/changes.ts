@@ -1,4 +1,4 @@
-/** What a change set would change. */
+/** Computes the resource changes and name conflicts of a CloudFormation change set. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Resource } from './intrinsics.ts';
 import type { Change, Version } from './stack.ts';

@@ -29,7 +29,7 @@ const step = async (
   }
 };
 
-/** Words an error as CloudFormation's resource handlers do. */
+/** Formats an error message as CloudFormation's resource handlers do. */
 const sentenceOf = (error: unknown): string => {
   const code = error instanceof AwsError ? error.code : 'GeneralServiceException';
   return `Resource handler returned message: "${reasonOf(error)}" (RequestToken: ${randomUUID()}, HandlerErrorCode: ${code})`;

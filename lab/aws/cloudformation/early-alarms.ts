@@ -1,11 +1,14 @@
-/** The lab creates a stack in an instant. On AWS it takes minutes, and CloudWatch evaluates each alarm as soon as it exists. */
+/**
+ * Finds alarms that would fire while a stack is being created on AWS, where creation takes minutes and CloudWatch
+ * evaluates each alarm as soon as it exists. Deploying in the lab cannot reveal them, because the lab creates a stack
+ * instantly.
+ */
 import { asRecord, record } from '../gateway/parameters.ts';
 import { createResolver, type Template } from './intrinsics.ts';
 
 /**
- * An alarm that treats missing data as breaching stays quiet only if it waits for a schedule, which starts the metric, and has
- * a warm-up period for the first data points.
- *
+ * An alarm that treats missing data as breaching fires during stack creation unless it has both a `DependsOn` for a
+ * schedule, which starts the metric, and a warm-up period that covers the wait for the first data points.
  * @returns the logical ids of the alarms that would fire while the stack is created
  */
 export const earlyAlarms = (template: Template): readonly string[] => {

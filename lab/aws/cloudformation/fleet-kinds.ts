@@ -1,4 +1,7 @@
-/** The parts of a template that touch a fleet: security groups, target groups and Auto Scaling groups. They are made through the region's own API. */
+/**
+ * Handlers for the template resources that affect a fleet: security groups, target groups and Auto Scaling groups.
+ * These resources are created through the emulated AWS APIs.
+ */
 import { randomUUID } from 'node:crypto';
 import {
   CreateAutoScalingGroupCommand,
@@ -28,7 +31,10 @@ export const fleetKinds = (clients: Clients, resolver: Resolver): Kinds => ({
   'AWS::AutoScaling::AutoScalingGroup': scalingGroups(clients, resolver),
 });
 
-/** CloudFormation would change or replace the resource. The lab fails instead of pretending to. */
+/**
+ * On AWS, CloudFormation would update or replace the resource. The lab emulates neither, so it fails instead of
+ * reporting a false success.
+ */
 const cannotUpdate: ResourceAction = async ({ type }) => {
   throw new Error(`The lab cannot update a resource of type ${type}.`);
 };
@@ -66,7 +72,10 @@ const ingressRules = ({ ec2 }: Clients): Kind => {
   };
 };
 
-/** Apart from the attributes, the properties have the names of the API's parameters. */
+/**
+ * The resource's properties are passed directly to `CreateTargetGroup`, whose parameters have the same names. Only
+ * `TargetGroupAttributes` needs a separate call.
+ */
 const targetGroups = ({ elb }: Clients, { idOf, assign }: Resolver): Kind => ({
   create: async (resource, properties) => {
     const request = { Name: `stack-${randomUUID().slice(0, 8)}`, ...properties };

@@ -1,4 +1,4 @@
-/** Functions of a template: where they run, and with which settings. */
+/** Creates a template's Lambda functions, and determines their zones and settings. */
 import { DescribeSubnetsCommand } from '@aws-sdk/client-ec2';
 import { NAMESPACES, PLAN, type Zone } from '../../run/interfaces.ts';
 import type { Security } from '../ec2/security-groups.ts';
@@ -68,7 +68,10 @@ export const createFunctions = (
   };
 };
 
-/** A placeholder stands for the subnet of the zone in which the lab runs the function. */
+/**
+ * Returns the function's subnet ids. An id that the lab does not know is treated as a placeholder, and replaced with
+ * the subnet of the zone in which the lab runs the function.
+ */
 const subnetsOf = async ({ ec2 }: Clients, properties: Parameters, zone: Zone): Promise<readonly string[]> => {
   const given = texts(record(properties, 'VpcConfig'), 'SubnetIds');
   if (given.length === 0) return [];
@@ -77,7 +80,10 @@ const subnetsOf = async ({ ec2 }: Clients, properties: Parameters, zone: Zone): 
   return given.map((id) => (Subnets.some(({ SubnetId }) => SubnetId === id) ? id : (own ?? id)));
 };
 
-/** For subnets that the lab does not know, the first function in a VPC goes to zone a, and the second to zone b. */
+/**
+ * Chooses a zone for a function whose subnets the lab does not know. The template's VPC functions alternate between
+ * zones a and b.
+ */
 const zoneByTurn = (resolver: Resolver, resource: Resource): Zone => {
   const inVpc = resolver.resources.filter(
     ({ type, properties }) => type === 'AWS::Lambda::Function' && properties['VpcConfig'] !== undefined,
@@ -118,7 +124,7 @@ const functionSpec = (
   };
 };
 
-/** @throws Error for more than Lambda allows: 15 minutes. */
+/** @throws Error if the timeout exceeds Lambda's limit of 15 minutes. */
 const timeoutOf = (name: string, properties: Parameters): number => {
   const timeoutS = optionalNumber(properties, 'Timeout') ?? TIMEOUT_S;
   if (timeoutS < 1 || timeoutS > TIMEOUT_S_MAX) {

@@ -17,7 +17,7 @@ import type { Install } from './function-kind.ts';
 export interface InstallParts {
   readonly moto: Clients;
   readonly lambda: Lambda;
-  /** The Python whose `zipfile` module unpacks the code. */
+  /** The Python interpreter whose `zipfile` module unpacks the function's code. */
   readonly python: string;
   readonly folder: string;
   readonly concurrencyMax: number;
@@ -71,7 +71,7 @@ const download = async ({ s3 }: Clients, Bucket: string, Key: string): Promise<U
   return (await found.Body?.transformToByteArray()) ?? new Uint8Array();
 };
 
-/** The folder appears only when it is complete. */
+/** Unpacks into a temporary folder and then renames it, so that the target folder is never incomplete. */
 const unpack = async (
   zip: Uint8Array,
   { into, python }: { readonly into: string; readonly python: string },

@@ -1,4 +1,4 @@
-/** CloudFormation's intrinsic functions, and what `Ref` and `GetAtt` give, without deploying anything first. */
+/** Resolves CloudFormation's intrinsic functions, including `Ref` and `GetAtt`, without deploying the template. */
 import { PLAN } from '../../run/interfaces.ts';
 import { asRecord, isRecord, type Parameters, record } from '../gateway/parameters.ts';
 
@@ -17,16 +17,16 @@ export interface Template {
 }
 
 export interface Resolver {
-  /** Resources whose condition holds. */
+  /** The template's resources, except those whose `Condition` is false. */
   readonly resources: readonly Resource[];
   /** The properties with all intrinsic functions resolved. */
   propertiesOf: (resource: Resource) => Parameters;
   /** The resource's physical name. */
   nameOf: (resource: Resource) => string;
   arnOf: (resource: Resource) => string;
-  /** What `Ref` gives, which CloudFormation calls the physical id. */
+  /** Returns the value of `Ref` for the resource, which CloudFormation calls the physical id. */
   idOf: (resource: Resource) => string;
-  /** Records the id that a service gave a resource; from then on `Ref` and `GetAtt` give it. */
+  /** Records the id that a service assigned to a resource. Later `Ref` and `GetAtt` lookups return that id. */
   assign: (resource: Resource, id: string) => void;
   /** The resolved outputs by key, without those whose condition is false. */
   outputs: () => Readonly<Record<string, Parameters>>;
@@ -45,7 +45,10 @@ export const stackName = (name: string, id: string): StackName => ({
   assigned: new Map(),
 });
 
-/** The property that names a resource, by type. Without it, the name is derived from the stack and the logical id. */
+/**
+ * For each resource type, the property that holds the resource's name. If that property is not set, the name is derived
+ * from the stack and the logical id.
+ */
 const NAME_PROPERTY: Readonly<Record<string, string>> = {
   'AWS::AutoScaling::AutoScalingGroup': 'AutoScalingGroupName',
   'AWS::DynamoDB::Table': 'TableName',
@@ -69,7 +72,7 @@ const NAME_PROPERTY: Readonly<Record<string, string>> = {
 
 const ARN: Readonly<Record<string, (name: string) => string>> = {
   'AWS::DynamoDB::Table': (name) => arn('dynamodb', `table/${name}`),
-  // AWS ends these ARNs with a generated id.
+  // On AWS, the next two ARNs end with a generated id. The lab uses `lab` instead.
   'AWS::Events::ApiDestination': (name) => arn('events', `api-destination/${name}/lab`),
   'AWS::Events::Connection': (name) => arn('events', `connection/${name}/lab`),
   'AWS::Events::EventBus': (name) => arn('events', `event-bus/${name}`),
@@ -225,5 +228,8 @@ const items = (value: unknown): readonly unknown[] => (Array.isArray(value) ? va
 const mapValues = <A, B>(from: Readonly<Record<string, A>>, change: (value: A) => B): Record<string, B> =>
   Object.fromEntries(Object.entries(from).map(([key, value]) => [key, change(value)]));
 
-/** `Condition` is also an ordinary key of IAM statements; there it holds an object. */
+/**
+ * `Condition` is an intrinsic function only when its value is a string. IAM statements use the same key with an object
+ * value.
+ */
 const isIntrinsic = (key: string, value: unknown): boolean => key !== 'Condition' || typeof value === 'string';

@@ -3,16 +3,16 @@
 import type { Parameters } from '../gateway/parameters.ts';
 import type { Resource } from './intrinsics.ts';
 
-/** @param properties with all intrinsic functions resolved */
+/** @param properties the resource's properties, with all intrinsic functions resolved */
 export type ResourceAction = (resource: Resource, properties: Parameters) => Promise<void>;
 
 export interface Kind {
   readonly create: ResourceAction;
-  /** Absent: the resource is created again, replacing the existing one. */
+  /** If this handler is absent, an update calls `create` again, which replaces the existing resource. */
   readonly update?: ResourceAction;
-  /** Absent: the resource disappears with its parent. */
+  /** This handler is absent for resources that are deleted together with their parent. */
   readonly remove?: ResourceAction;
-  /** Whether the resource's name is taken; absent: names cannot conflict. */
+  /** Whether the resource's name is already taken. This check is absent for types whose names cannot conflict. */
   readonly exists?: (resource: Resource) => Promise<boolean>;
 }
 

@@ -1,6 +1,6 @@
 /**
- * How the lab creates a template's resources. Those with behaviour are emulated here, and those that only store data
- * are left to moto.
+ * The handlers that create a template's resources, by type. The lab emulates resources that have behaviour, and leaves
+ * resources that only store data to moto.
  */
 import type { Zone } from '../../run/interfaces.ts';
 import type { Alarms } from '../cloudwatch/alarms.ts';
@@ -32,7 +32,7 @@ export interface KindParts {
 
 export interface KindOptions {
   readonly install: Install;
-  /** `false`: functions run in the lab's own namespace. */
+  /** If `false`, functions run in the lab's own network namespace. */
   readonly usesNamespaces: boolean;
 }
 
@@ -67,9 +67,9 @@ export const createKinds = (resolver: Resolver, options: KindOptions, parts: Kin
       remove: async (resource) => authority.forget(nameOf(resource)),
     },
     'AWS::Lambda::Function': createFunctions(resolver, options, parts),
-    // Every qualifier runs the function's only version.
+    // An alias needs no setup, because the lab keeps one version of each function and runs it for every qualifier.
     'AWS::Lambda::Alias': { create: async () => {} },
-    // This resource is read together with its function.
+    // An `EventInvokeConfig` needs no setup, because its settings are read when its function is created.
     'AWS::Lambda::EventInvokeConfig': { create: async () => {} },
     'AWS::SSM::Document': {
       create: async (resource, properties) => {

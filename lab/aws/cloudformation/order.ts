@@ -4,8 +4,8 @@ import { asRecord, isRecord } from '../gateway/parameters.ts';
 import type { Resource, Template } from './intrinsics.ts';
 
 /**
- * The lab creates resources in sequence, where CloudFormation works in parallel. @throws AwsError for a circular
- * dependency.
+ * Returns the resources in dependency order. The lab creates them one by one, whereas CloudFormation works in parallel.
+ * @throws AwsError for a circular dependency.
  */
 export const inOrder = (template: Template, resources: readonly Resource[]): readonly Resource[] => {
   const byId = new Map(resources.map((resource) => [resource.id, resource]));
@@ -30,7 +30,10 @@ export const inOrder = (template: Template, resources: readonly Resource[]): rea
   return [...sorted];
 };
 
-/** @throws AwsError when the template refers to what it does not declare, as CloudFormation does before it begins. */
+/**
+ * @throws AwsError if the template refers to a name that it does not declare. CloudFormation makes the same check
+ *   before it deploys.
+ */
 export const checkNames = (template: Template): void => {
   const known = { ...template.Resources, ...template.Parameters };
   const unknown = Object.values(template.Resources ?? {})

@@ -21,7 +21,7 @@ export interface Version {
   readonly template: Template;
   readonly parameters: Parameters;
   readonly resolver: Resolver;
-  /** In the order of their creation. */
+  /** The resources, in the order in which they are created. */
   readonly resources: readonly Resource[];
   readonly kinds: Kinds;
 }
@@ -65,7 +65,7 @@ export interface Stack extends StackName {
   reason: string | null;
   isProtected: boolean;
   tags: readonly Parameters[];
-  /** `null` before the first deployment, and after that was rolled back. */
+  /** The deployed version, or `null` before the first deployment and after a rollback of the first deployment. */
   version: Version | null;
   /** The last event of each resource, by logical id. */
   readonly resources: Map<string, StackEvent>;
@@ -94,7 +94,10 @@ export const createStack = (name: string): Stack => {
   return stack;
 };
 
-/** A stack for a version that was deployed directly, with a resolver's default name and ARN. */
+/**
+ * Builds a `CREATE_COMPLETE` stack for a version that was deployed directly, without a change set. The stack has the
+ * resolver's default name and ARN.
+ */
 export const deployedAtOnce = (version: Version): Stack => {
   const stack = { ...createStack('lab'), ...stackName('lab', 'lab'), version };
   const status = 'CREATE_COMPLETE';
@@ -126,7 +129,7 @@ export const note = (
   stack.resources.set(id, noted);
 };
 
-/** @throws AwsError for what CloudFormation refuses before it begins. */
+/** @throws AwsError for input that CloudFormation rejects before it starts a deployment. */
 export const readVersion = (
   body: string,
   parameters: Parameters,
@@ -138,7 +141,10 @@ export const readVersion = (
   return { body, template, parameters, resolver, resources, kinds: kindsOf(resolver) };
 };
 
-/** JSON, or YAML without short forms such as `!Ref`. @throws AwsError */
+/**
+ * Parses a template in JSON or YAML. YAML short forms such as `!Ref` are not supported.
+ * @throws AwsError
+ */
 export const parseTemplate = (body: string): Template => {
   let template: Template;
   try {

@@ -20,10 +20,11 @@ export interface Stacks {
   all: () => readonly Stack[];
   /** Finds a stack by name or ARN; a deleted stack only by ARN. @throws AwsError */
   find: (nameOrArn: string) => Stack;
-  /** Like `find`, for change set calls, which word the error for a missing stack differently. */
+  /** Finds a stack as `find` does, but throws the error message that change set calls return for a missing stack. */
   reviewed: (nameOrArn: string) => Stack;
   /**
-   * @throws AwsError when the stack's status does not allow a change set. Other problems appear later in `changeSet`.
+   * @throws AwsError when the stack's status does not allow a change set. Other problems are reported later, in the
+   *   returned `changeSet`.
    */
   propose: (proposal: Proposal) => { readonly stack: Stack; readonly changeSet: ChangeSet };
   execute: (stack: Stack, changeSetName: string) => void;
@@ -38,7 +39,7 @@ export interface Proposal {
   readonly isNew: boolean;
   readonly body: string;
   readonly parameters: Parameters;
-  /** Names of parameters that stay as they are: `UsePreviousValue`. */
+  /** The names of the parameters that keep their current values (`UsePreviousValue`). */
   readonly kept: readonly string[];
   readonly tags: readonly Parameters[];
   /** `ImportExistingResources`: existing resources that the template names become part of the stack. */
@@ -50,7 +51,9 @@ export interface StacksParts {
   readonly onFailure: (what: string, error: unknown) => void;
 }
 
-/** A stack in any other state is being changed, or has to be deleted first. */
+/**
+ * The statuses in which a stack can be updated. A stack in any other status is being changed, or must be deleted first.
+ */
 const UPDATABLE = ['CREATE_COMPLETE', 'UPDATE_COMPLETE', 'UPDATE_ROLLBACK_COMPLETE'];
 
 const NO_CHANGES =
@@ -70,7 +73,7 @@ export const createStacks = ({ kindsOf, onFailure }: StacksParts): Stacks => {
   };
   const inBackground = (stack: Stack, work: Promise<void>): void =>
     void work.catch((error: unknown) => onFailure(`stack ${stack.name}`, error));
-  /** @returns the stack to be changed; a new one is in review until its change set is executed */
+  /** @returns the stack to change. A new stack stays in `REVIEW_IN_PROGRESS` until its change set is executed. */
   const stackFor = ({ name, changeSetName, isNew }: Proposal): Stack => {
     const known = named(name);
     if (isNew && known !== undefined && known.status !== 'REVIEW_IN_PROGRESS') {
@@ -123,7 +126,8 @@ export const createStacks = ({ kindsOf, onFailure }: StacksParts): Stacks => {
         throw new AwsError('InvalidChangeSetStatus', words);
       }
       if (stack.status !== 'REVIEW_IN_PROGRESS') checkUpdatable(stack);
-      // The other change sets were made for the previous state.
+      // Executing a change set discards the stack's other change sets, because they were computed against the previous
+      // version.
       stack.changeSets.clear();
       stack.changeSets.set(changeSet.name, changeSet);
       changeSet.isExecuted = true;
@@ -140,7 +144,10 @@ export const createStacks = ({ kindsOf, onFailure }: StacksParts): Stacks => {
   };
 };
 
-/** By name or ARN. @throws AwsError */
+/**
+ * Finds a change set by name or ARN.
+ * @throws AwsError
+ */
 export const changeSetOf = (stack: Stack, nameOrArn: string): ChangeSet => {
   const found = [...stack.changeSets.values()].find(({ name, arn }) => [name, arn].includes(nameOrArn));
   if (found) return found;

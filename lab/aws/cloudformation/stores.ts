@@ -19,7 +19,9 @@ import type { RawCalls } from '../gateway/raw-calls.ts';
 import { queueUrl, type Resolver } from './intrinsics.ts';
 import type { Kind, Kinds } from './kind.ts';
 
-/** Targets of rules that moto delivers to as AWS does. */
+/**
+ * The services to which moto delivers a rule's events as AWS does. The lab forwards events to all other targets itself.
+ */
 const MOTOS_OWN: readonly string[] = ['sqs', 'logs', 'events'];
 
 export interface Stores {
@@ -61,7 +63,7 @@ export const createStores = (parts: StoresParts): Stores => ({
 
 type Names = Pick<Resolver, 'nameOf' | 'arnOf'>;
 
-/** The update handler for resources that moto only stores, which keep their initial settings. */
+/** An update handler that does nothing. Resources that moto only stores keep their initial settings. */
 const UNCHANGED = async (): Promise<void> => {};
 
 /** Whether a client call succeeds. It fails for a resource that does not exist. */
@@ -123,7 +125,10 @@ const buses = ({ moto: { events } }: StoresParts, { nameOf }: Names): Kind => ({
   exists: async (resource) => await succeeds(events.send(new DescribeEventBusCommand({ Name: nameOf(resource) }))),
 });
 
-/** Only rules that match events; the lab's schedules are the Scheduler's. */
+/**
+ * Creates only EventBridge rules that have an event pattern. The lab emulates schedules only through EventBridge
+ * Scheduler.
+ */
 const rules = ({ moto: { events }, targets }: StoresParts, { nameOf, arnOf }: Names): Kind => {
   const busOf = (properties: Parameters): { EventBusName?: string } => {
     const EventBusName = optionalText(properties, 'EventBusName');

@@ -14,7 +14,7 @@ export interface DeployOptions {
   readonly codeDirectory: string;
   /** Values for the template's parameters. */
   readonly parameters?: Parameters;
-  /** `false`: functions run in the lab's own namespace. */
+  /** If `false`, functions run in the lab's own network namespace. */
   readonly usesNamespaces?: boolean;
 }
 

@@ -10,8 +10,8 @@ export interface AlarmChange {
 }
 
 /**
- * The event for a function that is itself an alarm action (CloudWatch user guide, "Invoke a Lambda function from an
- * alarm").
+ * The event that a Lambda function receives when an alarm invokes it directly (CloudWatch user guide, "Invoke a Lambda
+ * function from an alarm").
  */
 export const directEvent = ({ alarm, from, to }: AlarmChange): object => ({
   source: 'aws.cloudwatch',
@@ -29,7 +29,10 @@ export const directEvent = ({ alarm, from, to }: AlarmChange): object => ({
 
 export const BUS_TYPE = 'CloudWatch Alarm State Change';
 
-/** The event's detail on the default bus. The alarm's ARN is the resource of the event. */
+/**
+ * The `detail` of the state change event on EventBridge's default bus. The alarm's ARN goes into the event's
+ * `resources` instead.
+ */
 export const busDetail = ({ alarm, from, to }: AlarmChange): object => ({
   alarmName: alarm.name,
   state: stateOf(to),
@@ -37,10 +40,10 @@ export const busDetail = ({ alarm, from, to }: AlarmChange): object => ({
   configuration: alarm.configuration,
 });
 
-/** Messages to topics contain the region's long name. */
+/** Alarm notifications to SNS topics contain the region's display name instead of its code. */
 const REGION_NAME = 'EU (Frankfurt)';
 
-/** The message of an alarm to a topic. */
+/** The notification that an alarm publishes to an SNS topic. */
 export const topicMessage = ({ alarm, from, to }: AlarmChange): object => ({
   AlarmName: alarm.name,
   AlarmDescription: alarm.description ?? null,
@@ -84,5 +87,5 @@ const stateOf = ({ value, reason, sinceMs }: AlarmState): object => ({
   timestamp: timestamp(sinceMs),
 });
 
-/** CloudWatch writes the offset without a colon. */
+/** CloudWatch writes the UTC offset of a timestamp without a colon. */
 const timestamp = (ms: number): string => new Date(ms).toISOString().replace('Z', '+0000');

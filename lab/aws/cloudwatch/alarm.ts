@@ -24,7 +24,7 @@ export interface Alarm {
   state: AlarmState;
 }
 
-/** @param properties of `AWS::CloudWatch::Alarm` or `AWS::CloudWatch::CompositeAlarm`. */
+/** @param properties the properties of an `AWS::CloudWatch::Alarm` or `AWS::CloudWatch::CompositeAlarm` resource. */
 export const readAlarm = (name: string, arn: string, properties: Parameters): Alarm => {
   const description = optionalText(properties, 'AlarmDescription');
   const rule = optionalText(properties, 'AlarmRule');
@@ -52,7 +52,7 @@ export const readAlarm = (name: string, arn: string, properties: Parameters): Al
   };
 };
 
-/** `Metrics`, or the one metric of a simple alarm in the same form. */
+/** Returns the alarm's `Metrics` list. For a single-metric alarm, builds an equivalent list with one entry. */
 const metricsOf = (properties: Parameters): readonly Parameters[] => {
   const several = records(properties, 'Metrics');
   if (several.length > 0) return several;

@@ -9,7 +9,7 @@ import type { CheckStatus, Ec2Status, ScheduledEvent } from './ec2-status.ts';
 import { type Instance, stateOf } from './instance.ts';
 import type { Instances } from './instances.ts';
 
-/** Most ids that one call may name (EC2 API reference, DescribeInstanceStatus). */
+/** The maximum number of instance ids in one call (EC2 API reference, DescribeInstanceStatus). */
 const IDS_MAX = 100;
 const PAGE = { sizeDefault: 1_000, sizeMax: 1_000 };
 
@@ -56,7 +56,10 @@ export const ec2StatusHandlers = (instances: Instances, ec2Status: Ec2Status): H
 
 export const spotRequestId = (instanceId: string): string => `sir-${instanceId.slice(-8)}`;
 
-/** Filters are rejected, because ignoring one would give a wrong response. */
+/**
+ * The lab does not implement filters for this call. It rejects them, because ignoring a filter would give a wrong
+ * response.
+ */
 const refuseFilters = (parameters: Parameters): void => {
   const [filter] = records(parameters, 'Filter');
   if (filter === undefined) return;

@@ -4,14 +4,14 @@
  */
 import type { Instance } from './instance.ts';
 
-/** AWS may add other values in the future. */
+/** The result of an EC2 status check. Any string is allowed, because AWS may add values in the future. */
 export type CheckStatus = 'ok' | 'impaired' | 'initializing' | 'insufficient-data' | (string & {});
 
 export interface ScheduledEvent {
   /** `instance-retirement`, `instance-stop`, `instance-reboot`, `system-reboot`, `system-maintenance`. */
   readonly code: string;
   readonly notBeforeMs: number;
-  /** AWS prefixes `[Completed]` or `[Canceled]` when the event is over. */
+  /** AWS prefixes the description with `[Completed]` or `[Canceled]` when the event is over. */
   readonly description?: string;
 }
 
@@ -20,8 +20,8 @@ export interface StatusOverrides {
   readonly instance?: CheckStatus;
   readonly events?: readonly ScheduledEvent[];
   /**
-   * The status code of the instance's Spot request, such as `fulfilled` or `marked-for-termination`; absent: not a Spot
-   * instance.
+   * The status code of the instance's Spot request, such as `fulfilled` or `marked-for-termination`. Only Spot
+   * Instances have this field.
    */
   readonly spot?: string;
 }
@@ -29,22 +29,25 @@ export interface StatusOverrides {
 export interface DetectionDelays {
   /** How long checks may be `impaired` before Auto Scaling acts on them ("a few minutes"). */
   impairedMs: number;
-  /** The same delay for an announced scheduled event. AWS does not publish it. */
+  /** How long after a scheduled event is announced Auto Scaling acts on it. AWS does not publish this delay. */
   scheduledEventMs: number;
-  /** How long after a host lost its power EC2 notices: checks run every minute. */
+  /** How long EC2 takes to notice that a host has lost power. Status checks run every minute. */
   lostPowerMs: number;
   /** How long a new instance's checks are `initializing`. */
   initializingMs: number;
 }
 
 export interface Ec2Status {
-  /** These delays may be changed at any time. */
+  /** The detection delays, which a scenario may change at any time. */
   readonly patience: DetectionDelays;
-  /** Omitted fields keep their values. */
+  /** Overrides the status that EC2 reports for an instance. Omitted fields keep their values. */
   set: (instanceId: string, findings: StatusOverrides) => void;
   clear: (instanceId: string) => void;
   of: (instance: Instance) => Status;
-  /** Why Auto Scaling now considers the instance unhealthy, if it does. */
+  /**
+   * Returns why Auto Scaling considers the instance unhealthy (a failed status check or a scheduled event), or `null`
+   * if neither applies.
+   */
   unhealthyBy: (instance: Instance) => 'status' | 'event' | null;
 }
 

@@ -8,7 +8,7 @@ import type { Zone } from '../../run/interfaces.ts';
 import type { Clients } from '../gateway/clients.ts';
 import type { Instance } from './instance.ts';
 
-/** Auto Scaling's own tag. */
+/** The tag that Auto Scaling adds to each instance of a group. */
 export const GROUP_TAG = 'aws:autoscaling:groupName';
 
 /** @throws when moto does not know one of the instances. */

@@ -1,4 +1,7 @@
-/** EC2 calls that affect hosts. The responses are moto's, with the instance states that moto does not emulate. */
+/**
+ * EC2 calls that affect hosts. moto produces the responses, and this file adds the instance states that moto does not
+ * emulate.
+ */
 import { DescribeInstanceAttributeCommand } from '@aws-sdk/client-ec2';
 import type { Zone } from '../../run/interfaces.ts';
 import { AwsError } from '../gateway/aws-error.ts';
@@ -91,7 +94,7 @@ const transitions = (call: Call, tag: string, moved: readonly Transition[]): Rep
 
 const items = (tree: Parameters, name: string): readonly Parameters[] => records(record(tree, name), 'item');
 
-/** The instance type of the lab's launch template. The call itself names none. */
+/** The instance type of the lab's launch template, used when a `RunInstances` call specifies no type. */
 const INSTANCE_TYPE = 't3.small';
 
 const stateName = (item: Parameters): unknown => record(item, 'instanceState')['name'];
@@ -99,7 +102,10 @@ const stateName = (item: Parameters): unknown => record(item, 'instanceState')['
 const instanceIds = (tree: Parameters): readonly string[] =>
   items(record(tree, 'RunInstancesResponse'), 'instancesSet').map((item) => String(item['instanceId']));
 
-/** A terminated instance first loses its tags, and can then be found only by its id. Later EC2 forgets it. */
+/**
+ * Whether `DescribeInstances` still returns the instance. A terminated instance first stops matching tag filters, and
+ * later disappears completely.
+ */
 const isKnown = (
   item: Parameters,
   { parameters }: Call,
@@ -139,7 +145,10 @@ const withBody = (answer: Reply, tree: object): Reply => ({
   body: Buffer.from(buildXml(tree)),
 });
 
-/** moto filters by its own states, which lack the transitional ones: this filter is applied here instead. */
+/**
+ * Removes the instance state filter from a call, so that the lab can apply the filter itself. moto would filter
+ * incorrectly, because it has no transitional states such as `pending`.
+ */
 const withoutStateFilter = (call: Call): { wanted: readonly string[] | null; stripped: Call } => {
   let form = new URLSearchParams(call.request.body.toString());
   let wanted: readonly string[] | null = null;

@@ -1,4 +1,4 @@
-/** An EC2 instance, as the lab knows it beside moto. */
+/** The state that the lab keeps for an EC2 instance, in addition to what moto stores. */
 import type { Zone } from '../../run/interfaces.ts';
 
 export type InstanceState = 'pending' | 'running' | 'shutting-down' | 'terminated' | 'stopping' | 'stopped';
@@ -8,18 +8,18 @@ export interface Instance {
   readonly zone: Zone;
   readonly subnetId: string;
   readonly address: string;
-  /** The Auto Scaling group that launched it; `null`: none. */
+  /** The Auto Scaling group that launched the instance, or `null` if no group did. */
   readonly group: string | null;
   /** The decoded user data of the launch template; empty when there is none. */
   readonly userData: string;
   state: InstanceState;
-  /** `null` unless it is running. */
+  /** When the instance entered the `running` state, or `null` if it is not running. */
   runningSinceMs: number | null;
-  /** `null` until it is terminated. */
+  /** When the instance was terminated, or `null` if it has not been. */
   terminatedAtMs: number | null;
   /** When the host lost power while EC2 still reports the instance as running. */
   powerLostAtMs: number | null;
-  /** Settles when the last change of power is done. */
+  /** Settles when the host's most recent power-on or power-off has finished. */
   power: Promise<void>;
 }
 

@@ -8,11 +8,12 @@ import { endedFor, type Instance, type InstanceState } from './instance.ts';
 import { createPower } from './power.ts';
 
 export interface Instances {
-  /** `undefined` for an instance that never existed. */
+  /** Returns `undefined` for an instance that never existed. */
   find: (id: string) => Instance | undefined;
   /**
-   * Finds an instance by id as EC2 does. @throws AwsError `InvalidInstanceID.NotFound`, also for one that EC2 has
-   * forgotten.
+   * Finds an instance by id as EC2 does.
+   * @throws AwsError `InvalidInstanceID.NotFound` for an unknown id, and for an instance that was terminated so long
+   *   ago that EC2 no longer lists it.
    */
   require: (id: string) => Instance;
   all: () => readonly Instance[];
@@ -21,7 +22,10 @@ export interface Instances {
   terminate: (ids: readonly string[], how: 'graceful' | 'cut') => readonly Transition[];
   stop: (ids: readonly string[], how: 'graceful' | 'cut') => readonly Transition[];
   start: (ids: readonly string[]) => readonly Transition[];
-  /** Cuts the host's power without FIN or RST, while EC2 still reports it as running. Resolves when it is off. */
+  /**
+   * Cuts the host's power, so that its TCP connections end without FIN or RST. EC2 still reports the instance as
+   * running. Resolves when the host is off.
+   */
   losePower: (id: string) => Promise<void>;
   /** Resolves once the instance is in one of `states`. */
   until: (id: string, states: readonly InstanceState[]) => Promise<void>;

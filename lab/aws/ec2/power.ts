@@ -5,7 +5,9 @@ import type { Clients } from '../gateway/clients.ts';
 import type { Instance, InstanceState } from './instance.ts';
 
 export interface Power {
-  /** Never rejects: an instance that cannot start is terminated. */
+  /**
+   * Powers on the instance's host. If the host cannot start, the instance is terminated and the promise still resolves.
+   */
   boot: (instance: Instance) => Promise<void>;
   restart: (instance: Instance) => void;
   down: (instance: Instance, how: 'graceful' | 'cut') => void;

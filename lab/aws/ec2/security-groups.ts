@@ -17,7 +17,7 @@ import { createQueue } from '../queue.ts';
 export interface Security {
   /** Reloads all security groups and enforces them. */
   refresh: () => Promise<void>;
-  /** Functions of a zone share a network interface. */
+  /** Creates the network interface that all Lambda functions in a zone share. */
   attachFunctions: (zone: Zone, subnetId: string, groupIds: readonly string[]) => Promise<void>;
 }
 
@@ -54,7 +54,7 @@ const CHANGES = [
   'CreateNetworkInterface',
 ] as const;
 
-/** Changes take effect before the response is sent (AWS: "as quickly as possible"). */
+/** The lab enforces a security group change before it responds. AWS promises only "as quickly as possible". */
 export const securityHandlers = (forward: Handler, { refresh }: Security): Handlers => {
   const change: Handler = async (call) => {
     const answer = await forward(call);
@@ -64,7 +64,10 @@ export const securityHandlers = (forward: Handler, { refresh }: Security): Handl
   return { ec2: Object.fromEntries(CHANGES.map((action) => [action, change])) };
 };
 
-/** Services of AWS that a VPC reaches through gateway endpoints, by the end of their prefix list's name. */
+/**
+ * The lab's port for each AWS service that a VPC reaches through a gateway endpoint. Each key is the last part of the
+ * name of the service's prefix list.
+ */
 const SERVICES = { dynamodb: PLAN.dynamodbPort, s3: PLAN.s3Port } as const;
 const HTTPS = 443;
 const ANYWHERE = '0.0.0.0/0';
@@ -116,7 +119,7 @@ export const securityRulesOf = (
   };
 };
 
-/** The lab uses only TCP. */
+/** Whether a rule covers TCP, which is the only protocol that the lab uses. `-1` means all protocols. */
 const isTcp = ({ IpProtocol }: IpPermission): boolean => IpProtocol === '-1' || IpProtocol === 'tcp';
 
 const portsOf = ({ IpProtocol, FromPort = 0, ToPort = 65_535 }: IpPermission): Allowed['ports'] =>

@@ -15,28 +15,32 @@ import type { Clients } from '../gateway/clients.ts';
 import { createQueue } from '../queue.ts';
 import type { Targets } from './targets.ts';
 
-type GroupSettings = Omit<TargetGroupSpec, 'targets' | 'draining'>;
+type TargetGroupConfig = Omit<TargetGroupSpec, 'targets' | 'draining'>;
 
 export interface Balancing {
-  /** Reads moto again and configures the balancer; resolves when that is done. */
+  /** Reloads the load balancing resources from moto, and resolves when the balancer has been reconfigured. */
   refresh: () => Promise<void>;
   /** Reconfigures the balancer with the current targets. */
   apply: () => void;
   /** The balancer's current rules, with default rules last. */
   rules: () => readonly RuleSpec[];
-  /** Whether a listener's rule names the group. */
+  /** Whether any listener rule refers to the target group. */
   isInUse: (targetGroupArn: string) => boolean;
-  /** Load balancers with a rule that names the group. */
+  /** Returns the load balancers that have a rule that refers to the target group. */
   leadingTo: (targetGroupArn: string) => readonly string[];
   /** The load balancer that has a listener on the port. */
   listeningOn: (port: number) => string | undefined;
   /**
-   * The target groups that get user traffic: those in the users' listener's unconditional rules, except with weight 0.
+   * Returns the target groups that receive user traffic. These have a weight above 0 in a rule of the users' listener
+   * that has no header condition.
    */
   usersGo: () => readonly string[];
   delayMs: (targetGroupArn: string) => number;
   isSticky: (targetGroupArn: string) => boolean;
-  /** Puts AWS WAF in front of every listener; `null` removes it. Quorate never calls that service, so the lab has no API for it. */
+  /**
+   * Puts an AWS WAF web ACL in front of every listener, or removes it when given `null`. The lab does not emulate the
+   * WAF API, because Quorate never calls it.
+   */
   setWebAcl: (webAcl: WebAclSpec | null) => void;
 }
 
@@ -53,17 +57,17 @@ export const createBalancing = (parts: {
   readonly moto: Clients;
   readonly balancer: Balancer;
   readonly instances: Instances;
-  /** The targets are created later, because they need the delays that are read here. */
+  /** A getter, because the target registry is created after this component and needs its deregistration delays. */
   readonly targets: () => Targets;
 }): Balancing => {
   const { moto, balancer, instances, targets } = parts;
   const oneAtATime = createQueue();
-  let groups: readonly GroupSettings[] = [];
+  let groups: readonly TargetGroupConfig[] = [];
   let listening: readonly Listening[] = [];
   let webAcl: WebAclSpec | null = null;
   const delays = new Map<string, number>();
 
-  const withTargets = (group: GroupSettings): TargetGroupSpec => {
+  const withTargets = (group: TargetGroupConfig): TargetGroupSpec => {
     const registered = targets().of(group.arn);
     const reachable = registered.flatMap(({ instanceId, port }) => {
       const instance = instances.find(instanceId);
@@ -82,7 +86,7 @@ export const createBalancing = (parts: {
     });
   const read = async (): Promise<void> => {
     const described = await moto.elb.send(new DescribeTargetGroupsCommand({}));
-    const found: GroupSettings[] = [];
+    const found: TargetGroupConfig[] = [];
     for (const group of described.TargetGroups ?? []) {
       const attributes = await readAttributes(moto, group.TargetGroupArn ?? '');
       const delayS = attributes.get('deregistration_delay.timeout_seconds');
@@ -134,7 +138,7 @@ const readAttributes = async (moto: Clients, arn: string): Promise<Map<string, s
   return new Map(Attributes.map(({ Key = '', Value = '' }) => [Key, Value]));
 };
 
-const settingsOf = (group: TargetGroup, attributes: Map<string, string>): GroupSettings => {
+const settingsOf = (group: TargetGroup, attributes: Map<string, string>): TargetGroupConfig => {
   const isSticky = attributes.get('stickiness.enabled') === 'true';
   const stickyS = attributes.get('stickiness.lb_cookie.duration_seconds') ?? STICKINESS_S;
   return {
@@ -151,7 +155,10 @@ const settingsOf = (group: TargetGroup, attributes: Map<string, string>): GroupS
   };
 };
 
-/** `null`: the port that a target is registered with, ELBv2's `traffic-port`. */
+/**
+ * Returns the health check port. `null` stands for ELBv2's `traffic-port`, which is the port that each target is
+ * registered with.
+ */
 const portOf = ({ HealthCheckPort = 'traffic-port' }: TargetGroup): number | null =>
   HealthCheckPort === 'traffic-port' ? null : Number(HealthCheckPort);
 
@@ -198,7 +205,8 @@ const ruleOf = (rule: Rule): RuleSpec => {
 const forwardsOf = (action: Action): RuleSpec['forward'] => {
   const weighted = action.ForwardConfig?.TargetGroups ?? [];
   if (weighted.length > 0) {
-    // A single group gets all traffic, whatever its weight. A missing weight counts as 1.
+    // If an action forwards to only one target group, that group gets all traffic regardless of its weight. A missing
+    // weight counts as 1.
     const isAlone = weighted.length === 1;
     return weighted.map(({ TargetGroupArn = '', Weight }) => ({
       targetGroupArn: TargetGroupArn,

@@ -1,16 +1,19 @@
-/** Ids that are the same in every run, so that a fleets file can name them before the region exists. */
+/**
+ * Generates resource ids that are the same in every run, so that a fleets file can refer to resources before the
+ * emulated region exists.
+ */
 import { createHash, randomInt } from 'node:crypto';
 import type { Send } from '../gateway/clients.ts';
 import { createQueue } from '../queue.ts';
 
-/** Creates something in moto whose id follows from `name` alone. */
+/** Runs `create` so that the id that moto assigns to the new resource depends only on `name`. */
 export type WithKnownId = <T>(name: string, create: () => Promise<T>) => Promise<T>;
 
 const SEED_MAX = 2 ** 31 - 1;
 
 /**
- * moto's id generator can be seeded through its API. It is reseeded afterwards, or later resources would get the same
- * ids in every run, and duplicate ids within a run.
+ * Seeds moto's id generator from the name, through moto's API. The generator is reseeded randomly afterwards. Otherwise
+ * later resources would get the same ids in every run, and duplicate ids within a run.
  */
 export const createKnownIds = (send: Send): WithKnownId => {
   const oneAtATime = createQueue();

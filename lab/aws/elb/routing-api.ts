@@ -26,7 +26,10 @@ export const routingHandlers = (parts: RoutingApiParts): Handlers => {
     if (answer.status === 200 && !call.action.startsWith('Describe')) await balancing.refresh();
     return answer;
   };
-  /** A target group belongs to the first load balancer that forwards to it, for as long as it does. */
+  /**
+   * Handles calls that set the actions of a listener or rule. As on AWS, a target group is rejected while another load
+   * balancer forwards to it.
+   */
   const lead: Handler = async (call) => {
     const { parameters } = call;
     const from =
@@ -42,7 +45,7 @@ export const routingHandlers = (parts: RoutingApiParts): Handlers => {
     const message = `The following target groups cannot be associated with more than one load balancer: ${foreign.join(', ')}`;
     throw new AwsError('TargetGroupAssociationLimit', message);
   };
-  /** moto checks the groups of rules, but not those of a listener. */
+  /** moto checks that target groups exist for a rule, but not for a listener, so this handler adds the check. */
   const modifyListener: Handler = async (call) => {
     for (const arn of records(call.parameters, 'DefaultActions').flatMap(groupsOf)) {
       const request = new DescribeTargetGroupsCommand({ TargetGroupArns: [arn] });
@@ -52,7 +55,7 @@ export const routingHandlers = (parts: RoutingApiParts): Handlers => {
     }
     return await lead(call);
   };
-  /** moto reports success for a missing rule, and allows deleting a default rule. */
+  /** Rejects the deletion of a missing rule or a default rule, as ELBv2 does. moto would accept both. */
   const deleteRule: Handler = async (call) => {
     const arn = text(call.parameters, 'RuleArn');
     const { Rules = [] } = await moto.elb
@@ -65,7 +68,10 @@ export const routingHandlers = (parts: RoutingApiParts): Handlers => {
     }
     return await store(call);
   };
-  /** moto never forgets that a load balancer forwarded to a group, and lists it twice when two rules did. */
+  /**
+   * Corrects each target group's list of load balancers. moto keeps listing a load balancer that no longer forwards to
+   * the group, and lists it twice if two rules did.
+   */
   const describeGroups: Handler = async (call) => {
     if (optionalText(call.parameters, 'LoadBalancerArn') !== undefined) {
       throw new AwsError('ValidationError', 'The lab finds target groups by name and ARN only.');
@@ -82,7 +88,8 @@ export const routingHandlers = (parts: RoutingApiParts): Handlers => {
   };
   return {
     elasticloadbalancing: {
-      // A Classic Load Balancer, which is named by another parameter, has no id.
+      // A call with `LoadBalancerName` instead of `Name` creates a Classic Load Balancer, which has no id to keep
+      // stable.
       CreateLoadBalancer: async (call) =>
         optionalText(call.parameters, 'LoadBalancerName') === undefined
           ? await withKnownId(text(call.parameters, 'Name'), async () => await store(call))
@@ -102,7 +109,10 @@ export const routingHandlers = (parts: RoutingApiParts): Handlers => {
   };
 };
 
-/** A fleets file may name a team's rule, so its id is the same in every run. Quorate's own rules have tags. */
+/**
+ * Gives an untagged rule the same id in every run, because a fleets file may refer to a rule that the user created.
+ * Tagged rules, which include Quorate's own, get random ids.
+ */
 const withKnownRuleId =
   (create: Handler, withKnownId: WithKnownId): Handler =>
   async (call) => {
@@ -112,7 +122,10 @@ const withKnownRuleId =
     return await withKnownId(name, async () => await create(call));
   };
 
-/** The checks of an action that moto lacks. @throws AwsError */
+/**
+ * Applies the ELBv2 validations of a listener action that moto lacks.
+ * @throws AwsError
+ */
 const checkAction = (action: Parameters, balancing: Balancing): void => {
   const groups = new Set(groupsOf(action));
   const stickiness = record(record(action, 'ForwardConfig'), 'TargetGroupStickinessConfig');
@@ -129,7 +142,7 @@ const checkAction = (action: Parameters, balancing: Balancing): void => {
     throw new AwsError('ValidationError', 'A client secret must be specified');
 };
 
-/** The part that the ARNs of a load balancer, its listeners and their rules share. */
+/** Returns the `app/NAME/ID` part of an ARN, which a load balancer shares with its listeners and their rules. */
 const nameOf = (arn: string): string => arn.split('/').slice(1, 4).join('/');
 
 const groupsOf = (action: Parameters): readonly string[] =>

@@ -11,11 +11,14 @@ export interface Target {
 export interface Targets {
   of: (targetGroupArn: string) => readonly Target[];
   register: (targetGroupArn: string, instanceId: string, port: number) => void;
-  /** Drains for the group's deregistration delay; resolves when the target is gone. Unknown targets are gone already. */
+  /**
+   * Drains the target for the group's deregistration delay, and resolves when the target has been removed. Resolves
+   * immediately for an unknown target.
+   */
   deregister: (targetGroupArn: string, instanceId: string) => Promise<void>;
-  /** Deregisters a target for a caller of DeregisterTargets, as opposed to its Auto Scaling group. */
+  /** Deregisters a target because of a `DeregisterTargets` call. Auto Scaling uses `deregister` instead. */
   withdraw: (targetGroupArn: string, instanceId: string) => void;
-  /** Whether a caller deregistered the target and it has not been registered since. */
+  /** Whether a `DeregisterTargets` call deregistered the target, and the target has not been registered again since. */
   isWithdrawn: (targetGroupArn: string, instanceId: string) => boolean;
   onChange: (listener: () => void) => void;
 }
@@ -44,7 +47,7 @@ export const createTargets = ({ instances, delayMs, sleep }: TargetsParts): Targ
   const drain = async (arn: string, target: Target): Promise<void> => {
     target.draining = true;
     changed();
-    // ELB drops a terminated instance at once: nothing is left to drain.
+    // Draining ends early if the instance terminates, because ELB removes a terminated instance immediately.
     await Promise.race([sleep(delayMs(arn)), instances.until(target.instanceId, ['terminated'])]);
     if (target.draining) remove(arn, target);
   };

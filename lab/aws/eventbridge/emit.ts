@@ -8,7 +8,8 @@ export type EmitEvent = (source: string, detailType: string, detail: object, res
 export const createEmit =
   (moto: Clients, afterwards: () => Promise<void>): EmitEvent =>
   (source, detailType, detail, resources = []) => {
-    // This works because moto accepts `aws.*` sources, which AWS refuses from customers.
+    // The lab can publish events with an `aws.*` source because moto accepts them. AWS rejects such sources from
+    // customers.
     const entry = {
       Source: source,
       DetailType: detailType,

@@ -12,7 +12,9 @@ import type { TargetInput } from './target-input.ts';
 export interface EventTarget {
   readonly targetArn: string;
   readonly ruleArn: string;
-  /** The role that EventBridge assumes to call the target; `null`: the target's resource policy applies. */
+  /**
+   * The role that EventBridge assumes to call the target. If `null`, the target's resource policy must allow the call.
+   */
   readonly roleArn: string | null;
   readonly inputOf: TargetInput;
 }

@@ -28,7 +28,7 @@ interface OneOffsParts {
 
 const RESUME = 'arn:aws:scheduler:::aws-sdk:autoscaling:resumeProcesses';
 
-/** Scheduler API reference, "CreateSchedule". */
+/** The valid format of a schedule name (Scheduler API reference, "CreateSchedule"). */
 const NAME = /^[\w.-]{1,64}$/;
 
 interface OneOff {
@@ -106,7 +106,7 @@ export const createOneOffs = ({ clients, authority, lookup, onFailure }: OneOffs
   };
 };
 
-/** aws/aws-sdk-js-v3 issue 4212. */
+/** EventBridge Scheduler rejects a request that has no client token (aws/aws-sdk-js-v3 issue 4212). */
 const requireToken = (token: string | undefined): void => {
   if (token === undefined) throw new AwsError('ValidationException', 'ClientToken cannot be empty.');
 };

@@ -1,4 +1,7 @@
-/** The definitions of recurring schedules, as a template gives them and the Scheduler's API reads and replaces them. */
+/**
+ * Stores the definitions of recurring schedules. A template creates them, and the Scheduler API can read and replace
+ * them.
+ */
 import { AwsError } from '../gateway/aws-error.ts';
 import type { Handlers } from '../gateway/dispatch.ts';
 import { optionalText, type Parameters, record, text } from '../gateway/parameters.ts';

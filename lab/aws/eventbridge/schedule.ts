@@ -11,7 +11,7 @@ export interface ScheduleSpec {
   readonly functionName: string;
   /** The role that the scheduler assumes to invoke the target. */
   readonly roleArn: string | null;
-  /** Queue that gets what could not be delivered. */
+  /** The dead-letter queue that receives events that could not be delivered. */
   readonly deadLetterArn: string | null;
   /** The input with the scheduler's context attributes unresolved. */
   readonly input: string;
@@ -22,7 +22,7 @@ export interface Schedules {
   start: (spec: ScheduleSpec) => void;
   remove: (name: string) => void;
   names: () => readonly string[];
-  /** Fires a schedule now, outside its rate. */
+  /** Fires a schedule immediately, in addition to its regular invocations. */
   fire: (name: string) => void;
   /** Keeps the schedules from firing, as when the scheduler is down. */
   setPaused: (isPaused: boolean) => void;
@@ -32,7 +32,10 @@ export interface Schedules {
 export interface SchedulesParts {
   readonly invoke: (spec: ScheduleSpec, event: string) => void;
   readonly random: () => number;
-  /** The delay of a per-minute schedule's first tick; `null`: at its own second, up to one full period later. */
+  /**
+   * The delay before the first invocation of a schedule whose period is at most one hour. If `null`, the first
+   * invocation comes at a random time within the first period.
+   */
   readonly firstTickInMs: number | null;
   readonly jitterMs: number;
 }

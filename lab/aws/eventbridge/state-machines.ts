@@ -1,4 +1,7 @@
-/** Step Functions, as far as the project needs it: machines of one state, which publishes to a topic. */
+/**
+ * A minimal Step Functions emulation. The only supported state machine has a single state that publishes to an SNS
+ * topic.
+ */
 
 import type { Handlers } from '../gateway/dispatch.ts';
 import { asRecord, type Parameters, record, text } from '../gateway/parameters.ts';
@@ -13,7 +16,10 @@ export interface Mail {
   readonly text: string;
   /** When the mail was published, in ms since the epoch. */
   readonly atMs: number;
-  /** The field of that name in the event, by which the stack also decides what is a page. Empty if the event has none. */
+  /**
+   * The event's `detail.moment` field, which the stack also uses to decide whether to page. Empty if the event has no
+   * such field.
+   */
   readonly moment: string;
 }
 
@@ -21,9 +27,12 @@ export interface StateMachines {
   readonly handlers: Handlers;
   /** Oldest first. */
   readonly mails: readonly Mail[];
-  /** @throws Error for any other definition. */
+  /** @throws Error unless the state machine has a single state that publishes to an SNS topic. */
   add: (arn: string, properties: Parameters) => void;
-  /** As on AWS, nothing happens if a role may not start the machine or publish. */
+  /**
+   * Runs the state machine. As on AWS, no message is sent and nothing is thrown if the rule's role may not start the
+   * machine, or the machine's role may not publish.
+   */
   start: (target: EventTarget, event: string) => Promise<void>;
 }
 

@@ -1,9 +1,12 @@
-/** What a rule's target gets of an event: all of it, the part that its `InputPath` names, or the text of its `InputTransformer`. */
+/**
+ * Computes the input that a rule's target receives: the whole event, the part that `InputPath` selects, or the output
+ * of `InputTransformer`.
+ */
 import { asRecord, optionalText, type Parameters, record, text } from '../gateway/parameters.ts';
 
 export type TargetInput = (event: string) => string;
 
-/** @throws Error for what the lab does not know. */
+/** The returned function throws an Error for a path that does not start with `$`. */
 export const targetInput = (target: Parameters): TargetInput => {
   if (target['InputTransformer'] !== undefined) {
     const transformer = record(target, 'InputTransformer');

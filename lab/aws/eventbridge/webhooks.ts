@@ -1,4 +1,7 @@
-/** EventBridge's API destinations: what would be posted, where, and with which key. Nothing leaves the lab. */
+/**
+ * Emulates EventBridge API destinations. The lab records the URL, headers and body of each request instead of sending
+ * it.
+ */
 
 import { AwsError } from '../gateway/aws-error.ts';
 import type { Handlers } from '../gateway/dispatch.ts';
@@ -19,7 +22,10 @@ export interface Webhooks {
   connect: (connectionArn: string, properties: Parameters) => void;
   /** @throws Error for a URL that EventBridge would reject. */
   add: (destinationArn: string, properties: Parameters) => void;
-  /** An event is dropped if its role may not post. On AWS it would go to the dead-letter queue. */
+  /**
+   * Records the request for an event. If the target's role may not invoke the destination, the event is dropped,
+   * whereas AWS would send it to the dead-letter queue.
+   */
   post: (target: EventTarget, event: string) => void;
 }
 
@@ -27,7 +33,7 @@ const EVENTS = 'events.amazonaws.com';
 
 export const createWebhooks = (refusalOf: (act: ServiceAction) => string | null): Webhooks => {
   const keys = new Map<string, Readonly<Record<string, string>>>();
-  /** What a connection adds to the body. */
+  /** The body parameters that each connection adds to a request, by connection ARN. */
   const added = new Map<string, Readonly<Record<string, string>>>();
   const destinations = new Map<string, { url: string; connectionArn: string }>();
   const posted: Posted[] = [];

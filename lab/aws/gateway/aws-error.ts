@@ -1,4 +1,7 @@
-/** An error as AWS names it. The code decides what the SDK throws; the status whether it retries. */
+/**
+ * An AWS API error. The error code determines which exception the SDK throws, and the HTTP status determines whether
+ * the SDK retries.
+ */
 export class AwsError extends Error {
   readonly code: string;
   readonly status: number;

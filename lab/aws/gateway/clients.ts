@@ -23,7 +23,7 @@ export interface Clients {
   readonly ssm: SSMClient;
 }
 
-/** The lab's access key: its calls are marked `lab` in the journal. */
+/** The access key for the lab's own calls, which appear under the caller `lab` in the journal. */
 export const LAB_KEY = 'lab';
 /**
  * The access key of operators at a terminal. No function's role applies to their calls, which never count as the
@@ -50,7 +50,7 @@ export const connect = (send: Send): Clients => {
       const sent = { method, path: target, headers: Object.fromEntries(lower), body };
       const answer = await send(sent);
       const { status, headers: answered } = answer;
-      // Objects of S3 are read as streams.
+      // The body is a stream, because the SDK reads S3 objects as streams.
       const content = Readable.from([answer.body]);
       return { response: { statusCode: status, headers: { ...answered }, body: content } };
     },

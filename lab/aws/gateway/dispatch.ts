@@ -1,4 +1,4 @@
-/** Routes a call: the lab's own behaviour where there is one, else moto. */
+/** Routes each AWS API call to the lab's own handler if there is one, and otherwise to moto. */
 import { AwsError } from './aws-error.ts';
 import { type Clients, connect, type Send } from './clients.ts';
 import { createStaleReads, type FaultRule, type Faults, internalError, throttled } from './faults.ts';
@@ -8,15 +8,23 @@ import { type Call, errorCode, errorReply, parseCall, type Reply } from './wire.
 
 export type Handler = (call: Call) => Promise<Reply>;
 
-/** By service, then action. `*` answers every action of a service that has no handler of its own. */
+/**
+ * Handlers by service and then by action. The `*` handler serves every action of the service that has no handler of its
+ * own.
+ */
 export type Handlers = Readonly<Record<string, Readonly<Record<string, Handler>>>>;
 
 export interface Dispatch {
-  /** `null`: the reply is lost. Never rejects. */
+  /** Answers a request, and never rejects. Resolves to `null` when an injected fault drops the response. */
   answer: (request: Call['request']) => Promise<Reply | null>;
-  /** The lab's clients: same routes, no faults. */
+  /**
+   * SDK clients for the lab's own calls. They use the same handlers as other callers, but injected faults do not apply.
+   */
   readonly clients: Clients;
-  /** moto as it is, through the same queue. */
+  /**
+   * SDK clients that bypass the lab's handlers and call moto directly, through the same request queue as all other
+   * calls.
+   */
   readonly moto: Clients;
   readonly toMoto: Send;
   /** Forwards the call to moto unchanged. */
@@ -28,7 +36,7 @@ export interface DispatchParts {
   readonly send: Send;
   readonly journal: Journal;
   readonly faults: Faults;
-  /** Caller by access key. */
+  /** Returns the name of the caller that an access key belongs to. */
   readonly nameOf: (accessKeyId: string) => string;
   /** Why the caller may not make this call; `null` when it may. @throws Error for a call that cannot be evaluated. */
   readonly refusalOf: (call: Call, who: string) => Promise<AwsError | null>;
@@ -134,7 +142,10 @@ const toAws = (error: unknown): AwsError => {
 const isHtmlError = (answer: Reply): boolean =>
   answer.status >= 500 && !/xml|json/.test(answer.headers['content-type'] ?? '');
 
-/** AWS answers bad input with 400; a 500 would make the SDK retry and then report a parse error. */
+/**
+ * Replaces moto's HTML error with a status 400 error, as AWS returns for bad input. Status 500 would make the SDK retry
+ * and then report a parse error.
+ */
 const refusal = (call: Call): Reply => {
   const code = { ec2: 'InvalidParameterValue', query: 'ValidationError' }[call.protocol as string];
   const message = `The emulator cannot do ${call.service}:${call.action} with these parameters.`;

@@ -3,32 +3,35 @@ import { AwsError } from './aws-error.ts';
 import type { Call, Reply } from './wire.ts';
 
 export type FaultKind =
-  /** Refused with the service's throttling error; not performed. */
+  /** The call is not performed, and fails with the service's throttling error. */
   | 'throttle'
-  /** Refused with an internal error (5xx); not performed. */
+  /** The call is not performed, and fails with an internal error (5xx). */
   | 'error'
-  /** Performed, but `delayMs` late. */
+  /** The call is performed after a delay of `delayMs`. */
   | 'delay'
-  /** Performed, then the connection is closed without an answer. */
+  /** The call is performed, but the connection is closed without a response. */
   | 'lost-reply'
-  /** Describe calls get the last answer again, up to `staleForMs` old. */
+  /** A read call gets the previous response to the same request, if that response is at most `staleForMs` old. */
   | 'stale';
 
 export interface FaultRule {
   readonly kind: FaultKind;
   readonly service?: string;
   readonly action?: string;
-  /** Caller, as in the journal. */
+  /** Limits the rule to one caller, named as in the journal. */
   readonly who?: string;
-  /** Matched against the call's parameters, as JSON. */
+  /** Limits the rule to calls whose parameters, serialized as JSON, match this pattern. */
   readonly about?: RegExp;
   /** How many calls the rule affects; all when absent. */
   readonly count?: number;
-  /** 0..1, default 1. */
+  /** The probability that a matching call is affected, from 0 to 1. The default is 1. */
   readonly probability?: number;
   readonly delayMs?: number;
   readonly staleForMs?: number;
-  /** Called at each hit before the call continues, for events that must happen at that exact moment. */
+  /**
+   * Runs each time the rule affects a call, before the call continues. A scenario uses this to make something happen at
+   * that exact moment.
+   */
   readonly onHit?: () => void;
 }
 
@@ -36,7 +39,7 @@ export interface Faults {
   /** @returns a function that removes the rule. */
   add: (rule: FaultRule) => () => void;
   clear: () => void;
-  /** The first rule that hits this call; uses up one of its counts. */
+  /** Returns the first rule that applies to the call, and decrements that rule's remaining `count`. */
   pick: (call: Call, who: string) => FaultRule | null;
 }
 
@@ -69,10 +72,13 @@ export const createFaults = (random: () => number): Faults => {
   };
 };
 
-/** DynamoDB's strongly consistent reads are never stale. */
+/**
+ * Whether the call is a read that can return stale data. DynamoDB is excluded, because its strongly consistent reads
+ * are never stale.
+ */
 export const isRead = (call: Call): boolean => call.service !== 'dynamodb' && /^(Describe|Get|List)/.test(call.action);
 
-/** Throttling as each service words it. */
+/** Returns the throttling error of the call's service. */
 export const throttled = (call: Call): AwsError => {
   if (call.service === 'ec2') {
     return new AwsError('RequestLimitExceeded', 'Request limit exceeded.', 503);

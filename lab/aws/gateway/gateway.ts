@@ -15,7 +15,7 @@ export interface Listen {
   readonly port: number;
 }
 
-/** AWS's own limits are lower. This one keeps a runaway body from filling the lab's memory. */
+/** This limit keeps an oversized request body from filling the lab's memory. AWS's own limits are lower. */
 const BODY_LENGTH_MAX = 8 * 1024 * 1024;
 
 /** @throws when the address cannot be bound. */

@@ -3,18 +3,18 @@ import { appendFileSync } from 'node:fs';
 
 export interface JournalEntry {
   readonly atMs: number;
-  /** Function name, `lab`, or the access key of another caller. */
+  /** The caller: a function's name, `lab`, or the access key of any other caller. */
   readonly who: string;
   readonly service: string;
   readonly action: string;
-  /** Shortened for reading. */
+  /** The call's parameters, shortened for readability. */
   readonly parameters: string;
-  /** HTTP status; `null` when the reply was lost on purpose. */
+  /** The HTTP status, or `null` if an injected fault dropped the response. */
   readonly status: number | null;
   /** AWS error code. */
   readonly code: string | null;
   readonly ms: number;
-  /** The injected fault that hit it, if any. */
+  /** The injected fault that affected the call, if any. */
   readonly fault: string | null;
 }
 
@@ -41,7 +41,7 @@ export const shorten = (parameters: object): string => {
   return `${text.slice(0, PARAMETERS_LENGTH_MAX)}... (${text.length})`;
 };
 
-/** @param file gets one JSON line per call; `null` keeps the journal in memory only. */
+/** @param file the file that receives one JSON line per call. If `null`, the journal is kept in memory only. */
 export const createJournal = (file: string | null): Journal => {
   const entries: JournalEntry[] = [];
   return {

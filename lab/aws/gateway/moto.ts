@@ -1,4 +1,4 @@
-/** moto, the state store behind the gateway: a process of its own, one thread. */
+/** Runs moto, the AWS mock that stores state behind the gateway, as a separate single-threaded process. */
 import { type ChildProcess, type StdioOptions, spawn } from 'node:child_process';
 import { openSync } from 'node:fs';
 import { request } from 'node:http';
@@ -9,7 +9,10 @@ import { createQueue } from '../queue.ts';
 import type { HttpRequest } from './http-request.ts';
 import type { Reply } from './wire.ts';
 
-/** moto's own command line serves with threads, and loses updates: conditional writes are not atomic then. */
+/**
+ * This program starts moto with a single thread. moto's own command line uses several threads, which makes conditional
+ * writes non-atomic and loses updates.
+ */
 const PROGRAM = `
 import sys
 from werkzeug.serving import run_simple
@@ -17,12 +20,18 @@ from moto.moto_server.werkzeug_app import DomainDispatcherApplication, create_ba
 run_simple('127.0.0.1', int(sys.argv[1]), DomainDispatcherApplication(create_backend_app), threaded=False)
 `;
 
-/** The first call of a service imports its module, up to 2 s on a fast machine. */
+/**
+ * The deadline is long because moto imports a service's module on the first call to that service, which takes up to 2 s
+ * even on a fast machine.
+ */
 const ANSWER_DEADLINE_MS = 60_000;
 const START_DEADLINE_MS = 60_000;
 
 export interface Moto {
-  /** One request at a time. @throws when moto does not answer. */
+  /**
+   * Sends a request to moto. Requests are queued and sent one at a time.
+   * @throws when moto does not answer.
+   */
   send: (request: HttpRequest) => Promise<Reply>;
   stop: () => Promise<void>;
 }
@@ -80,7 +89,7 @@ const waitUntilUp = async (child: ChildProcess, port: number, logFile: string): 
 const forward = async (port: number, message: HttpRequest): Promise<Reply> =>
   await new Promise((resolve, reject) => {
     const { method, path, body } = message;
-    // `connection: close`: a kept connection would occupy moto's only thread.
+    // The request sets `connection: close`, because a keep-alive connection would occupy moto's only thread.
     const headers = {
       ...message.headers,
       'content-length': String(body.length),

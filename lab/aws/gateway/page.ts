@@ -1,4 +1,4 @@
-/** Paging: a token is the position of the next item. */
+/** Paginates API results. A pagination token is the index of the next item. */
 import { AwsError } from './aws-error.ts';
 import { optionalNumber, optionalText, type Parameters } from './parameters.ts';
 
@@ -7,7 +7,7 @@ export interface PageLimits {
   readonly sizeMax: number;
 }
 
-/** @param parameters `NextToken`, and `MaxRecords` or `MaxResults`. */
+/** @param parameters the call's parameters, from which `NextToken` and either `MaxRecords` or `MaxResults` are read. */
 export const page = <T>(
   all: readonly T[],
   parameters: Parameters,

@@ -1,11 +1,16 @@
-/** A call's parameters: a tree, whatever the protocol. Query values are strings, JSON values are themselves. */
+/**
+ * Reads a call's parameters, which form a tree in every protocol. Values from the query protocol are strings, and JSON
+ * values keep their types.
+ */
 import { AwsError } from './aws-error.ts';
 
 export type Parameters = Readonly<Record<string, unknown>>;
 
 type Tree = { [key: string]: Tree | string };
 
-/** `Filter.1.Name=x` and `Tags.member.1.Key=y` to a tree with lists. */
+/**
+ * Converts flat query parameters, such as `Filter.1.Name=x` and `Tags.member.1.Key=y`, into nested objects and lists.
+ */
 export const unflatten = (form: URLSearchParams): Parameters => {
   const root: Tree = {};
   for (const [key, value] of form) {
@@ -38,7 +43,7 @@ export const optionalText = (parameters: Parameters, name: string): string | und
   return typeof value === 'string' || typeof value === 'number' ? String(value) : undefined;
 };
 
-/** @throws AwsError `ValidationError` when it is missing. */
+/** @throws AwsError `ValidationError` when the parameter is missing. */
 export const text = (parameters: Parameters, name: string): string => {
   const value = optionalText(parameters, name);
   if (value === undefined || value === '') {
@@ -47,7 +52,10 @@ export const text = (parameters: Parameters, name: string): string => {
   return value;
 };
 
-/** `undefined` when absent, @throws AwsError when it is no whole number. */
+/**
+ * Returns `undefined` if the parameter is absent.
+ * @throws AwsError if the value is not an integer.
+ */
 export const optionalNumber = (parameters: Parameters, name: string): number | undefined => {
   const value = optionalText(parameters, name);
   if (value === undefined || value === '') return undefined;
@@ -64,7 +72,7 @@ export const flag = (parameters: Parameters, name: string, otherwise: boolean): 
   return typeof value === 'string' ? value.toLowerCase() === 'true' : otherwise;
 };
 
-/** Empty when absent. */
+/** Returns an empty list if the parameter is absent. */
 export const list = (parameters: Parameters, name: string): readonly unknown[] => {
   const value = parameters[name];
   return Array.isArray(value) ? value : [];

@@ -1,4 +1,4 @@
-/** A gateway endpoint of the VPC: AWS's own address for one service. */
+/** Emulates a VPC gateway endpoint: an address that serves one AWS service and rejects calls to all others. */
 import { AwsError } from './aws-error.ts';
 import type { Dispatch } from './dispatch.ts';
 import { type Gateway, type Listen, startGateway } from './gateway.ts';

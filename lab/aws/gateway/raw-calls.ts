@@ -1,4 +1,4 @@
-/** Calls to services that the project has no SDK client for, in their wire protocol. */
+/** Makes raw wire-protocol calls to AWS services for which the project has no SDK client. */
 import { PLAN } from '../../run/interfaces.ts';
 import { LAB_KEY, type Send } from './clients.ts';
 import type { HttpRequest } from './http-request.ts';
@@ -7,9 +7,15 @@ import { errorCode } from './wire.ts';
 import { parseXml } from './xml.ts';
 
 export interface RawCalls {
-  /** AWS JSON protocol. @throws when the service refuses. */
+  /**
+   * Makes a call in the AWS JSON protocol.
+   * @throws when the service returns an error.
+   */
   json: (service: string, target: string, parameters: object) => Promise<Parameters>;
-  /** AWS query protocol: the content of `<ActionResponse>`. @throws when the service refuses. */
+  /**
+   * Makes a call in the AWS query protocol, and returns the content of `<ActionResponse>`.
+   * @throws when the service returns an error.
+   */
   query: (service: string, action: string, parameters: Record<string, string>) => Promise<Parameters>;
 }
 

@@ -1,5 +1,6 @@
 /**
- * Identifies an S3 call by method, path and query. The bucket is in the path, as clients write it for an IP address.
+ * Identifies an S3 call by its method, path and query. The bucket name is in the path, because clients use path-style
+ * URLs when the endpoint is an IP address.
  */
 import { AwsError } from './aws-error.ts';
 import type { HttpRequest } from './http-request.ts';

@@ -1,4 +1,4 @@
-/** AWS's wire protocols, server side: what a request asks for, and how results and errors are written. */
+/** The server side of AWS's wire protocols: parses requests, and serializes results and errors. */
 
 import { randomUUID } from 'node:crypto';
 import { gunzipSync } from 'node:zlib';
@@ -17,7 +17,10 @@ export interface Reply {
 export type Protocol = 'query' | 'ec2' | 'json' | 'rest' | 's3';
 
 export interface Call {
-  /** As in the signature's credential scope: `ec2`, `autoscaling`, `elasticloadbalancing`, `ssm` ... */
+  /**
+   * The service name from the signature's credential scope, such as `ec2`, `autoscaling`, `elasticloadbalancing` or
+   * `ssm`.
+   */
   readonly service: string;
   readonly action: string;
   readonly protocol: Protocol;
@@ -28,7 +31,7 @@ export interface Call {
 
 interface RestAction {
   readonly method: string;
-  /** The capture group is the value of the parameter that `names` specifies. */
+  /** The pattern of the request path. Its capture group becomes the value of the parameter whose name is in `names`. */
   readonly path: RegExp;
   readonly action: string;
   readonly names: string;
@@ -80,7 +83,7 @@ const REST_ACTIONS: readonly RestAction[] = [
   { ...SCHEDULE, method: 'DELETE', action: 'DeleteSchedule' },
 ];
 
-/** @throws AwsError when the request is not signed: AWS answers 403, too. */
+/** @throws AwsError with status 403, as on AWS, when the request is not signed. */
 export const parseCall = (raw: HttpRequest): Call => {
   const request = inflate(raw);
   const scope = /Credential=([^,\s]+)/.exec(request.headers['authorization'] ?? '')?.[1];
@@ -103,7 +106,7 @@ const readAction = (request: HttpRequest, service: string): Pick<Call, 'action' 
     const found = path.exec(request.path);
     if (request.method !== method || found === null) continue;
     const [, name] = found;
-    // The body of an invocation is the event.
+    // Only Scheduler calls have parameters in the body. The body of a Lambda invocation is the function's event.
     const more = service === 'scheduler' ? parseJson(body) : {};
     const named = name === undefined ? {} : { [names]: decodeURIComponent(name) };
     return { action, protocol: 'rest', parameters: { ...more, ...named } };
@@ -140,7 +143,7 @@ const NAMESPACE: Readonly<Record<string, string>> = {
   ec2: 'http://ec2.amazonaws.com/doc/2016-11-15/',
 };
 
-/** A successful answer in the call's protocol. `value`: JSON, or a tree of XML elements. */
+/** Builds a successful response in the call's protocol. `value` is a JSON value or a tree of XML elements. */
 export const reply = (call: Call, value: object): Reply => {
   const id = randomUUID();
   if (call.protocol === 'json' || call.protocol === 'rest') return jsonReply(200, value, id);

@@ -1,4 +1,7 @@
-/** XML in both directions, faithful: values stay strings, repeated elements of AWS lists stay lists. */
+/**
+ * Parses and builds XML without changing the data: values stay strings, and the repeated elements of AWS lists stay
+ * arrays.
+ */
 import { XMLBuilder, XMLParser } from 'fast-xml-parser';
 import { asRecord, type Parameters } from './parameters.ts';
 

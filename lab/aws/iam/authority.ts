@@ -1,6 +1,7 @@
 /**
- * IAM authorization by the template's roles and the functions' resource policies. It applies to every call with a
- * function's credentials, and to whatever AWS services do with a role. The lab's own calls are not checked.
+ * Emulates IAM authorization with the template's roles and the functions' resource policies. The checks apply to every
+ * call made with a function's credentials, and to every action that an AWS service takes with a role. The lab's own
+ * calls are not checked.
  */
 import { PLAN } from '../../run/interfaces.ts';
 import { AwsError } from '../gateway/aws-error.ts';
@@ -22,15 +23,21 @@ export interface Authority {
   addRole: (id: string, arn: string, properties: Parameters) => Promise<void>;
   /** Adds an `AWS::Events::EventBusPolicy`, of which only Deny statements are supported. @throws Error for an Allow. */
   addBusPolicy: (id: string, properties: Parameters) => void;
-  /** `AWS::Lambda::Permission`. */
+  /** Adds an `AWS::Lambda::Permission` to a function's resource policy. */
   addPermission: (id: string, functionArn: string, properties: Parameters) => void;
   /** Removes a role by its ARN, or a policy or permission by the id that it was added with. */
   forget: (idOrArn: string) => void;
-  /** `null`: the call is allowed. @throws AwsError for a call that the lab cannot evaluate. */
+  /**
+   * Returns the access denied error for a function's call, or `null` if the call is allowed.
+   * @throws AwsError for a call that the lab cannot evaluate.
+   */
   refusalOf: (call: Call, caller: FunctionSpec, callerArn: string) => Promise<AwsError | null>;
   /** Checks an action that a service takes with a role. @returns AWS's error message, or `null` if it is allowed. */
   serviceRefusal: (act: ServiceAction) => string | null;
-  /** The result of IAM's policy simulator, which marks no permission as used. @throws AwsError for an unknown role */
+  /**
+   * Evaluates a request as IAM's policy simulator does, without marking any permission as used.
+   * @throws AwsError for an unknown role
+   */
   simulate: (roleArn: string, request: Request) => Verdict;
   /** Replaces one inline policy of a role. @throws AwsError for an unknown role */
   setPolicy: (roleName: string, policy: string, document: unknown) => void;
@@ -42,10 +49,10 @@ export interface Authority {
 }
 
 export interface ServiceAction {
-  /** `scheduler.amazonaws.com` */
+  /** The service principal, such as `scheduler.amazonaws.com`. */
   readonly service: string;
   readonly roleArn: string | null;
-  /** `service:Action` */
+  /** The IAM action, in the form `service:Action`. */
   readonly action: string;
   readonly resource: string;
   /** The resource's tags. */
@@ -76,7 +83,7 @@ export const createAuthority = (lookup: Lookup): Authority => {
       if (verdict.kind !== 'allowed') return { request, verdict };
       allowed.push({ by: verdict.by, action: request.action });
     }
-    // Permissions count as used only now, because a denied call uses none.
+    // Permissions are marked as used only after all requests are allowed, because a denied call uses none.
     for (const { by, action } of allowed) rights.use(by, action);
     return null;
   };
@@ -101,7 +108,8 @@ export const createAuthority = (lookup: Lookup): Authority => {
     refusalOf: async (call, caller, callerArn) => {
       const role = roles.get(caller.role ?? '');
       const requests = await requestsOf(call, callerArn, lookup).catch((error: unknown) => {
-        // No policy names this action, so its resources do not matter.
+        // The call's resources could not be determined. If the role's policies do not mention the action, the call is
+        // denied regardless of its resources.
         const action = actionOf(call);
         if (!names(role, action)) return [{ action, resource: '*', values: new Map() }];
         throw new AwsError(CANNOT_JUDGE, String(error), 500);
@@ -158,7 +166,7 @@ const names = (role: Role | undefined, action: string): boolean =>
 const sessionArn = (roleArn: string | null, session: string): string =>
   `arn:aws:sts::${PLAN.account}:assumed-role/${roleArn?.split('/').at(-1) ?? 'none'}/${session}`;
 
-/** As Lambda's AddPermission writes it into the function's policy. */
+/** Builds the statement that Lambda's `AddPermission` would add to the function's resource policy. */
 const permissionOf = (functionArn: string, properties: Parameters): readonly Statement[] => {
   const sourceArn = optionalText(properties, 'SourceArn');
   const account = optionalText(properties, 'SourceAccount');

@@ -26,7 +26,7 @@ export const factsOf = async (action: string): Promise<ActionFacts> => {
   const keys = [
     ...details.conditionKeys,
     ...details.resourceTypes.flatMap((type) => type.conditionKeys),
-    // Resource types of other services have no condition keys.
+    // A resource type that belongs to another service has no `conditionKeys` field.
     ...types.flatMap((type: Partial<ResourceType>) => type.conditionKeys ?? []),
   ];
   return {
@@ -49,7 +49,10 @@ export const checkResource = (action: string, facts: ActionFacts, resource: stri
   if (!isKnown) throw new Error(`${action} is not about ${resource}`);
 };
 
-/** Actions with a resource type that this API's calls do not name (a dataset of OpenTelemetry metrics). */
+/**
+ * Actions that accept `*` as their resource although AWS lists a resource type for them. That type is a dataset of
+ * OpenTelemetry metrics, which these API calls do not refer to.
+ */
 const OPTIONAL = new Set(['cloudwatch:GetMetricData', 'cloudwatch:PutMetricData']);
 
 /** @throws Error when a pattern such as `ec2:Describe*` matches no action. */
@@ -61,5 +64,5 @@ export const checkPattern = async (pattern: string): Promise<void> => {
   }
 };
 
-/** `document/${DocumentName}` to `document/*`. */
+/** Replaces placeholders with wildcards, so that `document/${DocumentName}` becomes `document/*`. */
 const withWildcards = (text: string): string => text.replaceAll(/\$\{[^}]*\}/g, '*');

@@ -5,10 +5,10 @@
 import { checkPattern, factsOf, hasKey } from './catalogue.ts';
 import type { Statement } from './policy.ts';
 
-/** Keys that come with the caller or its service, whatever the action. */
+/** Condition keys that describe the caller or the calling service, and are therefore valid for every action. */
 const FOLLOWING = new Set(['lambda:sourcefunctionarn', 'aws:sourceaccount', 'aws:sourcearn']);
 
-/** Keys whose value the lab reads from the call itself. */
+/** Condition keys whose values the lab reads from the API call itself. */
 const OF_CALLS = new Set([
   'events:source',
   'events:detail-type',
@@ -24,8 +24,8 @@ const OF_CALLS = new Set([
 ]);
 
 /**
- * Calls whose request tags the lab reads: creating a rule, the tagging permission that this needs, and tagging
- * instances.
+ * The actions for which the lab evaluates request tags: creating a listener rule, tagging that rule, and adding or
+ * deleting instance tags.
  */
 const TAGGING = new Set([
   'elasticloadbalancing:CreateRule',
@@ -37,7 +37,7 @@ const TAGGING = new Set([
 /** Services whose resources have tags in the lab. */
 const TAGGED = new Set(['autoscaling', 'ec2', 'elasticloadbalancing', 'ssm']);
 
-/** @throws Error that names statement, action and key. */
+/** @throws Error if the statement is invalid on AWS, or if the lab cannot evaluate it. */
 export const checkStatement = async (statement: Statement): Promise<void> => {
   for (const action of statement.actions) await checkAction(statement, action);
 };

@@ -6,11 +6,14 @@
 import { isRecord } from '../gateway/parameters.ts';
 import { arnMatches, matches } from './match.ts';
 
-/** The request context, by key in lower case. A missing key was not in the request. */
+/**
+ * The request context: the values of each condition key, by lower-case key. Keys that the request does not set are
+ * absent.
+ */
 export type Values = ReadonlyMap<string, readonly string[]>;
 
 export interface Condition {
-  /** In lower case: keys are compared without regard to case. */
+  /** The condition key in lower case, because IAM compares keys case-insensitively. */
   readonly key: string;
   holds(values: Values): boolean;
 }
@@ -29,7 +32,7 @@ const TESTS: Readonly<Record<string, Test>> = {
 interface Operator {
   readonly test: Test;
   readonly isNegated: boolean;
-  /** A missing key lets the condition hold. */
+  /** Whether the operator has the `IfExists` suffix, which makes the condition true when the key is missing. */
   readonly ifExists: boolean;
   readonly set: 'ForAllValues' | 'ForAnyValue' | null;
 }

@@ -1,6 +1,6 @@
 /**
- * AWS's access denied errors: one message for all services (IAM user guide, "Troubleshoot access denied error
- * messages"), and a code for each service.
+ * Builds AWS's access denied errors. All services share one message format (IAM user guide, "Troubleshoot access denied
+ * error messages"), but the error code depends on the service.
  */
 import { AwsError } from '../gateway/aws-error.ts';
 import type { Call } from '../gateway/wire.ts';
@@ -9,7 +9,7 @@ import type { Statement } from './policy.ts';
 
 export type Refusal = Exclude<Verdict, { readonly kind: 'allowed' }>;
 
-/** The name of every resource-based policy. */
+/** The policy name that the lab gives to every resource-based policy, to distinguish it from role policies. */
 export const OF_RESOURCE = 'resource';
 const isOfResource = ({ policy }: Statement): boolean => policy === OF_RESOURCE;
 
@@ -36,7 +36,10 @@ export const denialOf = ({ service, protocol }: Call, sentence: string): AwsErro
   return new AwsError('AccessDeniedException', sentence, service === 'lambda' ? 403 : 400);
 };
 
-/** Not an AWS code. The lab returns it instead of allowing a call whose resources it does not know. */
+/**
+ * An error code that exists only in the lab. The lab returns it, instead of allowing the call, when it cannot determine
+ * the call's resources.
+ */
 export const CANNOT_JUDGE = 'LabCannotJudge';
 
 const CODES: ReadonlySet<string | null> = new Set([

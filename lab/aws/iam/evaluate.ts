@@ -1,13 +1,14 @@
 /**
- * One request against a list of statements: an explicit Deny wins, then an Allow is needed (IAM user guide, "Policy
- * evaluation logic"; the lab has no organisation, boundaries or sessions).
+ * Evaluates one request against a list of statements. An explicit Deny wins, and otherwise an Allow is required (IAM
+ * user guide, "Policy evaluation logic"). The lab has no organization policies, permissions boundaries or session
+ * policies.
  */
 import type { Values } from './conditions.ts';
 import { actionMatches, resourceMatches } from './match.ts';
 import type { Statement } from './policy.ts';
 
 export interface Request {
-  /** `service:Action`. */
+  /** The IAM action, in the form `service:Action`. */
   readonly action: string;
   /** An ARN, or `*` for calls without a resource. */
   readonly resource: string;
@@ -17,7 +18,7 @@ export interface Request {
 export type Verdict =
   | { readonly kind: 'allowed'; readonly by: readonly Statement[] }
   | { readonly kind: 'denied'; readonly by: readonly Statement[] }
-  /** No statement denies it, and none allows it. */
+  /** An implicit deny: no statement allows or denies the request. */
   | { readonly kind: 'notAllowed' };
 
 export const evaluate = (statements: readonly Statement[], request: Request): Verdict => {

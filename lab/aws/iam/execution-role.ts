@@ -4,8 +4,8 @@ import type { FunctionSpec } from '../lambda/lambda.ts';
 import type { Authority } from './authority.ts';
 
 /**
- * Lambda checks these before it creates the function's network interface (Lambda developer guide, "Required IAM
- * permissions").
+ * Lambda checks that the role has these permissions before it creates the function's network interface (Lambda
+ * developer guide, "Required IAM permissions").
  */
 const INTERFACES = [
   'ec2:AssignPrivateIpAddresses',
@@ -19,8 +19,9 @@ const INTERFACES = [
 const LOGS = ['logs:CreateLogStream', 'logs:PutLogEvents'];
 
 /**
- * @throws Error with AWS's message. AWS also rejects a function without the permissions for its interface and its
- * destination. Without the permissions to log it would run silently, which is of no use in a lab.
+ * Checks that the role can write logs, manage the network interface and send to the failure destination. AWS rejects a
+ * function for the last two only. The lab also requires logging, because a function without logs is useless in a test.
+ * @throws Error with AWS's message.
  */
 export const checkExecutionRole = (
   authority: Authority,

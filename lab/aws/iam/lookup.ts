@@ -13,7 +13,7 @@ export const createLookup = (
 ): Lookup => ({
   instanceTags: async (ids) => {
     const found = new Map<string, Record<string, string>>();
-    // By resource id, so that one unknown instance does not hide the tags of the others.
+    // The call filters by resource id, so that one unknown instance does not fail the lookup for the other instances.
     const Filters = [{ Name: 'resource-id', Values: [...ids] }];
     const { Tags: tags = [] } = await moto.ec2.send(new DescribeInstanceTagsCommand({ Filters }));
     for (const { ResourceId = '', Key = '', Value = '' } of tags) {

@@ -1,4 +1,4 @@
-/** Wildcards as IAM reads them: `*` any number of characters, `?` exactly one. */
+/** Matches IAM wildcards: `*` stands for any number of characters, and `?` for exactly one. */
 
 export const matches = (pattern: string, text: string): boolean => {
   const escaped = pattern.replaceAll(/[\\^$.|+()[\]{}]/g, String.raw`\$&`);
@@ -20,7 +20,7 @@ export const arnMatches = (pattern: string, arn: string): boolean => {
   return wanted.every((part, index) => matches(part, found[index] ?? ''));
 };
 
-/** A statement's `Resource`, where `*` alone stands for everything, calls without a resource included. */
+/** Matches a statement's `Resource`. A lone `*` matches everything, including calls that have no resource. */
 export const resourceMatches = (pattern: string, resource: string): boolean =>
   pattern === '*' || arnMatches(pattern, resource);
 

@@ -18,8 +18,8 @@ export const actionOf = ({ service, action }: Call): string => {
 };
 
 /**
- * The requests that must all be allowed. The list is empty if the call refers to nothing that exists, and the service
- * itself rejects it.
+ * Returns the authorization requests that must all be allowed for the call to proceed. The list is empty if the call
+ * refers to no existing resource, in which case the service itself rejects the call.
  * @param functionArn the function whose credentials sign the call.
  * @throws Error for a call that AWS's reference or the lab does not know.
  */
@@ -63,8 +63,8 @@ const taggingBy = (action: string, parameters: Parameters): readonly Request[] =
 };
 
 /**
- * A schedule runs with a role that its creator must be allowed to pass (Scheduler user guide, "Setting up the execution
- * role").
+ * The creator of a schedule needs `iam:PassRole` for the schedule's execution role (Scheduler user guide, "Setting up
+ * the execution role").
  */
 const passingBy = (action: string, parameters: Parameters): readonly Request[] => {
   const resource = optionalText(record(parameters, 'Target'), 'RoleArn');
@@ -73,7 +73,10 @@ const passingBy = (action: string, parameters: Parameters): readonly Request[] =
   return [{ action: 'iam:PassRole', resource, values }];
 };
 
-/** S3 calls KMS on behalf of the caller (S3 user guide, "Using server-side encryption with AWS KMS keys"). */
+/**
+ * Reading or writing a KMS-encrypted object also needs a KMS permission, because S3 calls KMS on behalf of the caller
+ * (S3 user guide, "Using server-side encryption with AWS KMS keys").
+ */
 const sealingBy = async (action: string, parameters: Parameters, lookup: Lookup): Promise<readonly Request[]> => {
   const isPut = action === 's3:PutObject';
   if (!isPut && action !== 's3:GetObject') return [];
@@ -113,7 +116,7 @@ const variantsOf = (action: string, parameters: Parameters): readonly ContextEnt
   return [[]];
 };
 
-/** Tags that the call gives to what it creates. */
+/** Returns the condition keys for the tags in the request. */
 const requestTags = (parameters: Parameters): ContextEntries => {
   const tags = records(parameters, 'Tags').map((tag) => ({
     key: optionalText(tag, 'Key') ?? '',
@@ -133,7 +136,10 @@ const groupSizes = (parameters: Parameters): ContextEntries =>
     return size === undefined ? [] : [[`autoscaling:${name}`.toLowerCase(), [size]] as const];
   });
 
-/** The tables here have a partition key and nothing else. A put has it among the attributes of its item. */
+/**
+ * Returns the `dynamodb:LeadingKeys` condition key, assuming that the table has no sort key. `PutItem` carries the
+ * partition key in `Item`, and other calls carry it in `Key`.
+ */
 const leadingKeys = async (parameters: Parameters, lookup: Lookup): Promise<ContextEntries> => {
   const item = asRecord(parameters['Item']);
   const table = optionalText(parameters, 'TableName') ?? '';
@@ -144,14 +150,15 @@ const leadingKeys = async (parameters: Parameters, lookup: Lookup): Promise<Cont
   return [['dynamodb:leadingkeys', values]];
 };
 
-/** Words of expressions that name no attribute. */
+/** Keywords of DynamoDB expressions, which must not be mistaken for attribute names. */
 const KEYWORDS = /^(SET|ADD|REMOVE|DELETE|AND|OR|NOT|IN|BETWEEN)$/i;
 const EXPRESSIONS = ['UpdateExpression', 'ConditionExpression', 'ProjectionExpression'];
 
 /** All attributes that a call names, keys included (DynamoDB developer guide, "fine-grained access control"). */
 const attributesOf = (parameters: Parameters): ContextEntries => {
   const text = EXPRESSIONS.map((name) => optionalText(parameters, name) ?? '').join(' ');
-  // Function names precede a bracket, values follow a colon, and name placeholders follow a hash.
+  // The pattern matches plain attribute names. It skips function names (before `(`), value placeholders (after `:`) and
+  // name placeholders (after `#`).
   const plain = [...text.matchAll(/(?<![:#\w])[a-z_]\w*(?![\w(])/gi)].map(([name]) => name);
   const named = Object.values(asRecord(parameters['ExpressionAttributeNames'])).map(String);
   const given = ['Key', 'Item'].flatMap((name) => Object.keys(asRecord(parameters[name])));

@@ -32,7 +32,10 @@ const instances = async (ids: readonly string[], lookup: Lookup): Promise<readon
   return ids.map((id) => ({ arn: arn('ec2', `instance/${id}`), tags: tags.get(id) ?? {} }));
 };
 
-/** A call for an instance in no group has no resource, and the service itself rejects it. */
+/**
+ * Finds the Auto Scaling group that a call refers to. If the call names an instance that is in no group, there is no
+ * resource to authorize, and Auto Scaling itself rejects the call.
+ */
 const group: Reader = async (parameters, lookup) => {
   const [first] = texts(parameters, 'InstanceIds');
   const instanceId = optionalText(parameters, 'InstanceId') ?? first;
@@ -52,7 +55,7 @@ const named =
   (name: string): Reader =>
   async (parameters) => [bare(text(parameters, name))];
 
-/** The ARN of a rule names its bus, unless that is the default one. */
+/** The ARN of an EventBridge rule includes the name of its event bus, except for the default bus. */
 const rule =
   (name: string): Reader =>
   async (parameters) => {
@@ -63,7 +66,10 @@ const rule =
 
 const BALANCING = ['TargetGroupArn', 'ListenerArn', 'RuleArn', 'LoadBalancerArn'];
 
-/** By service, then action; `*` for every action that is not listed. */
+/**
+ * The functions that find a call's resources, by service and then by action. `*` covers every action that is not
+ * listed.
+ */
 const READERS: Readonly<Record<string, Readonly<Record<string, Reader>>>> = {
   autoscaling: { '*': group },
   dynamodb: { '*': table },
@@ -117,7 +123,7 @@ const READERS: Readonly<Record<string, Readonly<Record<string, Reader>>>> = {
   states: { ListExecutions: named('stateMachineArn') },
   ssm: {
     DescribeDocument: async (parameters) => [bare(documentArn(text(parameters, 'Name')))],
-    // The document, and every instance.
+    // `SendCommand` needs permission for the document and for every target instance.
     SendCommand: async (parameters, lookup) => [
       bare(documentArn(text(parameters, 'DocumentName'))),
       ...(await instances(texts(parameters, 'InstanceIds'), lookup)),
@@ -127,13 +133,13 @@ const READERS: Readonly<Record<string, Readonly<Record<string, Reader>>>> = {
 
 const bucketArn = (parameters: Parameters): string => `arn:aws:s3:::${text(parameters, 'Bucket')}`;
 
-/** AWS's own documents belong to no account. */
+/** The ARN of an AWS-owned SSM document has no account id. */
 const documentArn = (name: string): string => {
   if (name.startsWith('arn:')) return name;
   return name.startsWith('AWS-') ? `arn:aws:ssm:${PLAN.region}::document/${name}` : arn('ssm', `document/${name}`);
 };
 
-/** @throws Error when the lab does not know what such a call touches. */
+/** @throws Error when the lab cannot determine which resources the action applies to. */
 export const touchedBy = async (
   action: string,
   parameters: Parameters,

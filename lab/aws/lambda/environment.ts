@@ -6,10 +6,10 @@ import { fileURLToPath } from 'node:url';
 import { AS_A_MACHINE } from '../../sandbox/own-session.ts';
 
 export interface EnvironmentSpec {
-  /** Network namespace; `null` runs in the caller's. */
+  /** The network namespace of the process. If `null`, the process runs in the caller's namespace. */
   readonly namespace: string | null;
   readonly memoryMb: number;
-  /** The complete environment; nothing is inherited. */
+  /** All environment variables of the process, which inherits none from the lab. */
   readonly variables: Readonly<Record<string, string>>;
   readonly onOutput: (text: string) => void;
 }
@@ -29,7 +29,7 @@ export type InvokeOutcome =
 export interface Environment {
   /** Resolves with the time that loading the modules took, or with the error. */
   readonly ready: Promise<{ initMs: number } | { error: FunctionError }>;
-  /** Thaws, runs one event, freezes again. */
+  /** Resumes the frozen process, runs one invocation, and freezes the process again. */
   invoke: (event: string, about: InvokeContext) => Promise<InvokeOutcome>;
   kill: () => Promise<void>;
   readonly isAlive: () => boolean;
@@ -98,7 +98,8 @@ export const startEnvironment = (spec: EnvironmentSpec): Environment => {
     if (child.connected) child.send({ event, ...about });
     const message = await answered;
     clearTimeout(timer);
-    // Output from before the response is in another pipe, which is read in this turn of the event loop.
+    // Log output arrives on a different pipe than the response. Waiting one turn of the event loop collects the output
+    // that was written before the response.
     await turn();
     if (message.kind === 'result' || message.kind === 'error') {
       child.kill('SIGSTOP');

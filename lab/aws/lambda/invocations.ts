@@ -7,9 +7,15 @@ import { invokedArn, type Lambda } from './lambda.ts';
 import type { AsyncEvents } from './lambda-events.ts';
 
 export interface Invocations {
-  /** Authorized by the schedule's role. Undeliverable events go to the schedule's dead-letter queue. */
+  /**
+   * Invokes a function for a schedule, if the schedule's role allows it. Undeliverable events go to the schedule's
+   * dead-letter queue.
+   */
   bySchedule: (spec: ScheduleSpec, event: string) => void;
-  /** Authorized by the function's resource policy. As on AWS, an unauthorized invocation is silently dropped. */
+  /**
+   * Invokes a function for an alarm, if the function's resource policy allows it. As on AWS, an unauthorized invocation
+   * is silently dropped.
+   */
   byAlarm: (functionArn: string, alarmArn: string, event: string) => void;
   byRule: (functionArn: string, ruleArn: string, event: string) => void;
 }

@@ -14,9 +14,9 @@ export interface AsyncEventsParts {
   readonly onFailure: (what: string, error: unknown) => void;
 }
 
-/** After a function error: a minute before the first retry, two before the second. */
+/** After a function error, Lambda waits one minute before the first retry and two minutes before the second. */
 const RETRY_MS = 60_000;
-/** While throttled: 1 s, growing to 5 min. */
+/** While a function is throttled, the retry delay grows from 1 second to 5 minutes. */
 const THROTTLE_MS = 1_000;
 const THROTTLE_MS_MAX = 300_000;
 

@@ -1,4 +1,7 @@
-/** Lambda: functions as processes, with cold starts, one event at a time per environment, and limits. */
+/**
+ * Emulates Lambda by running functions as local processes, with cold starts, resource limits, and one invocation at a
+ * time per execution environment.
+ */
 import { randomUUID } from 'node:crypto';
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,12 +11,12 @@ import { type Environment, type InvokeOutcome, startEnvironment } from './enviro
 
 export interface FunctionSpec {
   readonly name: string;
-  /** `path/to/module.export`, below `codeDirectory`. */
+  /** The handler in the form `path/to/module.export`, relative to `codeDirectory`. */
   readonly handler: string;
   readonly codeDirectory: string;
   readonly memoryMb: number;
   readonly timeoutS: number;
-  /** Network namespace; `null` runs in the lab's own. */
+  /** The function's network namespace. If `null`, the function runs in the lab's own namespace. */
   readonly namespace: string | null;
   readonly isInVpc: boolean;
   /** Set only for a function in a VPC. */
@@ -22,17 +25,17 @@ export interface FunctionSpec {
   readonly variables: Readonly<Record<string, string>>;
   /** The ARN of the execution role. */
   readonly role: string | null;
-  /** `null`: the function shares the account's concurrency. */
+  /** If `null`, the function shares the account's unreserved concurrency. */
   readonly reservedConcurrency: number | null;
   readonly retriesMax: number;
   readonly eventAgeMaxMs: number;
-  /** ARN that gets failed events. */
+  /** The ARN of the on-failure destination, which receives failed asynchronous events. */
   readonly onFailure: string | null;
 }
 
 export interface InvokeResult {
   readonly requestId: string;
-  /** JSON: the result, or the error. */
+  /** The function's result or error, as JSON. */
   readonly payload: string;
   /** `Unhandled` when the function failed. */
   readonly functionError: 'Unhandled' | null;
@@ -48,7 +51,7 @@ export interface LabFunction {
   readonly invocations: readonly InvokeResult[];
   readonly modifiedAtMs: number;
   readonly busy: () => number;
-  /** The most resident memory that one of its running environments has used. */
+  /** The highest peak resident memory among the function's running execution environments. */
   readonly peakMb: () => number;
 }
 
@@ -59,7 +62,10 @@ export interface Lambda {
   remove: (name: string) => Promise<void>;
   /** The total reserved concurrency of all functions but `except`. */
   reserved: (except?: string) => number;
-  /** By name or ARN. @throws AwsError when there is none. */
+  /**
+   * Finds a function by name or ARN.
+   * @throws AwsError if the function does not exist.
+   */
   find: (nameOrArn: string) => LabFunction;
   /** @throws AwsError when the function has no free environment left. */
   invoke: (nameOrArn: string, event: string) => Promise<InvokeResult>;
@@ -80,7 +86,7 @@ export interface Endpoints {
 
 export interface LambdaParts {
   readonly endpoints: () => Endpoints;
-  /** Gets one log file per function; `null` keeps only the tails. */
+  /** The folder for one log file per function. If `null`, only the end of each log is kept, in memory. */
   readonly logFolder: string | null;
 }
 
@@ -95,7 +101,7 @@ interface Running extends LabFunction {
   output: string;
 }
 
-/** What `LogType: Tail` returns. */
+/** The length of the log excerpt that an invocation with `LogType: Tail` returns. */
 const LOG_TAIL_LENGTH = 4096;
 
 export const lambdaArn = (name: string): string => `arn:aws:lambda:${PLAN.region}:${PLAN.account}:function:${name}`;
@@ -106,7 +112,10 @@ export const invokedArn = (nameOrArn: string): string =>
 
 export const createLambda = (parts: LambdaParts): Lambda => {
   const functions = new Map<string, Running>();
-  /** Includes replaced functions, whose invocations may still be running. */
+  /**
+   * Every function that was ever created. Replaced functions are included, because their invocations may still be
+   * running.
+   */
   const ever = new Set<Running>();
   const find = (nameOrArn: string): Running => {
     const name = nameOrArn.startsWith('arn:') ? (nameOrArn.split(':')[6] ?? '') : nameOrArn;

@@ -11,7 +11,7 @@ export interface Invocation {
   readonly requestedAtMs: number;
   readonly abort: AbortController;
   state: CommandState;
-  /** Finer than the state: `DeliveryTimedOut`, `ExecutionTimedOut`. */
+  /** A more detailed status than `state`, such as `DeliveryTimedOut` or `ExecutionTimedOut`. */
   details: string;
   startedAtMs: number | null;
   endedAtMs: number | null;
@@ -21,11 +21,11 @@ export interface Invocation {
 }
 
 export interface SsmSettings {
-  /** From `SendCommand` to the start of the script. */
+  /** The delay between `SendCommand` and the start of the script. */
   dispatchMs: number;
-  /** From the end of the script to the moment the result can be read. */
+  /** The delay between the end of the script and the moment its result can be read. */
   reportMs: number;
-  /** How long `GetCommandInvocation` does not know a new command. */
+  /** How long after `SendCommand` the `GetCommandInvocation` call still reports that the invocation does not exist. */
   unknownMs: number;
 }
 
@@ -37,6 +37,9 @@ export interface CommandRequest {
   readonly scripts: readonly SsmScript[];
   /** A command that is not delivered within this time never runs. */
   readonly deliveryMs: number;
-  /** An invocation also never runs if its command has more failures than this on other hosts. */
+  /**
+   * The command's `MaxErrors` as a count. Once the command has failed on more hosts than this, its remaining
+   * invocations never run.
+   */
   readonly errorsAllowed: number;
 }

@@ -1,4 +1,7 @@
-/** SSM command documents, schema 2.2: parameters are checked, steps become scripts with an environment. */
+/**
+ * Parses SSM command documents (schema 2.2), validates their parameters, and turns their steps into scripts with
+ * environment variables.
+ */
 import { AwsError } from '../gateway/aws-error.ts';
 import {
   isRecord,
@@ -22,13 +25,16 @@ export interface SsmParameter {
   readonly allowedValues: readonly string[];
   readonly maxChars: number | undefined;
   readonly minChars: number | undefined;
-  /** Given as the environment variable `SSM_<name>` instead of as text. */
+  /**
+   * Whether the parameter is passed as the environment variable `SSM_<name>`, instead of being substituted into the
+   * script's text.
+   */
   readonly isEnvironment: boolean;
 }
 
 interface SsmStep {
   readonly script: string;
-  /** Text, because it may be a parameter. */
+  /** The timeout is a string, because it may be a `{{ parameter }}` reference. */
   readonly timeoutSeconds: string;
   readonly exitsOnFailure: boolean;
 }
@@ -40,7 +46,10 @@ export interface SsmScript {
   readonly exitsOnFailure: boolean;
 }
 
-/** An agent since 3.3.2746.0 passes `ENV_VAR` parameters as variables; an older one only replaces text. */
+/**
+ * SSM Agent 3.3.2746.0 and later (`current`) passes `ENV_VAR` parameters as environment variables. An older agent
+ * (`text-only`) substitutes them into the script's text.
+ */
 export type Agent = 'current' | 'text-only';
 
 const TIMEOUT_S_DEFAULT = '3600';
@@ -101,7 +110,10 @@ const parseParameter = ([name, value]: [string, unknown]): [string, SsmParameter
 
 export type SsmValues = Readonly<Record<string, readonly string[]>>;
 
-/** What `SendCommand` checks. @throws AwsError `InvalidParameters`. */
+/**
+ * Validates parameter values as `SendCommand` does.
+ * @throws AwsError `InvalidParameters`.
+ */
 export const checkValues = (document: SsmDocument, given: Parameters): SsmValues => {
   const unknown = Object.keys(given).find((name) => !(name in document.parameters));
   if (unknown !== undefined) throw invalid(`${unknown} is not a parameter of ${document.name}`);
@@ -134,7 +146,8 @@ export const scriptsOf = (document: SsmDocument, values: SsmValues, agent: Agent
     isVariable(name) ? `$SSM_${name}` : (values[name] ?? []).join(between);
   const fill = (template: string): string =>
     template.replaceAll(/\{\{\s*([\w-]+)\s*\}\}/g, (whole, name: string) =>
-      // A list that makes up a whole step has one command per line.
+      // If a list parameter is the step's entire script, each item becomes one line. Otherwise the items are joined
+      // with commas.
       name in values ? textOf(name, whole === template ? '\n' : ',') : whole,
     );
   const variables = Object.entries(values).filter(([name]) => isVariable(name));

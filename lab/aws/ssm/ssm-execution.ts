@@ -1,10 +1,10 @@
-/** One command on one host, from its dispatch to its report. */
+/** Runs one SSM command on one host, from delivery until the result is reported. */
 import type { Hypervisor } from '../../run/interfaces.ts';
 import type { CommandRequest, CommandState, Invocation, SsmSettings } from './ssm-command.ts';
 import type { SsmScript } from './ssm-document.ts';
 import { earlierWavesOf, errorsIn } from './ssm-rate-control.ts';
 
-/** `GetCommandInvocation` cuts longer output. */
+/** `GetCommandInvocation` truncates output that exceeds these lengths. */
 const STDOUT_LENGTH_MAX = 24_000;
 const STDERR_LENGTH_MAX = 8_000;
 /** How often an undelivered command is tried again. */
@@ -43,7 +43,7 @@ export const createExecution = (parts: ExecutionParts): Execution => {
     if (earlier.length > 0) {
       const areDelivered = (): boolean => earlier.every(({ state }) => state !== 'Pending');
       if (!(await waitFor(invocation, deliveryMs, areDelivered))) return false;
-      // AWS publishes no figure, so an acknowledgement is taken to travel as long as a result.
+      // AWS does not publish how long an acknowledgement takes, so the lab assumes the same delay as for a result.
       await sleep(settings.reportMs);
     }
     await sleep(settings.dispatchMs);
@@ -64,7 +64,8 @@ export const createExecution = (parts: ExecutionParts): Execution => {
       return 'ok';
     } catch {
       if (signal.aborted) return 'timeout';
-      // The host went down while the script ran. AWS only knows that no result arrives.
+      // The host went down while the script ran. SSM only sees that no result arrives, so the step waits until it times
+      // out or is cancelled.
       await new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }));
       return 'timeout';
     }
@@ -74,7 +75,7 @@ export const createExecution = (parts: ExecutionParts): Execution => {
     invocation.state = 'InProgress';
     invocation.details = 'InProgress';
     invocation.startedAtMs = Date.now();
-    // The output is only known with the report.
+    // The output is collected in a copy, because callers must not see it until the result is reported.
     const result = { ...invocation, exitCode: 0 };
     const fails = isFailing(invocation);
     if (fails) Object.assign(result, { exitCode: 1, stdout: 'failed by the lab\n' });

@@ -1,4 +1,7 @@
-/** Marks for the command faults that a scenario injects, on an instance or on one document there. */
+/**
+ * Tracks where a scenario has injected an SSM command fault. A mark applies to a whole instance, or to one document on
+ * that instance.
+ */
 
 export interface Marks {
   has: (instanceId: string, document?: string) => boolean;

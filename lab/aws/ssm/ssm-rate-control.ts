@@ -1,6 +1,7 @@
 /**
- * SSM's rate controls for a command to several hosts (User Guide, "Run commands at scale"). The command goes to one host, after
- * its acknowledgement to two more, and so on. After more than `MaxErrors` failures it goes to no further host.
+ * SSM's rate controls for a command to several hosts (User Guide, "Run commands at scale"). SSM sends the command to
+ * one host, then to two more after the first has acknowledged it, and so on. SSM stops sending after more than
+ * `MaxErrors` failures.
  */
 import { AwsError } from '../gateway/aws-error.ts';
 import type { Invocation } from './ssm-command.ts';

@@ -1,4 +1,7 @@
-/** SSM Run Command: delivers documents to the hosts, as late and as lossy as AWS may. */
+/**
+ * Emulates SSM Run Command: delivers documents to the hosts, with the delays and delivery failures that can occur on
+ * AWS.
+ */
 
 import { randomUUID } from 'node:crypto';
 import type { Hypervisor } from '../../run/interfaces.ts';

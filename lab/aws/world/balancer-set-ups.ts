@@ -1,6 +1,6 @@
 /**
- * Common load balancer setups that make a new group hard to verify. Each one changes an existing world with a standby
- * group.
+ * Common load balancer setups that make a new Auto Scaling group hard to verify. Each function modifies an existing
+ * test environment (`World`) that has a standby group.
  */
 import { AttachLoadBalancerTargetGroupsCommand } from '@aws-sdk/client-auto-scaling';
 import { AuthorizeSecurityGroupEgressCommand, AuthorizeSecurityGroupIngressCommand } from '@aws-sdk/client-ec2';
@@ -23,7 +23,10 @@ const sidesOf = (world: World): readonly GroupResources[] =>
 const STICKY = { stickinessS: 3_600 };
 const SECOND_RULE_PRIORITY = 200;
 
-/** Makes the target groups sticky, and adds a second one to each group. A tagged rule of the users' listener forwards to it. */
+/**
+ * Enables stickiness on the target groups, and attaches a second target group to each Auto Scaling group. A tagged rule
+ * of the users' listener forwards to the active group's second target group.
+ */
 export const makeSticky = async (clients: Clients, world: World): Promise<void> => {
   for (const { group, targetGroupArn } of sidesOf(world)) {
     await clients.elb.send(

@@ -1,4 +1,7 @@
-/** The world's load balancer: its network interfaces, its listener, and a target group for each Auto Scaling group. */
+/**
+ * Creates the test environment's load balancer, with its network interfaces, its listener, and a target group for each
+ * Auto Scaling group.
+ */
 import { AttachLoadBalancerTargetGroupsCommand } from '@aws-sdk/client-auto-scaling';
 import { CreateNetworkInterfaceCommand } from '@aws-sdk/client-ec2';
 import {
@@ -17,7 +20,10 @@ import type { Net, WorldOptions } from './world-options.ts';
 
 export const FLEET = 'api';
 
-/** The same tag as on the group and its instances. Without it Quorate has no permission to change a resource. */
+/**
+ * The Auto Scaling group and its instances have the same tag. Quorate has no IAM permission to change a resource that
+ * lacks this tag.
+ */
 const Tags = [{ Key: 'quorate:fleet', Value: FLEET }];
 
 export interface BalancingDependencies {
@@ -53,7 +59,10 @@ export const createTargetGroups = async (
   };
 };
 
-/** Attaches a target group and deletes it. It stays attached to the Auto Scaling group permanently. */
+/**
+ * Attaches a new target group to the Auto Scaling group and then deletes the target group. The Auto Scaling group keeps
+ * the dangling attachment.
+ */
 export const attachDeleted = async (
   clients: Clients,
   AutoScalingGroupName: string,
@@ -97,7 +106,7 @@ interface BalancerWanted {
   readonly targetGroupArn: string;
 }
 
-/** A load balancer whose listener forwards to the group. */
+/** Creates a load balancer whose listener forwards to the given target group. */
 export const createBalancer = async (
   clients: Clients,
   net: Net,
@@ -161,7 +170,10 @@ export const attributesOf = ({ deregistrationDelayS, stickinessS }: WorldOptions
   ];
 };
 
-/** ELB creates an interface in every zone, with the end of its ARN as description; moto does not. */
+/**
+ * Creates the load balancer's network interfaces, which moto omits. ELB creates one in every zone, with the end of the
+ * load balancer's ARN in the description.
+ */
 const createInterfaces = async (
   clients: Clients,
   { balancerSubnets, securityGroups }: Net,

@@ -1,11 +1,14 @@
-/** What a scenario asks of its world, and the network that the world's parts share. */
+/**
+ * The options with which a scenario configures its test environment (`World`), and the network that the environment's
+ * resources share.
+ */
 import type { UserData } from '../../hosts/user-data.ts';
 import type { Zone } from '../../run/interfaces.ts';
 
 export interface WorldOptions {
   /** The desired and minimum capacity; the maximum is twice that. Default 3. */
   readonly size?: number;
-  /** Default: AWS's 300. */
+  /** The default is 300 seconds, as on AWS. */
   readonly deregistrationDelayS?: number;
   /** `EC2` (default) or `ELB`. */
   readonly healthCheckType?: string;
@@ -14,16 +17,20 @@ export interface WorldOptions {
   readonly healthCheck?: { readonly port: number; readonly path: string };
   /** Cookie stickiness of the target groups; default off. */
   readonly stickinessS?: number;
-  /** Nothing is prepared for Quorate: no tags, and no security group that admits its probers. */
+  /**
+   * If `true`, the environment is not prepared for Quorate: resources have no tags, and no security group admits the
+   * probers.
+   */
   readonly isUnprepared?: boolean;
   /** The port that the members listen on, if it is not the usual one. */
   readonly memberPort?: number;
   /** Whether there is a bucket for session snapshots; default `false`. */
   readonly hasVault?: boolean;
-  /** An empty standby group, which no listener forwards to; absent: there is none. */
+  /** Adds an empty standby group, which no listener forwards to. By default there is no standby group. */
   readonly standby?: {
     /**
-     * Adds to or overrides the standby group's own cluster name and discovery group (lab/apps/member, Settings.java).
+     * Extra user data for the standby group, which can also override the group's cluster name and discovery group
+     * (lab/apps/member, Settings.java).
      */
     readonly userData?: UserData;
   };

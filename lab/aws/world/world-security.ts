@@ -1,4 +1,4 @@
-/** The security groups of the world: what docs/deploy.md asks for, and nothing beyond. */
+/** Creates the test environment's security groups, with only the rules that docs/deploy.md requires. */
 import {
   AuthorizeSecurityGroupEgressCommand,
   AuthorizeSecurityGroupIngressCommand,

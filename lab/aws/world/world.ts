@@ -32,8 +32,8 @@ export interface GroupResources {
   readonly group: string;
   readonly targetGroupArn: string;
   /**
-   * The admin port's target group, behind its own load balancer because users must never reach it. `null`: there is no
-   * standby group.
+   * The target group for the admin port, or `null` if there is no standby group. This target group has its own load
+   * balancer, because users must never reach the admin port.
    */
   readonly adminGroupArn: string | null;
   readonly launchTemplateId: string;
@@ -53,10 +53,10 @@ export const STANDBY = 'api-green';
 export const CLUSTER = 'lab';
 
 const SIZE = 3;
-/** An image that moto has from the start; hosts do not boot from it. */
+/** An AMI that moto includes by default. The lab's hosts do not boot from it. */
 const IMAGE = 'ami-12c6146b';
 
-/** Returns as soon as the groups exist: instances come one by one. */
+/** Returns as soon as the Auto Scaling groups exist, without waiting for their instances to launch. */
 export const createWorld = async (clients: Clients, options: WorldOptions = {}): Promise<World> => {
   const net = await createNetwork(clients, options);
   const means = { net, options };

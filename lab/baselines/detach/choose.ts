@@ -1,4 +1,4 @@
-/** Which instances the sample detaches. Pure. */
+/** Chooses the instances that the baseline, modelled on AWS's sample remediation, detaches from their group. Pure. */
 
 export interface GroupView {
   readonly desired: number;
@@ -6,7 +6,7 @@ export interface GroupView {
   readonly inService: readonly string[];
 }
 
-/** "At most 10 % of the group", but one instance if the group has fewer than ten. */
+/** The baseline detaches "at most 10 % of the group", or one instance if the group has fewer than ten. */
 const SHARE = 0.1;
 
 /** @param unhealthy the ids of the instances that the load balancer reports as unhealthy */

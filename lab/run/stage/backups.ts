@@ -1,6 +1,6 @@
 /**
- * Waits until Quorate has seen the cluster's backups in sync. Before that it does not kill a responsive member, so a fault that began
- * earlier would measure the first seconds after a deployment and not the normal state.
+ * Waits until Quorate has seen the cluster's backups in sync. Until then Quorate does not kill a responsive member, so
+ * an earlier fault would measure the first seconds after a deployment instead of normal operation.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inflateRawSync } from 'node:zlib';
@@ -9,7 +9,7 @@ import * as v from 'valibot';
 import { FLEET } from '../../aws/world/world-balancing.ts';
 import type { Stage } from './stage.ts';
 
-/** Quorate normally needs 5 s, and saves its state every 5 s. */
+/** Quorate normally sees the backups in sync within 5 s, and saves its state every 5 s. */
 const DEADLINE_MS = 60_000;
 const POLL_EVERY_MS = 500;
 const ROW = { TableName: 'quorate-prod-state', Key: { pk: { S: `fleet#${FLEET}` } } };

@@ -1,4 +1,7 @@
-/** What must not happen on hosts with containers, as their logs show it (hosts/bin/dockerd and host/bin/docker). */
+/**
+ * Checks the logs of container hosts for signs that the sidecar container was touched (hosts/bin/dockerd and
+ * host/bin/docker).
+ */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Stage } from './stage.ts';

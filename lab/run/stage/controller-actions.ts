@@ -3,7 +3,9 @@ import { LAB_KEY, PERSON_KEY } from '../../aws/gateway/clients.ts';
 import type { JournalEntry } from '../../aws/gateway/journal.ts';
 import type { JournalAction } from '../../measure/measure.ts';
 
-/** The calls that change something, by the name that Quorate gives them; `DetachInstances` is a baseline's. */
+/**
+ * Maps each mutating API call to Quorate's name for that action. Only a baseline controller calls `DetachInstances`.
+ */
 const KINDS: Readonly<Record<string, string>> = {
   UpdateAutoScalingGroup: 'scale',
   SuspendProcesses: 'suspend',
@@ -60,8 +62,8 @@ const kindOf = (action: string, parameters: string): string =>
 const REPLICATION_FUNCTION = /"FunctionName":"[^"]*courier"/;
 
 /**
- * A fence names its victim as the peer. Other calls name their first instance, their group, or the target group that
- * gets the traffic.
+ * Returns the target of an API call. For a fence, the target is the `PeerId` parameter. For other calls, it is the
+ * first instance, the group, or the target group that gets the traffic.
  */
 const targetOf = (parameters: string): string =>
   /"PeerId":\["(i-[0-9a-z]+)"\]/.exec(parameters)?.[1] ??

@@ -7,7 +7,7 @@ import * as v from 'valibot';
 export interface TickLine {
   readonly atMs: number;
   readonly sentence: string;
-  /** Condition of the cluster. */
+  /** The cluster condition that the controller reported, such as `Quorate` or `Degraded`. */
   readonly cluster: string;
   /** The ids of unhealthy instances, whether or not their tolerance has ended. */
   readonly suspects: readonly string[];
@@ -15,7 +15,10 @@ export interface TickLine {
 
 const POLL_EVERY_MS = 100;
 
-/** Calls `onTick` for each tick; returns a function that stops and resolves when all was read. */
+/**
+ * Calls `onTick` for each tick in the log. Returns a function that stops following the log, and resolves when all of it
+ * has been read.
+ */
 export const followTicks = (file: string, onTick: (tick: TickLine) => void): (() => Promise<void>) => {
   const stopping = new AbortController();
   const following = follow(file, stopping.signal, (line) => {

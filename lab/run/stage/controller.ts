@@ -6,9 +6,9 @@ import type { Stage } from './stage.ts';
 const FIRST_QUORUM_WITHIN_MS = 60_000;
 
 /**
- * Deploys, and resolves once the controller has seen a quorate cluster.
+ * Deploys the controller, and resolves once it has seen a cluster with quorum.
  * @returns a function that stops following the log, and resolves when all of it has been printed.
- * @throws Error when it saw none in time.
+ * @throws Error when the controller does not see a quorum in time.
  */
 export const startController = async (
   stage: Stage,

@@ -1,4 +1,7 @@
-/** Which sessions the members hold a copy of. Each member reads its own memory, without waiting for others. */
+/**
+ * Asks the members which sessions they hold a copy of. Each member reads its own memory, without waiting for other
+ * members.
+ */
 import type { LabHypervisor } from '../../hosts/hypervisor.ts';
 
 const SWITCH_PORT = 9090;

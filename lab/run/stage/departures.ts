@@ -3,9 +3,11 @@
 export interface Departures {
   /** @param groups the group of each running host, by address; a host that is missing is off */
   note(lists: Lists, groups: ReadonlyMap<string, string | null>): void;
-  /** When the address was first in no other member's list any more; `null`: not yet, or never listed. */
+  /**
+   * Returns when the address disappeared from all other members' lists, or `null` if it is still listed or never was.
+   */
   of(address: string): number | null;
-  /** The same for its first departure, even if it has come back since. */
+  /** Returns when the address first disappeared from all other members' lists, even if it has rejoined since. */
   firstOf(address: string): number | null;
 }
 
@@ -19,7 +21,7 @@ export const createDepartures = (nowMs: () => number = Date.now): Departures => 
     const answers = [...lists].flatMap(([asked, list]) =>
       list === null || isOutdated(asked, list, lists) ? [] : [{ asked, list }],
     );
-    // Without any answer nothing is known.
+    // If no member returned a current list, this poll says nothing about departures.
     if (answers.length === 0) return;
     const listed = new Set(answers.flatMap(({ asked, list }) => list.filter((address) => address !== asked)));
     for (const [address, group] of groups) if (known.has(address)) known.set(address, group);
@@ -41,9 +43,15 @@ export const createDepartures = (nowMs: () => number = Date.now): Departures => 
   return { note, of, firstOf: (address) => firstAtMs.get(address) ?? of(address) };
 };
 
-/** An isolated member keeps its old list, although most members in that list have dropped it. */
+/**
+ * Whether a member's list is stale, because most members in that list have dropped the member. An isolated member keeps
+ * such a list.
+ */
 const isOutdated = (asked: string, list: readonly string[], lists: Lists): boolean =>
   list.filter((address) => lists.get(address)?.includes(asked) === false).length > list.length / 2;
 
-/** Addresses that a member lists, oldest first; `null` when it did not answer. */
+/**
+ * Each member's member list, oldest first, keyed by the member's address. The value is `null` if the member did not
+ * respond.
+ */
 export type Lists = ReadonlyMap<string, readonly string[] | null>;

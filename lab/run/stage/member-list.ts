@@ -7,7 +7,7 @@ const json = v.pipe(v.string(), v.parseJson(), v.object({ members: v.array(v.obj
 export const addressesIn = (answer: string): readonly string[] | null =>
   answer.trimStart().startsWith('{') ? fromJson(answer) : fromText(answer);
 
-/** `[10.77.1.4]:5701` */
+/** Extracts the host from a member address such as `[10.77.1.4]:5701`. */
 const HOST = /\[([^\]]*)\]/;
 
 const fromJson = (answer: string): readonly string[] | null => {
@@ -17,8 +17,9 @@ const fromJson = (answer: string): readonly string[] | null => {
 };
 
 /**
- * A header with the member count, then a line per member: `Cluster [2] {`, `Member [10.77.1.4]:5701`, `... this`, `}`.
- * 3.x writes `Members`.
+ * Parses the plain-text format: a header with the member count (`Cluster [2] {`), one line per member (`Member
+ * [10.77.1.4]:5701`, followed by `this` for the responding member), and `}`. Hazelcast 3.x writes `Members` instead of
+ * `Cluster`.
  */
 const fromText = (answer: string): readonly string[] | null => {
   const count = /^\s*(?:Cluster|Members) \[(\d+)\] \{/.exec(answer)?.[1];

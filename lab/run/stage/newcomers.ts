@@ -4,9 +4,9 @@ import type { Stage } from './stage.ts';
 
 export interface Newcomer {
   readonly instance: Instance;
-  /** When it was first seen. */
+  /** When the lab first saw the instance. */
   readonly sinceMs: number;
-  /** When it was first in the cluster. */
+  /** When the lab first saw the instance's member in the cluster. */
   readonly workedAtMs: number;
 }
 
@@ -15,11 +15,17 @@ export interface Newcomers {
   look(): void;
   /** The new instances' ids, in launch order. */
   ids(): readonly string[];
-  /** The first new instance that joined after the last fault, or else before it; `null`: none yet. */
+  /**
+   * Returns the first new instance that joined after the last fault, or else the first that joined before it, or `null`
+   * if none has joined.
+   */
   working(): Newcomer | null;
 }
 
-/** Instances that exist now are not new. @param onNew called once for each new instance */
+/**
+ * Tracks the instances that are launched after this call.
+ * @param onNew called once for each new instance
+ */
 export const watchNewcomers = ({ region, truth, routing }: Stage, onNew: (instance: Instance) => void): Newcomers => {
   const veterans = new Set(region.instances.all());
   const newcomers = new Map<Instance, number>();
@@ -27,8 +33,8 @@ export const watchNewcomers = ({ region, truth, routing }: Stage, onNew: (instan
   /** Instances that had already joined when first seen, because they replaced an earlier victim. */
   const early = new Map<Instance, Newcomer>();
   /**
-   * In a group without traffic, the cluster counts only once all members have joined, because each starts as a cluster
-   * of its own.
+   * Whether the instance has joined its group's cluster. In a group without traffic, this requires that all members
+   * have joined, because each member starts as a cluster of its own.
    */
   const isIn = ({ group, address }: Instance): boolean => {
     const cluster = truth.cluster(group);

@@ -1,4 +1,7 @@
-/** Members that were removed by an actor and not by the fault itself. Each removal is judged as right or wrong. */
+/**
+ * Finds the members that a controller or AWS removed, as opposed to the fault itself. The run's evaluation judges each
+ * removal as right or wrong.
+ */
 import type { Activities, Activity } from '../../aws/autoscaling/activities.ts';
 import type { Instances } from '../../aws/ec2/instances.ts';
 import type { Invocation } from '../../aws/ssm/ssm.ts';
@@ -7,7 +10,7 @@ import type { FleetMember, Scenario } from '../../scenarios/scenario.ts';
 import type { Routing } from './routing.ts';
 import type { Truth as ClusterTruth } from './truth.ts';
 
-/** The part of a stage that shows removals. */
+/** The part of a `Stage` from which removals are read. */
 export interface Witness {
   readonly region: {
     readonly instances: Pick<Instances, 'all'>;
@@ -23,12 +26,15 @@ export interface Blame extends Pick<Scenario, 'removesItself'> {
   readonly isLeftToAws: boolean;
 }
 
-/** A detached instance runs on, but to users and to its group it is as good as gone. */
+/**
+ * The actions that remove a member. `detach` is included because a detached instance keeps running, but is lost to
+ * users and to its group.
+ */
 const LETHAL = ['kill', 'stop', 'replace', 'terminate', 'detach'];
 
 /**
- * The early kills that a host has carried out, dated to the end of the command. The departure from the member lists, which is judged
- * too, dates them more closely.
+ * Returns the conditional kills (`killIfSilent`) that a host carried out, each timed at the end of its command. The
+ * member's departure from the member lists is evaluated too, and gives a more precise time.
  */
 export const witnessedKills = (
   invocations: readonly Pick<Invocation, 'instanceId' | 'stdout' | 'endedAtMs'>[],
@@ -44,7 +50,7 @@ export const witnessedKills = (
       outcome: 'done',
     }));
 
-/** Kills, terminations, and members that left the other members' lists although no fault removes them. */
+/** Returns all kills and terminations, and the members that left the cluster for a reason other than the fault. */
 export const removalsOf = (
   { region, truth, routing }: Witness,
   acts: readonly JournalAction[],

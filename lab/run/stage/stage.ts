@@ -32,16 +32,16 @@ export interface StageOptions {
   readonly size: number;
   /** The Hazelcast release line; the newest when undefined. */
   readonly line: Line | undefined;
-  /** The controller also determines the health check settings. */
+  /** The controller under test. It also determines the group's health check settings. */
   readonly controller: Controller;
   readonly heartbeatS: number;
   /** SSM's delay, applied once to dispatch a command and again to report its result. */
   readonly ssmDelayMs: number;
   /** How soon EC2 and Auto Scaling act; defaults to AWS's timings. */
   readonly pace?: Partial<Pace>;
-  /** Absent: hosts start and registration changes take effect at once. */
+  /** Simulated production delays. If absent, hosts start and target registration changes take effect immediately. */
   readonly conditions?: Conditions;
-  /** `JAVA_OPTS` of the members; the incident's when absent. */
+  /** The members' `JAVA_OPTS`. The default is the options of the original incident. */
   readonly javaOptions?: string;
   /** Members have their REST API off, which is Hazelcast's default. */
   readonly isRestOff?: boolean;
@@ -49,22 +49,25 @@ export interface StageOptions {
   readonly isTuned?: boolean;
   /** Members have Hazelcast's ICMP failure detector. */
   readonly hasIcmp?: boolean;
-  /** The plain API server when absent. */
+  /** The application that embeds the member. The default is the plain API server. */
   readonly app?: AppName;
-  /** A systemd unit when absent. */
+  /** How the host runs the application. The default is a systemd unit. */
   readonly host?: HostKind;
-  /** BINARY when absent. */
+  /** The in-memory format of the session map. The default is BINARY. */
   readonly sessionFormat?: SessionFormat;
   readonly seed: number;
-  /** Logs of this run. */
+  /** The folder for this run's logs. */
   readonly logs: string;
-  /** A standby group; absent: there is none. */
+  /** The settings of the standby group. If absent, the fleet has no standby group. */
   readonly standby?: WorldOptions['standby'];
-  /** Auto Scaling replaces what the load balancer finds unhealthy, with every controller and without one. */
+  /**
+   * Whether Auto Scaling replaces the instances that the load balancer reports as unhealthy, regardless of the
+   * controller.
+   */
   readonly hasElbChecks?: boolean;
-  /** Deregistration delay; AWS's when absent. */
+  /** The target groups' deregistration delay, in seconds. The default is AWS's 300 s. */
   readonly drainS?: number;
-  /** No tags, and no security group that admits the probers. */
+  /** Whether the fleet is not yet prepared for Quorate: it has no tags, and no security group admits the probers. */
   readonly isUnprepared?: boolean;
   /** Whether there is a bucket for session snapshots. */
   readonly hasVault?: boolean;
@@ -86,12 +89,16 @@ export interface Stage {
   readonly clients: Clients;
   readonly truth: Truth;
   readonly routing: Routing;
-  /** What the run's conditions add to the start of a new instance. A wait for a new or restarted member must add it. */
+  /**
+   * The time that the run's simulated delays add to the boot of a new instance. Every wait for a new or restarted
+   * member must include it.
+   */
   readonly extraBootMs: number;
   /**
-   * Deploys a template; its schedule starts soon.
-   * @param build folder with the template, and the bundles that it names
-   * @returns log files of the functions that may watch over the fleet; one that was never invoked has written none
+   * Deploys a template. The template's schedule starts shortly afterwards.
+   * @param build the folder with the template and the bundles that it names
+   * @returns the log files of the functions that can run the control loop. A function that was never invoked has no log
+   *   file yet.
    */
   deploy(build: string): Promise<readonly string[]>;
   close(): Promise<void>;
@@ -99,10 +106,13 @@ export interface Stage {
 
 /** The first tick comes early, so that a scenario does not wait for the schedule's minute. */
 const FIRST_TICK_IN_MS = 200;
-/** For `detach` that minute is what is measured, so the seed places the fault anywhere within it. */
+/**
+ * The `detach` baseline is measured including its wait for the once-a-minute schedule, so the seed places its first
+ * tick anywhere in that minute.
+ */
 const firstTickInMs = ({ controller, seed }: StageOptions): number =>
   controller === 'detach' ? fractionOf(seed) * 60_000 : FIRST_TICK_IN_MS;
-/** Three Spring servers have needed 115 s on two busy cores. */
+/** How long the cluster may take to form. Three Spring servers have needed 115 s on two busy cores. */
 const CLUSTER_DEADLINE_MS = 240_000;
 
 /** @throws when a part does not start or the cluster does not form in time. */
@@ -191,7 +201,10 @@ const environmentOf = (options: StageOptions): Readonly<Record<string, string>> 
   ...(options.isTuned && { TUNING_OPTS: TUNING.javaOptions }),
 });
 
-/** A team fits the health check grace period to its boot time, so the period grows with it. */
+/**
+ * Returns the group's health check settings. The grace period grows with the extra boot time, because a team would fit
+ * it to their boot time.
+ */
 const healthChecksOf = (options: StageOptions, extraBootMs: number): WorldOptions => {
   const checks = { ...(options.hasElbChecks && ELB_CHECKS), ...WATCHES[options.controller].world };
   return checks.gracePeriodS === undefined
@@ -199,7 +212,7 @@ const healthChecksOf = (options: StageOptions, extraBootMs: number): WorldOption
     : { ...checks, gracePeriodS: checks.gracePeriodS + Math.ceil(extraBootMs / 1_000) };
 };
 
-/** What osls writes; the resources are read where they are deployed. */
+/** The schema of the template that osls generates. The resources are left unparsed until they are deployed. */
 const generated = v.pipe(v.string(), v.parseJson(), v.looseObject({ Resources: v.record(v.string(), v.unknown()) }));
 
 /** The name suffixes of the functions that run the control loop. */
@@ -223,7 +236,7 @@ const deploy = async (
   return watchers.map((name) => join(logs, `${name}.log`));
 };
 
-/** Waits until `size` members agree on each other and all of them are healthy targets. */
+/** Waits until `size` members report the same member list and all of them are healthy targets. */
 export const untilFormed = async (stage: Stage, size: number): Promise<void> => {
   const deadlineMs = Date.now() + CLUSTER_DEADLINE_MS;
   while (!isFullyHealthy(stage, size)) {

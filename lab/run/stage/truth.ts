@@ -21,17 +21,19 @@ export interface Truth {
    * @param group limits the result to one Auto Scaling group, plus members in no group; default: all groups
    */
   cluster(group?: string | null): readonly string[];
-  /** When an address was first in no other member's list any more; `null`: not yet. Only for addresses once listed. */
+  /**
+   * Returns when the address disappeared from all other members' lists, or `null` if it is still listed or never was.
+   */
   goneAtMs(address: string): number | null;
-  /** The same for its first departure, even if it has come back since. */
+  /** Returns when the address first disappeared from all other members' lists, even if it has rejoined since. */
   firstGoneAtMs(address: string): number | null;
   stop(): Promise<void>;
 }
 
-/** A host that is on. */
+/** A host that is powered on. */
 export interface PolledHost {
   readonly address: string;
-  /** Its Auto Scaling group. */
+  /** The host's Auto Scaling group. */
   readonly group: string | null;
 }
 
@@ -72,7 +74,9 @@ export const watchTruth = (hosts: () => readonly PolledHost[], port: number = PL
   };
 };
 
-/** An isolated member keeps its old list, which not all members in that list share. */
+/**
+ * Returns the member list that all members in it agree on. This excludes the stale list that an isolated member keeps.
+ */
 const agreed = (lists: Lists): readonly string[] => {
   const shared = [...lists.values()].flatMap((list) =>
     list?.every((address) => lists.get(address)?.join() === list.join()) === true ? [list] : [],

@@ -226,7 +226,7 @@ describe.skipIf(skipWithoutMoto)('an Auto Scaling group in the lab', () => {
         LifecycleActionResult: 'CONTINUE',
       }),
     );
-    // The launch hook is never completed: its heartbeat times out into its default result.
+    // The test never completes the launch hook, so the hook times out and its default result applies.
     await replacementOf(victim);
     await steady(3);
     for (const LifecycleHookName of ['in', 'out']) {
@@ -250,7 +250,7 @@ describe.skipIf(skipWithoutMoto)('an Auto Scaling group in the lab', () => {
     const target = (Id: string) => ({ TargetGroupArn: world.targetGroupArn, Targets: [{ Id }] });
     const checkBy = async (HealthCheckType: string) =>
       await aws.autoScaling.send(new UpdateAutoScalingGroupCommand({ AutoScalingGroupName, HealthCheckType }));
-    // Each of these calls makes the group check its instances before it answers.
+    // No wait is needed, because the emulated group checks its instances before it responds to each of these calls.
     const ids = async () => (await steady(3)).map((each) => each.InstanceId);
     await aws.elb.send(new DeregisterTargetsCommand(target(victim!)));
     await aws.elb.send(new DeregisterTargetsCommand(target(restored!)));

@@ -106,7 +106,7 @@ describe.skipIf(skipWithoutMoto)('a stack in the lab', () => {
       const status = String(stack['StackStatus']);
       return !status.endsWith('IN_PROGRESS') && status;
     });
-  /** @returns the status of the stack, or why nothing changes */
+  /** @returns the status of the stack, or the reason why the change set made no change */
   const executed = async (about: { StackName: string; ChangeSetName: string }) => {
     const change = await until(async () => {
       const told = await raw.query('cloudformation', 'DescribeChangeSet', about);
@@ -235,7 +235,7 @@ describe.skipIf(skipWithoutMoto)('a stack in the lab', () => {
       await aws.s3.send(new PutObjectCommand({ Bucket, Key: `quorate/${name}`, Body }));
     }
     const about = { StackName: 'quorate-other', ChangeSetName: 'first' };
-    // `--param=subnetA=subnet-...` is its parameter SubnetA.
+    // The osls option `--param=subnetA=subnet-...` corresponds to the template parameter SubnetA.
     const given = network.map((param) => /=(\w)(\w+)=(.+)/.exec(param) ?? []);
     const all = [
       ['CodeBucket', Bucket],

@@ -76,7 +76,7 @@ describe.skipIf(skipWithoutMoto)('the size of an Auto Scaling group in the lab',
 
   it('decrements its capacity once per terminated instance, and not below its minimum', async () => {
     await aws.autoScaling.send(new SetDesiredCapacityCommand({ AutoScalingGroupName, DesiredCapacity: 4 }));
-    // The instance is one of the two that share a zone, so that later tests start with three zones.
+    // The test removes one of the two instances that share a zone, so that later tests start with three zones.
     const four = await steady(4);
     const first = four.find((one) =>
       four.some((other) => other !== one && other.AvailabilityZone === one.AvailabilityZone),

@@ -1,4 +1,4 @@
-/** Functions that AWS's services invoke: with which permission and which event. */
+/** Tests how AWS services invoke Lambda functions: which permission they need, and which event they send. */
 import { DescribeAlarmsCommand } from '@aws-sdk/client-cloudwatch';
 import { DeleteTagsCommand, RebootInstancesCommand } from '@aws-sdk/client-ec2';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

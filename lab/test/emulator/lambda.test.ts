@@ -185,7 +185,7 @@ describe.skipIf(skipWithoutMoto)('functions in the lab', () => {
     await sleep(700);
     const after = (await invoke('echo')).payload.beats;
     expect(before).toBeGreaterThan(2);
-    // Without the freeze, its 10 ms timer would have fired about 70 times.
+    // Without the freeze, the function's 10 ms timer would have fired about 70 times.
     expect(after - before).toBeLessThan(20);
   });
 

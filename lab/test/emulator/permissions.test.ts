@@ -202,7 +202,7 @@ describe.skipIf(skipWithoutMoto)('the roles of the template', () => {
     await expect(watcher.autoScaling.send(new UpdateAutoScalingGroupCommand(update))).rejects.toMatchObject(
       denied('AccessDenied', 403, 'autoscaling:UpdateAutoScalingGroup'),
     );
-    // The instance is in no group, so there is no resource to deny.
+    // The instance is in no Auto Scaling group, so the call fails validation instead of being denied.
     const gone = { InstanceId: foreign, ShouldDecrementDesiredCapacity: false };
     await expect(watcher.autoScaling.send(new TerminateInstanceInAutoScalingGroupCommand(gone))).rejects.toMatchObject({
       name: 'ValidationError',

@@ -6,9 +6,12 @@ import { type SessionServer, startSessionServer } from '../support/session-serve
 import { eventually } from '../support/target.ts';
 
 const USERS = 10;
-/** The timeout while a server responds, long enough that a busy machine does not look like a failure. */
+/**
+ * The request timeout for tests in which the server responds. It is long, so that a busy machine does not cause
+ * failures.
+ */
 const GENEROUS_MS = 30_000;
-/** The timeout while no server responds. */
+/** The request timeout for tests in which no server responds. */
 const TIMEOUT_MS = 1_500;
 
 let server: SessionServer;
@@ -118,7 +121,8 @@ describe('users', () => {
     server.mode = 'works';
     const { sessions } = await users.finish(5_000);
 
-    // Calls that were open when the first refusal came back may be refused as well; none begins after it (times are rounded).
+    // Requests that were in flight at a user's first 503 may be refused too, but no request may begin after it. The
+    // extra 2 ms allow for rounding.
     const refusedAtMs = new Map(
       asked()
         .toReversed()

@@ -1,4 +1,4 @@
-/** `npm start` without the lab, and its short story. */
+/** Tests `npm start` and its short console output, without running the lab. */
 import { PassThrough } from 'node:stream';
 import { expect, it } from 'vitest';
 import { brief } from '../../report/brief.ts';

@@ -9,7 +9,7 @@ export interface SessionServer {
   readonly sessions: Set<string>;
   /** Written bodies by session. */
   readonly written: Map<string, string>;
-  /** `busy`: logins are told to retry later. `closed`: all requests are. */
+  /** In mode `busy`, logins are told to retry later. In mode `closed`, all requests are. */
   mode: 'works' | 'hangs' | 'fails' | 'busy' | 'closed' | 'resurrects';
   close(): Promise<void>;
 }

@@ -68,7 +68,10 @@ describe('what the controller did', () => {
 const GROUP_NAME = 'api-servers';
 const LEFT_AT_MS = 8_000;
 
-/** i-1 and i-2 left the lists at these times; Auto Scaling terminated i-2. */
+/**
+ * Builds the evidence of a run in which Auto Scaling terminated i-2. `goneAtMs` gives the time at which each address
+ * left the member lists.
+ */
 const witness = (goneAtMs: Readonly<Record<string, number>>, cause = ''): Witness => ({
   region: {
     instances: {

@@ -107,7 +107,7 @@ describe('the scenarios', () => {
   it.each(SCENARIOS)('$name: has consistent expectations', (scenario) => {
     const { mustSpare = false, serves = false, goalMs, passes, story } = scenario;
     const isCuredInTime = goalMs !== undefined;
-    // A member that must be spared, or that serves throughout, needs no remediation.
+    // A scenario has no remediation deadline if its victim must be left alone or stays healthy throughout.
     expect(isCuredInTime && (mustSpare || serves)).toBe(false);
     // A permanent fault must be remediated, or the fleet never recovers.
     expect(mustSpare && !serves && passes === undefined).toBe(false);

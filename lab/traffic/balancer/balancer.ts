@@ -1,4 +1,4 @@
-/** An Application Load Balancer, emulated: the parent's side. */
+/** Starts and controls the child process that emulates an Application Load Balancer. */
 
 import { QUICK } from '../../run/conditions.ts';
 import { type Balancer, type BalancerSpec, type MinuteCounts, NAMESPACES, PLAN, ZONES } from '../../run/interfaces.ts';
@@ -14,11 +14,11 @@ export interface BalancerOptions {
   readonly listen: readonly Listen[];
   /** Parts of `ALB_TIMEOUTS` to change. */
   readonly timeouts?: Partial<ForwardTimeouts>;
-  /** Absent: a change of registration takes effect at once. */
+  /** The delays before a change of registration takes effect. By default there are none. */
   readonly lags?: Lags;
 }
 
-/** AWS's defaults, ALB guide: "HTTP 504" and "Connection idle timeout". */
+/** AWS's default timeouts, from "HTTP 504" and "Connection idle timeout" in the ALB guide. */
 export const ALB_TIMEOUTS: ForwardTimeouts = { connectMs: 10_000, idleMs: 60_000 };
 
 /** The addresses of the lab's balancer: a public one, and a network interface in each zone. */

@@ -16,8 +16,8 @@ import {
 const EXPECTED_STATUS = 200;
 
 /**
- * One check on a connection of its own. No connection, or garbage: `Target.FailedHealthChecks`; connected but silent:
- * `Target.Timeout` (ELBv2 API, TargetHealth).
+ * Runs one health check on a new connection. A failed connection or a malformed response gives
+ * `Target.FailedHealthChecks`, and a connection without a response gives `Target.Timeout` (ELBv2 API, TargetHealth).
  */
 export const checkOnce = (
   target: BalancerTarget,

@@ -3,7 +3,7 @@ import type { ServerResponse } from 'node:http';
 import type { MinuteCounts } from '../../run/interfaces.ts';
 
 const MINUTE_MS = 60_000;
-/** Quorate asks for the last five minutes. */
+/** How long counts are kept. This must cover the last five minutes, which Quorate queries. */
 const KEPT_MS = 10 * MINUTE_MS;
 
 type Sums = { -readonly [Field in keyof MinuteCounts]: MinuteCounts[Field] };
@@ -38,7 +38,8 @@ export const createCounter = (): Counter => {
       let responseMs: number | null = null;
       answer.once('close', () => {
         const sums = sumsOf(port, targetGroupArn);
-        // A client that gave up got no status; AWS counts that as a 460.
+        // A client that disconnected before the response does not count as a 5xx error, because AWS records it as a
+        // 460.
         const errors = Number(answer.headersSent && answer.statusCode >= 500);
         sums.requests += Number(targetGroupArn !== null);
         sums.responses += Number(responseMs !== null);

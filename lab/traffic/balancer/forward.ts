@@ -6,13 +6,16 @@ import { Agent, type IncomingMessage, type OutgoingHttpHeaders, request, type Se
 import type { BalancerTarget } from '../../run/interfaces.ts';
 
 export interface ForwardTimeouts {
-  /** ALB: 10 s to connect, not settable (guide, "HTTP 504"). */
+  /** The connection timeout. An ALB has a fixed 10 s (ALB guide, "HTTP 504"). */
   readonly connectMs: number;
-  /** ALB: 60 s without a byte, settable. */
+  /** The idle timeout. On an ALB it is configurable, and 60 s by default. */
   readonly idleMs: number;
 }
 
-/** RFC 9110 section 7.6.1, and what older programs send. */
+/**
+ * The hop-by-hop headers, which a proxy must not forward: those of RFC 9110 section 7.6.1, and those that older
+ * programs send.
+ */
 const HOP_BY_HOP = new Set([
   'connection',
   'keep-alive',
@@ -72,7 +75,10 @@ export const answerError = (answer: ServerResponse, status: keyof typeof REASONS
   answer.end(body);
 };
 
-/** Connections to one target, kept alive. `close` breaks those in use, too: the deregistration delay is over. */
+/**
+ * The keep-alive connections to one target. `close` also breaks connections in use, because it is called after the
+ * deregistration delay.
+ */
 export interface Connections {
   readonly agent: Agent;
   close(): void;

@@ -16,7 +16,7 @@ export interface CheckState {
   readonly isHeldBack?: true;
 }
 
-/** By `targetKey`. */
+/** The health check state of each target, by `targetKey`. */
 export type Checks = Readonly<Record<string, CheckState>>;
 
 /** A target whose address changes counts as a new target, even with the same id. */
@@ -30,10 +30,11 @@ export const UNCHECKED: CheckState = {
 };
 
 /**
- * One more result:
- * - a new target needs one pass (ELBv2 guide, "Health checks for your target groups"), whatever `healthyThreshold` says;
- * - it stays `initial` until `unhealthyThreshold` failures in a row, then it is `unhealthy`;
- * - afterwards each change needs its threshold of results in a row.
+ * Returns a target's state after one more health check result:
+ * - A new target becomes healthy after one pass (ELBv2 guide, "Health checks for your target groups"), whatever
+ *   `healthyThreshold` says.
+ * - A new target stays `initial` until `unhealthyThreshold` consecutive failures make it `unhealthy`.
+ * - Every later change needs its threshold of consecutive results.
  */
 export const afterCheck = (
   before: CheckState,

@@ -1,11 +1,17 @@
-/** A deregistration reaches the load balancer's nodes late. Each target has its own lag, and no other change waits for it. */
+/**
+ * Emulates the delay with which a deregistration reaches the load balancer's nodes. Each target has its own timer, and
+ * other configuration changes are not delayed.
+ */
 import type { BalancerSpec } from '../../run/interfaces.ts';
 import { activeTargets, targetKey } from './health.ts';
 
 export interface Lag {
   /** Takes note of a new configuration. @returns the targets that it registers again, by `targetKey` */
   note(spec: BalancerSpec): readonly string[];
-  /** The configuration as the nodes know it: a target within its lag is not draining yet. */
+  /**
+   * Returns the configuration as the load balancer's nodes see it, in which a target whose deregistration has not
+   * arrived yet is not draining.
+   */
   asKnown(spec: BalancerSpec): BalancerSpec;
 }
 

@@ -17,9 +17,12 @@ export interface BalancerProtocol {
     readonly timeouts: ForwardTimeouts;
     readonly lags: Lags;
   };
-  /** A configuration; `revision` counts up. */
+  /** A new configuration. `revision` increases with each one. */
   readonly toChild: { readonly revision: number; readonly spec: BalancerSpec };
-  /** After every configuration and every check; `revision` is that of the configuration they belong to. */
+  /**
+   * The report that the child sends after every configuration change and health check. `revision` identifies the
+   * configuration that it belongs to.
+   */
   readonly toParent: {
     readonly revision: number;
     readonly checks: Checks;

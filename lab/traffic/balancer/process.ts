@@ -17,7 +17,7 @@ const router = new Router();
 const counter = createCounter();
 const connections = new Map<string, { instanceId: string; groupArn: string; to: Connections }>();
 let current: BalancerProtocol['toChild'] = { revision: 0, spec: { targetGroups: [], rules: [] } };
-/** What requests are routed by: the current configuration, without the deregistrations that have not arrived yet. */
+/** The configuration used for routing: the current one, without the deregistrations that are still delayed. */
 let known: BalancerSpec = current.spec;
 
 const parent = followParent<BalancerProtocol>((message) => {

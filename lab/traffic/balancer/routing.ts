@@ -24,7 +24,7 @@ export interface Incoming {
   /** The client's address. */
   readonly source?: string | undefined;
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
-  /** From the request's cookie, checked for age; `null` without one. */
+  /** The binding from the request's stickiness cookie; `null` if the cookie is missing, invalid or expired. */
   readonly affinity: Affinity | null;
 }
 
@@ -92,7 +92,10 @@ export class Router {
     return target === null ? null : { group, target };
   }
 
-  /** A cookie beats the weights, 0 included, as long as the rule still names its group. */
+  /**
+   * A stickiness cookie overrides the weights, even a weight of 0, as long as the rule still lists the cookie's target
+   * group.
+   */
   #boundGroup(spec: BalancerSpec, rule: RuleSpec, affinity: Affinity | null): TargetGroupSpec | null {
     if (!rule.forward.some((forward) => forward.targetGroupArn === affinity?.groupArn)) return null;
     const group = spec.targetGroups.find((candidate) => candidate.arn === affinity?.groupArn);

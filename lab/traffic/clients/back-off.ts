@@ -1,6 +1,7 @@
 /**
- * How a client library should behave after a forced logout (docs/clients.md): log in once, after a delay that grows
- * with each attempt. In the incident all clients retried at once, and their logins overloaded the recovering servers.
+ * The backoff that a client library should apply after a forced logout (docs/clients.md): log in once, after a delay
+ * that grows with each attempt. In the production incident behind Quorate, all clients retried at once, and their
+ * logins overloaded the recovering servers.
  */
 export interface BackOff {
   /** The next delay, in ms. It grows each time, with jitter so that clients do not all return together. */

@@ -33,15 +33,17 @@ export interface Session {
 export interface SessionEnd {
   readonly atMs: number;
   /**
-   * `own`: the user logged out and got a confirmation; `forced`: a 401 although the user did not log out; `unsure`: a
-   * logout whose response was lost.
+   * How the session ended:
+   * - `own`: the user logged out and got a confirmation.
+   * - `forced`: the user got a 401 without having logged out.
+   * - `unsure`: the user logged out, but the response was lost.
    */
   readonly how: 'own' | 'forced' | 'unsure';
   /** The session returned 200 after its user had logged out. */
   readonly resurrected: boolean;
 }
 
-/** At the end of a run, every user reads its session, with retries. */
+/** The result of the final check of a run, in which every user reads its session, with retries. */
 export interface Census {
   readonly atMs: number;
   /** All sessions of the run. Sessions lost since their last request are detected here and marked `forced`. */

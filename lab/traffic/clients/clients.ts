@@ -1,4 +1,4 @@
-/** Users of the fleet, as real HTTP clients in a process of their own: the parent's side. */
+/** Starts and controls the child process in which real HTTP clients act as the fleet's users. */
 import type { AppName } from '../../apps/apps.ts';
 import { NAMESPACES, PLAN } from '../../run/interfaces.ts';
 import { startChild } from '../../sandbox/child.ts';
@@ -14,9 +14,9 @@ export interface ClientsOptions {
   readonly to: Endpoint;
   /** Receives all completed requests, in small batches. */
   readonly onCalls: (calls: readonly Call[]) => void;
-  /** Picks each call's kind. */
+  /** The seed of the random numbers that choose each request's kind. */
   readonly seed: number;
-  /** 60 when absent. */
+  /** The number of users; 60 by default. */
   readonly users?: number;
   /** Requests per second of all users together; 60 when absent. */
   readonly perSecond?: number;
@@ -43,7 +43,7 @@ export const DEFAULT_MIX: Mix = { write: 0.15, logout: 0.002 };
 export interface Clients {
   /** Every user logs in, retrying. Rejects when not all could within `patienceMs`. */
   logIn(patienceMs: number): Promise<void>;
-  /** Calls begin, at the fixed rate, until `finish`. */
+  /** Starts sending requests at the fixed rate, until `finish` is called. */
   begin(): void;
   /**
    * Stops the load. Then every user reads its session, retrying for up to `patienceMs`. Rejects when the process is

@@ -40,14 +40,14 @@ const keepCookies = (jar: Jar, setCookie: readonly string[] | undefined): void =
   }
 };
 
-/** Seconds, or a date (RFC 9110). */
+/** Converts a `Retry-After` header to ms. The header holds either seconds or a date (RFC 9110). */
 const retryAfterOf = (header: string | undefined): number => {
   const seconds = Number(header ?? 0);
   const ms = Number.isNaN(seconds) ? Date.parse(header ?? '') - Date.now() : seconds * 1_000;
   return Number.isNaN(ms) ? 0 : Math.max(0, ms);
 };
 
-/** Never rejects. The answer counts when it is complete. Cookies go into the jar. */
+/** Sends one request, waits for the complete response, and stores its cookies in the jar. Never rejects. */
 export const call = (what: CallRequest): Promise<CallAnswer> =>
   new Promise((resolve) => {
     const kept = [...what.jar].map(([name, value]) => `${name}=${value}`);

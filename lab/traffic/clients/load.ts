@@ -1,4 +1,7 @@
-/** Calls at a fixed total rate, open loop: the next one starts on time whether or not earlier ones are back. */
+/**
+ * Generates open-loop load at a fixed total rate: each request starts on time, whether or not earlier requests have
+ * completed.
+ */
 import type { User } from './user.ts';
 
 /** Shares of the calls of logged-in users; the rest are reads. */
@@ -11,8 +14,8 @@ export interface Mix {
 const POLL_EVERY_MS = 5;
 
 /**
- * The next user who is not waiting for a login or logout. If all are waiting, one of them gets impatient. A user that
- * is backing off is never chosen.
+ * Returns the next user who has no login or logout in progress. If there is none, it returns a user who is waiting for
+ * a login, who then tries again. A user who is backing off is never chosen.
  */
 export const nextUser = (users: readonly User[], turn: number): User | undefined => {
   const order = users.map((_, index) => users[(turn + index) % users.length]).filter((user) => user?.rests === false);
@@ -22,14 +25,15 @@ export const nextUser = (users: readonly User[], turn: number): User | undefined
 const act = async (user: User, draw: number, mix: Mix): Promise<void> => {
   if (user.turn === 'login') await user.login();
   else if (user.turn === 'readAfterLogout') await user.readAfterLogout();
-  // No user logs out during one of its own requests, because that request's 401 would not be a failure.
+  // A user logs out only with no request in flight. Otherwise that request could get a legitimate 401, which would be
+  // mistaken for a forced logout.
   else if (draw < mix.logout && user.inFlight === 0) await user.logout();
   else if (draw < mix.logout + mix.write) await user.write();
   else await user.read();
 };
 
 export interface Load {
-  /** No further call starts; resolves when all are back. Each has its own deadline. */
+  /** Stops sending requests, and resolves when those in flight have completed or timed out. */
   stop(): Promise<void>;
 }
 

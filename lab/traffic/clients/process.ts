@@ -11,7 +11,10 @@ import { User } from './user.ts';
 
 const FLUSH_EVERY_MS = 200;
 const RETRY_AFTER_MS = 100;
-/** Spring servers that have just started cannot answer all users' logins within the timeout. */
+/**
+ * Concurrent logins are limited, because Spring servers that have just started cannot answer all of them within the
+ * timeout.
+ */
 const SPRING_LOGINS_AT_ONCE = 4;
 
 let pending: Call[] = [];
@@ -53,7 +56,10 @@ const logIn = async (patienceMs: number): Promise<void> => {
   parent.tell({ loggedIn: users.filter((user) => user.turn === 'use').length });
 };
 
-/** The census reads are not part of the load, so they are not reported as calls. */
+/**
+ * Stops the load and reads every session a final time. These reads are not part of the load, so they are not reported
+ * as requests.
+ */
 const finish = async (patienceMs: number): Promise<void> => {
   await load?.stop();
   flush();

@@ -1,6 +1,6 @@
 /**
- * What a user's call consists of in each application. Whatever the application answers, the user sees 2xx for success and
- * 401 for a session that is gone, and finds the session's id in the jar.
+ * Maps a user's actions to the HTTP requests of each application. Responses are normalised to 2xx for success and 401
+ * for a lost session, and the session id is stored in the cookie jar.
  */
 import type { AppName } from '../../apps/apps.ts';
 import type { CallKind } from './call.ts';
@@ -35,7 +35,8 @@ const TOKEN = 'csrf';
 const FORM = { 'content-type': 'application/x-www-form-urlencoded' };
 
 const spring: Site = async ({ kind, jar, ...body }, send) => {
-  // Spring starts an anonymous session when it redirects to the login. A copy keeps that cookie from replacing the user's.
+  // The request uses a copy of the jar, because Spring starts an anonymous session when it redirects to the login page,
+  // and that cookie must not replace the user's.
   const cookies: Jar = new Map([...jar].filter(([name]) => !isOwn(name)));
   if (kind !== 'login') cookies.set(SPRING_COOKIE, btoa(jar.get(SESSION_COOKIE) ?? ''));
   const headers = { 'x-csrf-token': jar.get(TOKEN) ?? '' };
@@ -49,7 +50,10 @@ const spring: Site = async ({ kind, jar, ...body }, send) => {
 
 const isOwn = (name: string): boolean => [SESSION_COOKIE, SPRING_COOKIE, TOKEN].includes(name);
 
-/** Without its session a read is redirected to the login, and a write fails the CSRF check. */
+/**
+ * Converts Spring's responses to the plain server's status codes. Without a session, Spring redirects a read to the
+ * login page and rejects a write in its CSRF check; both become 401.
+ */
 const withPlainStatus = (answer: CallAnswer): CallAnswer => {
   const { result, location } = answer;
   if (location.endsWith('/login?logout')) return { ...answer, result: 204 };

@@ -34,7 +34,7 @@ export class User {
   #writes = 0;
   #inFlight = 0;
   #turn: Turn = 'login';
-  /** A user waits for a login or logout that is in progress. */
+  /** The login or logout that is in progress, if any. */
   #waiting: 'login' | 'logout' | null = null;
   #restsUntilMs = 0;
 
@@ -48,7 +48,10 @@ export class User {
   get waiting(): 'login' | 'logout' | null {
     return this.#waiting;
   }
-  /** Whether the user holds back requests: after a rejection, and while its own login is in progress. */
+  /**
+   * Whether the user is backing off and sends no requests. With backoff enabled, this is true after a rejection and
+   * while a login is in progress.
+   */
   get rests(): boolean {
     const isPatient = this.#options.backOff !== null && this.#waiting === 'login';
     return isPatient || Date.now() < this.#restsUntilMs;
@@ -68,7 +71,8 @@ export class User {
     const id = this.#jar.get(SESSION_COOKIE);
     if (isOk(result)) this.#options.backOff?.end();
     else this.#rest(retryAfterMs);
-    // An impatient second login may have completed first, which makes this one redundant.
+    // The user may have retried the login meanwhile. If the retry has already opened a session, this response is
+    // ignored.
     if (!isOk(result) || id === undefined || this.#open() !== null) return;
     const nowMs = Date.now();
     const { user } = this.#options;
@@ -95,14 +99,17 @@ export class User {
     this.#turn = session.end.how === 'own' ? 'readAfterLogout' : 'login';
   }
 
-  /** Reads the session that the user has ended last: it must stay ended. */
+  /** Reads the session that the user last logged out of, to check that it has not become valid again. */
   async readAfterLogout(): Promise<void> {
     this.#turn = 'login';
     const session = this.#sessions.at(-1);
     if (session !== undefined) await this.#readEnded(session, this.#options.timeoutMs);
   }
 
-  /** The census: reads the open session until a server answers 200 or 401, and every ended one once. */
+  /**
+   * Runs the final check of a run: reads each logged-out session once, and reads the open session until a server
+   * answers 200 or 401.
+   */
   async census(untilMs: number): Promise<CallAnswer | null> {
     for (const session of this.#sessions.filter((each) => each.end?.how === 'own')) {
       await this.#readEnded(session, Math.max(1, untilMs - Date.now()));

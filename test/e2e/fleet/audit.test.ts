@@ -21,7 +21,7 @@ import { type RegionSettings, startRegion, stopRegion, userEnvironment } from '.
 
 const QUORATE = resolve('bin/quorate.js');
 const POLL = { timeout: 60_000, interval: 500 };
-/** Long enough for Quorate to have probed the fleet again. */
+/** A wait that is long enough for Quorate to probe the fleet again. */
 const NEXT_PROBE_MS = 5_000;
 
 describe.skipIf(!isThorough || missingTools().length > 0)('quorate audit in a lab region with real members', () => {

@@ -1,6 +1,6 @@
 /**
- * Shadow mode with real members: the output of `quorate plan` is pasted into Bash, with the real AWS CLI. Runs in `npm
- * run test:versions`; test/unit/views/manual.test.ts covers the decisions.
+ * Tests shadow mode with real members: the commands that `quorate plan` prints are run in Bash, with the real AWS CLI.
+ * This file runs in `npm run test:versions`; test/unit/views/manual.test.ts covers the decisions.
  */
 import { type ChildProcess, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';

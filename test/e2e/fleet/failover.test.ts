@@ -1,6 +1,6 @@
 /**
- * A manual switchover between two groups of real members behind one listener. Runs in `npm run test:versions`; the
- * scenarios cover it with Quorate.
+ * Tests a manual switchover, without Quorate, between two groups of real members behind one listener. This file runs in
+ * `npm run test:versions`. The lab scenarios cover failover with Quorate.
  */
 import { mkdir, mkdtemp, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -51,7 +51,8 @@ describe.skipIf(!isThorough || missingTools().length > 0)('a manual switchover',
     expect(sessions.held).toBe(60);
     const ends = census.sessions.map(({ end }) => end?.how ?? 'open');
     expect(ends.filter((how) => how === 'forced').length).toBeGreaterThanOrEqual(50);
-    // One logout per user, not per request: users pause, and log in again once.
+    // Each of the 60 simulated users is logged out at most once, rather than once per request, because a user pauses
+    // and then logs in again.
     expect(ends.filter((how) => how === 'forced').length).toBeLessThanOrEqual(60);
     expect(census.sessions.filter(({ end }) => end?.resurrected)).toEqual([]);
   });

@@ -60,7 +60,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)('Getting started', () 
 
   afterAll(async () => {
     await stopRegion(region);
-    // npm's thousands of files are deleted in the background.
+    // Delete the folder in the background, because npm has installed thousands of files in it.
     spawn('rm', ['-rf', base], { detached: true, stdio: 'ignore' }).unref();
   }, STEP_MS);
 
@@ -97,7 +97,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)('Getting started', () 
     expect(await createStack(endpoint, stack, template)).toBe('CREATE_COMPLETE');
     await runCommand(deploy);
     await untilHealthy();
-    // Nobody has logged in, so the empty session map is "not checked", which is exit code 3.
+    // No user has logged in, so doctor reports the empty session map as "not checked" and exits with code 3.
     expect(await runCommand(`${doctor} || [ $? = 3 ]`)).toMatch(/fail over +OK/);
     await runCommand(switchover);
 
@@ -119,8 +119,8 @@ describe.skipIf(!isThorough || missingTools().length > 0)('Getting started', () 
 });
 
 /**
- * Does the step that only the team can do: creates a launch template whose members have another cluster name and
- * discover only each other.
+ * Performs the one step that the guide leaves to the reader: creating a launch template for the standby group, whose
+ * members have a different cluster name and discover only each other.
  */
 const createStandbyLaunchTemplate = async (endpoint: string): Promise<string> => {
   const credentials = { accessKeyId: 'person', secretAccessKey: 'lab' };

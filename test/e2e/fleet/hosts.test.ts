@@ -77,7 +77,7 @@ describe.skipIf(missing.length > 0)('lab', () => {
       expect(fence.whileHung).toEqual(others.map(() => expect.arrayContaining([hung.address])));
       expect(fence.order).toMatchObject({ exitCode: 0, stderr: '' });
       expect(fence.order.stdout).toMatch(new RegExp(`^fenced ${hung.address} .* by route\n$`));
-      // Members without a fence drop the hung member too.
+      // Only the master fences the hung member, but the other members drop it too.
       expect(fence.droppedAfterMs).not.toBeNull();
       expect(fence.afterwards).toEqual([others, others, others]);
     });
@@ -106,7 +106,7 @@ describe.skipIf(missing.length > 0)('lab', () => {
     it('reach no AWS endpoint, whatever route they set; only the controller does', () => {
       expect(found.endpoint).toEqual({
         controller: 'connected',
-        // The prober has a route to the endpoint, for DynamoDB only.
+        // The prober's connection gets no answer: its route to the endpoint carries only DynamoDB traffic.
         prober: 'silence',
         host: 'Network is unreachable',
         hostWithRoute: 'silence',
@@ -142,7 +142,7 @@ describe.skipIf(missing.length > 0)('lab', () => {
         'stopped-killed: failed 0',
         ...always('', [], 0).slice(4),
       ],
-      // The mask has no effect there: systemd brings the member back.
+      // Masking has no effect on a unit that is defined in /etc, so systemd restarts the member.
       'restart always, unit in /etc': always('killed-masked: active 2', [], 2),
       'restart always, unit in /usr/lib': always(
         'killed-masked: inactive 2',

@@ -1,6 +1,6 @@
 /**
- * An eviction on real Hazelcast. test/integration/eviction/eviction.test.ts shows that a member that only pauses is
- * spared.
+ * Tests an eviction on real Hazelcast. test/integration/eviction/eviction.test.ts shows that a member is not evicted
+ * for a short pause.
  */
 import { expect, it } from 'vitest';
 import { isReplacedAfterSlowKill } from '../../../lab/measure/verdict.ts';
@@ -12,7 +12,10 @@ const RESTARTED = {
   restartedAtMs: expect.any(Number),
   realMembers: 3,
 };
-/** Accepted only after a kill that was measured as slow. */
+/**
+ * The outcome in which the instance is replaced rather than restarted. The test accepts it only if the kill was
+ * measured as slow.
+ */
 const REPLACED = { acts: ['deregister: done', 'kill: done', 'replace: done'], realMembers: 4 };
 
 it.skipIf(missing !== '')(
@@ -24,7 +27,7 @@ it.skipIf(missing !== '')(
       evictedAtMs: expect.any(Number),
       mitigatedAtMs: expect.any(Number),
       recoveredAtMs: expect.any(Number),
-      // The ground truth allows actions on the victim only.
+      // The lab knows which member it made hang, and counts an action on any other member as wrong.
       wronglyEvicted: 0,
       wronglyKilled: 0,
       railsBroken: [],
@@ -38,7 +41,7 @@ it.skipIf(missing !== '')(
     const acts = result.acts
       .filter(({ kind }) => !(isReplaced && ['fence', 'lift', 'terminate'].includes(kind)))
       .map(({ kind, outcome }) => `${kind}: ${outcome}`);
-    // Vitest shows no console output of a test that passes.
+    // Write to stdout directly, because Vitest hides the console output of a test that passes.
     if (isReplaced) process.stdout.write(`The kill took ${result.slowKillMs} ms, so the instance was replaced.\n`);
     expect({ ...result, acts }).toMatchObject(isReplaced ? REPLACED : RESTARTED);
   },

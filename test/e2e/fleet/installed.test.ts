@@ -21,11 +21,13 @@ import { sameAsSourceCases } from './same-as-source.ts';
 
 const STEP_MS = 240_000;
 /**
- * Time to detect, remediate and boot another instance on a busy machine. Each poll starts npm and a second Node
- * process.
+ * The timeout allows for detection, remediation and the boot of another instance on a busy machine. The interval is
+ * long because each poll starts npm and a second Node process.
  */
 const REMEDIATION_POLL = { timeout: 120_000, interval: 3_000 };
-/** Shorter than the tolerance. */
+/**
+ * A pause that Quorate must ignore, because it is shorter than the time for which an unresponsive member is tolerated.
+ */
 const SHORT_PAUSE_MS = 6_000;
 
 const packTarball = async (folder: string): Promise<string> => {
@@ -35,8 +37,8 @@ const packTarball = async (folder: string): Promise<string> => {
 };
 
 /**
- * The package to install: a tarball of the working tree, or the committed tree. npm installs all development tools to
- * build the latter, so only `npm run test:versions` tries it.
+ * The package to install: either a tarball of the working tree, or the committed tree from git. To build from git, npm
+ * installs all development tools, so only `npm run test:versions` tries that.
  */
 const [source, packageIn] =
   process.env['INSTALL_FROM'] === 'git'
@@ -91,7 +93,7 @@ const install = async (): Promise<void> => {
 beforeAll(install, 2 * STEP_MS);
 
 afterAll(() => {
-  // npm's twelve thousand files are deleted in the background.
+  // Delete the folder in the background, because npm has installed thousands of files in it.
   spawn('rm', ['-rf', base], { detached: true, stdio: 'ignore' }).unref();
 });
 
@@ -120,7 +122,10 @@ describe.skipIf(missingTools().length > 0)('Quorate installed in a separate repo
     credentials: { accessKeyId: 'person', secretAccessKey: 'lab' },
   });
 
-  /** Shortens the drain as docs/tuning.md advises: with AWS's default, a replacement takes 300 s. */
+  /**
+   * Shortens the target group's deregistration delay as docs/tuning.md advises. With AWS's default, a replacement takes
+   * 300 s.
+   */
   const shortenDrain = async (): Promise<void> => {
     const client = new ElasticLoadBalancingV2Client(clientOptions());
     const { TargetGroups = [] } = await client.send(new DescribeTargetGroupsCommand({}));
@@ -141,7 +146,10 @@ describe.skipIf(missingTools().length > 0)('Quorate installed in a separate repo
       .toSorted();
   };
 
-  /** hung-member.test.ts shows the same in `npm test`, without the installation. */
+  /**
+   * Expects Quorate to ignore a short pause, and to kill and restart a member that stays hung. hung-member.test.ts
+   * covers the remediation in `npm test`, without an installation.
+   */
   const expectRemediation = async (statusExitCode: () => Promise<number | null>): Promise<void> => {
     const before = await instancesInService();
     const victim = firstMemberPid(region);
@@ -154,7 +162,7 @@ describe.skipIf(missingTools().length > 0)('Quorate installed in a separate repo
 
     process.kill(victim, 'SIGSTOP');
     await expect.poll(() => existsSync(`/proc/${victim}`), REMEDIATION_POLL).toBe(false);
-    // `init` turns the restart on, so the same instances serve again.
+    // `quorate init` enables in-place restarts, so the same instances return to service.
     await expect.poll(statusExitCode, REMEDIATION_POLL).toBe(0);
     expect(await instancesInService()).toEqual(before);
     expect((await quorate('report')).output).toContain('The process was suspended');
@@ -170,7 +178,7 @@ describe.skipIf(missingTools().length > 0)('Quorate installed in a separate repo
       expect(await quorate('init', '--yes')).toEqual(SUCCESS);
       const fleets = join(folder, 'fleets.yml');
       const first = readFileSync(fleets, 'utf8');
-      // The file contains what AWS and the host report.
+      // The generated fleets file contains the values that AWS and the host reported.
       expect(first).toContain('group: api-servers');
       expect(first).toContain(told['subnetA']);
       expect(first).toContain('cluster: lab');

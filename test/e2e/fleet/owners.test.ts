@@ -39,7 +39,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)('members without a sys
     return stdout.replaceAll(/\s+/g, ' ');
   };
 
-  /** The results of all kills and stops that the instance was sent. */
+  /** Returns the results of all kill and stop commands that were sent to the instance. */
   const commandsTo = async (InstanceId: string): Promise<readonly string[]> => {
     const credentials = { accessKeyId: 'person', secretAccessKey: 'lab' };
     const { AWS_ENDPOINT_URL: endpoint = '', AWS_REGION = '' } = environment;

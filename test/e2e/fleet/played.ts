@@ -24,7 +24,8 @@ const OPTIONS: Omit<RunOptions, 'build'> = {
   ssmDelayMs: 1_500,
   seed: 1,
   offCapMs: 0,
-  // Delays that only wait for AWS are not under test here. `npm run lab` uses AWS's pace.
+  // Skip the emulated launch and resize delays of AWS, which are not under test here. `npm run lab` uses realistic
+  // delays.
   pace: { launchMs: 0, resizeMs: 0 },
 };
 
@@ -32,7 +33,7 @@ export const runScenario = async (scenario: string): Promise<ScenarioResult> => 
   const build = await createPackages().for({ ...OPTIONS, ...packageOf(scenario) });
   const { result, recording, report } = await rehearseWithFiles(scenario, { ...OPTIONS, build }, 'file');
   expect(shortcomings(result), `the run's logs are beside ${recording}`).toEqual([]);
-  // The scenarios suspend members, which only the evidence from their hosts can show.
+  // The scenarios suspend member processes. The report can say so only if evidence was collected from the hosts.
   expect(readFileSync(report!, 'utf8')).toContain('The process was suspended');
   expect(await mustRun(process.execPath, [PATHS.cli, 'replay', recording])).toContain('No difference');
   return result;

@@ -13,7 +13,8 @@ it.skipIf(missing !== '')(
     expect(realMembers).toBe(6);
     expect(sessions).toMatchObject({ lost: 0, unreachable: 0, resurrected: 0 });
     expect(sessions.moved).toBeGreaterThan(0);
-    // Two of three members are gone, so some sessions have no copy left. All other users stay logged in.
+    // Two of three members are gone, so some sessions have no copy left. Only the users of those sessions are logged
+    // out.
     expect(forcedLogouts).toBe(sessions.before - sessions.moved - sessions.expired);
     expect(acts.filter(({ outcome }) => outcome === 'done').map(({ kind }) => kind)).toEqual(
       expect.arrayContaining(['scale', 'kill', 'carry', 'switch']),

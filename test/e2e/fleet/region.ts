@@ -1,4 +1,7 @@
-/** A region with real members, and the environment of an operator who works in it from outside. */
+/**
+ * Starts an emulated AWS region with real members, and provides the shell environment of an operator who uses it from
+ * outside the lab.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { delimiter, dirname } from 'node:path';
@@ -33,8 +36,8 @@ export const stopRegion = async (region: ChildProcess | undefined): Promise<void
 };
 
 /**
- * Removes the variables of the `npx` that runs this test, which would mislead the next `npx`. The user's registry
- * settings stay.
+ * Removes the environment variables set by the `npx` that runs this test, because they would mislead a nested `npx`.
+ * The user's registry settings are kept.
  */
 const withoutNpm = (environment: NodeJS.ProcessEnv): Record<string, string> =>
   Object.fromEntries(

@@ -95,7 +95,8 @@ export const sameAsSourceCases = (installedIn: string): void => {
 
     expect(gracePeriodIn(quickBoot)).toBeUndefined();
     expect(gracePeriodIn(slowBoot)?.read).toContain('HealthCheckGracePeriod is 300 s');
-    // The hook is not a finding, but it delays the replacements that Auto Scaling makes without Quorate.
+    // The one-hour termination hook is not reported as a finding, but it lengthens the audit's estimate of how long
+    // Auto Scaling needs to replace an instance without Quorate.
     const seconds = quickBoot.cases.flatMap(({ aloneS, wholeS }) => [aloneS ?? 0, wholeS ?? 0]);
     expect(Math.max(...seconds)).toBeGreaterThan(3_600);
   });

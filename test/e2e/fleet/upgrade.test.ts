@@ -17,7 +17,9 @@ import { startRegion, stopRegion, userEnvironment } from './region.ts';
 
 const PREVIOUS = { commit: 'b196375', version: '0.2.0' };
 const STEP_MS = 300_000;
-/** An invocation of the other version holds the lease for up to a minute. */
+/**
+ * How long to wait after a deploy, because an invocation of the replaced version can hold the lease for up to a minute.
+ */
 const OVERLAP_MS = 65_000;
 /** A rehearsal is refused for this long after an incident. */
 const QUIET_MS = 300_000;
@@ -76,7 +78,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)(`a fleet of ${PREVIOUS
     environment['AWS_ENDPOINT_URL'] = started.told['AWS_ENDPOINT_URL'] ?? '';
     environment['AWS_REGION'] = started.told['AWS_REGION'] ?? '';
     await runCommand('npx quorate init --staging --email ops@example.com --yes');
-    // Both rehearsals may pick the same member slot.
+    // Allow two kills per member slot, because both rehearsals may pick the same slot.
     const file = join(folder, 'fleets.yml');
     const fleets = parseDocument(readFileSync(file, 'utf8'));
     const [name] = Object.keys(fleets.toJS().fleets);
@@ -87,7 +89,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)(`a fleet of ${PREVIOUS
 
   afterAll(async () => {
     await stopRegion(region);
-    // npm's thousands of files are deleted in the background.
+    // Delete the folder in the background, because npm has installed thousands of files in it.
     spawn('rm', ['-rf', base], { detached: true, stdio: 'ignore' }).unref();
   }, STEP_MS);
 

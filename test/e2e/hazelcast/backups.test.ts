@@ -1,4 +1,7 @@
-/** The probe that checks whether backups are in sync, at startup and after a join. Runs in `npm run test:versions`. */
+/**
+ * Tests the probe that checks whether backups are in sync, at startup and after a member joins. This file runs in `npm
+ * run test:versions`.
+ */
 import { describe, expect, it } from 'vitest';
 import { eventually, type Member } from './cluster.ts';
 import { healthOf, memberResponsesOf } from './prober.ts';
@@ -7,7 +10,7 @@ import { isMissing, isThorough } from './selection.ts';
 import { type ClusterFixture, SOON_MS, useClusterFixture } from './stage.ts';
 
 const newest = RELEASES.at(-1) as Release;
-/** The second octet of 127.x.0.0/16. */
+/** The second octet of the members' loopback addresses (127.x.0.0/16). */
 const NET = 120;
 
 const probeBackups = async ({ observer, all }: ClusterFixture) => {
@@ -45,7 +48,8 @@ describe.skipIf(isMissing || !isThorough).each([
   it('stay responsive while a peer hangs, however often they are probed', async () => {
     const healthy = [stage.first(), stage.second()];
     stage.third().hang();
-    // A member has 16 HTTP threads, and each request would hold one.
+    // A member has 16 HTTP threads, so 20 probes would exhaust them if each probe blocked a thread while the peer
+    // hangs.
     await Promise.all(Array.from({ length: 20 }, async () => await stage.observer().see(healthy, { safety: true })));
     const seen = await stage.observer().see(healthy);
     stage.third().resume();

@@ -1,6 +1,6 @@
 /**
- * What a Hazelcast client reads from members with REST off, which is the default: while one member hangs, and after one
- * is killed.
+ * Tests what a Hazelcast client can read from members with REST disabled (the default), while one member hangs and
+ * after one is killed.
  */
 import { describe, expect, it } from 'vitest';
 import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
@@ -11,7 +11,7 @@ import { RELEASES, withElements, withoutRest, withPartitionThreads } from './rel
 import { isMissing, selectedClientReleases } from './selection.ts';
 import { SOON_MS, useClusterFixture } from './stage.ts';
 
-/** The second octet of 127.x.0.0/16. */
+/** The second octet of the first cluster's loopback addresses (127.x.0.0/16). */
 const FIRST_NET = 100;
 
 /** Configures a MapStore for every map except the two that the test members use themselves. */
@@ -87,7 +87,8 @@ describe.skipIf(isMissing).each(releases)('Hazelcast $version without REST', (re
   it('gets no MapStore call from any canary or peer check', async () => {
     const storeCalls = () => all().flatMap((member) => member.output().match(/store: .*/g) ?? []);
     expect(storeCalls()).toEqual([]);
-    // The store is in effect for a map without a configuration of its own, such as the canary's.
+    // As a control, show that the MapStore is called for a map without a configuration of its own, such as the canary's
+    // map.
     await first().tell('load', 'loaded');
     await eventually(SOON_MS, 'the store is called', () => storeCalls().length > 0);
   });

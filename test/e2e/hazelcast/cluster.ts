@@ -16,8 +16,8 @@ const COMMAND_TIMEOUT_MS = 30_000;
 const POLL_INTERVAL_MS = 200;
 
 /**
- * Sends SIGSTOP and waits until the process has stopped. One thread receives the signal and stops the others, so on a
- * busy machine they keep running until that thread is scheduled.
+ * Sends SIGSTOP and waits until the process has stopped. The wait is needed because one thread receives the signal and
+ * stops the others, which on a busy machine keep running until that thread is scheduled.
  */
 const hang = (child: ChildProcess): void => {
   const untilMs = Date.now() + COMMAND_TIMEOUT_MS;
@@ -42,7 +42,7 @@ export interface Member {
   resume(): void;
   /** Resolves when the process has ended. */
   kill(): Promise<void>;
-  /** Resolves when the member has joined, with others or alone. */
+  /** Resolves when the member has joined a cluster, or formed one on its own. */
   joined(): Promise<void>;
   /** Restarts the member at the same address with another configuration. Resolves when it has joined. */
   startAgain(config: string): Promise<void>;
@@ -72,8 +72,8 @@ export interface Cluster {
 }
 
 /**
- * Members must know each other's port before they start, so they cannot bind port 0. Instead the address depends on the test process, which
- * keeps the tests of two checkouts apart.
+ * Returns a loopback address that includes this process's ID, so that concurrent test runs do not collide. Ephemeral
+ * ports cannot do that, because members must know each other's port before they start.
  */
 export const loopbackAddress = (net: number, host: number): string => `127.${net}.${process.pid % 256}.${host}`;
 

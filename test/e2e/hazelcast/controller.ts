@@ -22,7 +22,10 @@ import { CLUSTER, PORT, type Release } from './releases.ts';
 
 /** All actions are enabled. The startup grace is a minute, because these members boot in seconds. */
 const POLICY: Policy = { ...w.POLICY, failover: 'act', startupGraceMs: 60_000 };
-/** This many rounds cover the startup grace, two tolerances and the confirmation of a loss. */
+/**
+ * Enough probe rounds to cover the startup grace period, twice the time for which an unhealthy member is tolerated, and
+ * the confirmation of a loss.
+ */
 export const MANY_ROUNDS = 100;
 export const APPLICATION_PORT = 8080;
 const ROUND_INTERVAL_MS = 1_000;
@@ -46,7 +49,10 @@ interface MemberSettings {
   readonly port?: number;
 }
 
-/** Starts the watcher and, next to each member, an application that responds with HTTP 200. */
+/**
+ * Starts the watcher, which probes the members and runs the decision code. Also starts an application next to each
+ * member that responds with HTTP 200.
+ */
 export const startWatcher = async (
   release: Release,
   members: readonly Member[],
@@ -70,8 +76,8 @@ export const startWatcher = async (
     const observation = w.observationAt(nowMs, { sights: {}, instances, more: { rounds } });
     const decision = step(POLICY, state, observation);
     state = decision.state;
-    // Members need real time to propagate a change, so the clock runs in real time while a tolerance runs or backups
-    // re-replicate.
+    // The simulated clock slows to real time while a suspected member is still tolerated or backups are re-replicating,
+    // because real members need that time to propagate a change.
     const isSuspecting = decision.nodes.some(({ suspicion }) => suspicion !== null && nowMs < suspicion.ripeAtMs);
     const isReplicating = Object.values(sights).some(({ safe }) => safe?.answer === 'ok' && !safe.value);
     if (isSuspecting || isReplicating) await sleep(Math.max(0, begunMs + ROUND_INTERVAL_MS - performance.now()));

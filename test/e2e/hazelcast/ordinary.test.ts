@@ -1,6 +1,6 @@
 /**
- * Clusters as teams really run them: Quorate must not act on a healthy member, and must report the remedy. Runs in `npm
- * run test:versions`.
+ * Tests clusters with common real-world configurations. Quorate must not act on a healthy member, and must report how
+ * to fix the configuration. This file runs in `npm run test:versions`.
  */
 import { once } from 'node:events';
 import { connect } from 'node:net';
@@ -12,7 +12,7 @@ import { CLUSTER, PORT, RELEASES, type Release } from './releases.ts';
 import { isMissing, isThorough } from './selection.ts';
 
 const newest = RELEASES.at(-1) as Release;
-/** The second octet of 127.x.0.0/16. */
+/** The second octet of the members' loopback addresses (127.x.0.0/16). */
 const NET = 90;
 const REST_ON = '<rest-api enabled="true"/>';
 
@@ -42,7 +42,8 @@ describe.skipIf(isMissing || !isThorough)(`Hazelcast ${newest.version} as it com
     deployed = rest;
     for (const [n, member] of cluster.members.entries()) {
       await member.kill();
-      // A quick restart may fall between two rounds. The second member's restart does, so only its new UUID reveals it.
+      // A quick restart can fall between two probe rounds. To simulate that, no round runs while the second member is
+      // down, so only its new UUID reveals the restart.
       if (n !== 1) expect(actionsIn(await watcher.watch(1))).toEqual([]);
       await member.startAgain(configOf(member, rest));
       expect(actionsIn(await watcher.watch(12))).toEqual([]);
@@ -112,7 +113,7 @@ describe.skipIf(isMissing || !isThorough)(`Hazelcast ${newest.version} as it com
       expect(actionsIn(steps)).toEqual([]);
       expect(steps.at(-1)?.cluster.condition).toBe('Quorate');
       const [, , third] = cluster.members as [Member, Member, Member];
-      // The pause stays within the tolerance, like a long garbage collection.
+      // The member pauses for less time than Quorate tolerates, as in a long garbage collection.
       third.hang();
       expect(actionsIn(await watcher.watch(5))).toEqual([]);
       third.resume();
@@ -127,7 +128,7 @@ describe.skipIf(isMissing || !isThorough)(`Hazelcast ${newest.version} as it com
 
   it('is left alone when it is unreadable: REST is off, and the fleets file has the wrong cluster name', async () => {
     await deploy('');
-    // The new watcher's applications replace those of the old one.
+    // Close the old watcher first, because the new watcher starts its applications on the same ports.
     await watcher.close();
     watcher = await startWatcher(newest, cluster.members, { cluster: 'another' });
     const inPlace = await watcher.watch(MANY_ROUNDS);
@@ -158,7 +159,8 @@ describe.skipIf(isMissing || !isThorough)(`Hazelcast ${oldest.version}, whose li
   it('is left alone when a member restarts in place with REST off, and no probe found its port closed', {
     timeout: 1_200_000,
   }, async () => {
-    // The master admits a new member after 5 s, which is long enough for two rounds whose member lists lack it.
+    // Make the master wait 5 s before it admits a new member, so that two probe rounds see member lists without that
+    // member.
     const config = (own: string, all: readonly string[]): string =>
       oldest.config(own, all).replace('before.join">0', 'before.join">5');
     const cluster = await startCluster({ ...oldest, config }, NET + 1);

@@ -1,11 +1,14 @@
-/** One stuck partition thread among many. Runs in `npm run test:versions`; client-probe.test.ts covers one of two. */
+/**
+ * Tests a member with one stuck partition thread among many. This file runs in `npm run test:versions`;
+ * client-probe.test.ts covers one stuck thread out of two.
+ */
 import { describe, it } from 'vitest';
 import { expectPartialStall } from './cases/stuck.ts';
 import { RELEASES, type Release, withPartitionThreads } from './releases.ts';
 import { isMissing, isThorough } from './selection.ts';
 import { useClusterFixture } from './stage.ts';
 
-/** The second octet of 127.x.0.0/16. */
+/** The second octet of the members' loopback addresses (127.x.0.0/16). */
 const NET = 125;
 
 describe.skipIf(isMissing || !isThorough)('a member with 64 partition threads', () => {

@@ -12,7 +12,10 @@ import { NO_EXTRA_PROBES } from '../../support/members/extra-probes.ts';
 import { fleetAt } from '../../support/members/members.ts';
 import { CLUSTER, PORT, type Release } from './releases.ts';
 
-/** Long enough for a healthy member on a busy machine, short enough to wait for an unresponsive one. */
+/**
+ * The probe deadline. It is long enough for a healthy member on a busy machine, and short enough that tests can wait it
+ * out for an unresponsive member.
+ */
 export const DEADLINE_MS = 2_000;
 
 type RoundReply = Extract<ProbeReply, { sighted: boolean }>;
@@ -20,8 +23,8 @@ type RoundReply = Extract<ProbeReply, { sighted: boolean }>;
 export interface ClusterProber {
   readonly fleet: Fleet;
   /**
-   * Runs one round over these members. @throws Error when the prober was blind, or the controller would reject its
-   * reply.
+   * Runs one probe round over these members.
+   * @throws Error when the prober reports that the round failed, or the controller would reject its reply
    */
   see(
     members: readonly InstanceRef[],
@@ -82,7 +85,7 @@ export const memberResponsesOf = ({ sights }: RoundReply, { instanceId }: Instan
   return responses;
 };
 
-/** `ok`, `silent/answerTimeout`, `wrong/refused`, ... */
+/** Summarises the member's health probe as a string such as `ok`, `silent/answerTimeout` or `wrong/refused`. */
 export const healthOf = (roundReply: RoundReply, member: InstanceRef): string => {
   const { health } = memberResponsesOf(roundReply, member);
   return health.answer === 'ok' ? 'ok' : `${health.answer}/${health.cause}`;
@@ -94,7 +97,7 @@ export const viewOf = (roundReply: RoundReply, member: InstanceRef): readonly st
   return view.answer === 'ok' ? view.value.members.map(({ address }) => address) : [`${view.answer}/${view.cause}`];
 };
 
-/** `ok`, `silent`, `none/off`, ... */
+/** Summarises the member's canary read as a string such as `ok`, `silent` or `none/off`. */
 export const canaryOf = (roundReply: RoundReply, member: InstanceRef): string => {
   const { canary } = memberResponsesOf(roundReply, member);
   return canary.answer === 'none' ? `none/${canary.why}` : canary.answer;

@@ -1,6 +1,6 @@
 /**
- * The read-member document against real members. From 4.0 on, a member reports its own configuration, wherever that was
- * loaded from.
+ * Tests the read-member SSM document against real members. From Hazelcast 4.0 on, a member reports its own
+ * configuration, wherever that was loaded from.
  */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';

@@ -6,7 +6,7 @@ export interface Release {
   readonly line: HazelcastLine;
   /** The folder in `java` with the code that blocks partition threads through this release's API. */
   readonly stick: string;
-  /** Absent if the REST API is on, which is not Hazelcast's default. */
+  /** `false` if the REST API is disabled, which is Hazelcast's default. Absent if the REST API is enabled. */
   readonly hasRest?: false;
   /** The session maps that the fleets file names, if any. */
   readonly maps?: readonly string[];

@@ -21,7 +21,7 @@ const HAZELCAST = `${JAVA} -cp '/opt/test/lib/*' -Dhazelcast.phone.home.enabled=
 const IMAGE = '-v /usr:/usr:ro -v /opt/test:/opt/test localhost/member';
 const ENGINES = [...(hasPodman ? ['podman'] : []), ...(hasDocker ? ['docker'] : [])];
 const POLL = { timeout: 60_000, interval: 200 };
-/** Restart policies act within 0.2 s. */
+/** How long to wait before concluding that a member stays down. Restart policies take effect within 0.2 s. */
 const REVIVAL_MS = 1_500;
 
 let host: RealHost;
@@ -34,7 +34,10 @@ const sh = async (script: string): Promise<string> => {
 
 type DocumentParameters = Readonly<Record<string, string>>;
 
-/** No document starts a member, so this script appends a call of `owner start` to the part that all documents share. */
+/**
+ * A script that starts the member unconditionally, without the checks of the start-member document. It appends a call
+ * of `owner start` to the part that all SSM documents share.
+ */
 const START = scriptOf('ask-host').replace(
   /^# Reports the state of the member.*/ms,
   'recall_port; require_member; owner start',
@@ -116,7 +119,8 @@ const expectFullControl = async (given: DocumentParameters, others: readonly str
   await sh(`rm -f /opt/test/graceful; kill -STOP ${jvm}`);
   expect(await send('kill-member', given)).toMatch(/^0 killed pid .*, fence 7$/);
   await expectDown(others);
-  // After a refused connection the controller knows only member.port.
+  // Once the member refuses connections, the controller knows only the configured `member.port`, not the port that the
+  // member used.
   const later = { ...given, Port: '5701', Reached: 'no' };
   expect(await send('kill-member', later)).toMatch(/^0 already gone: .* port 5703, fence 7$/);
   expect(await restart(later)).toBe(true);

@@ -14,7 +14,7 @@ import { PORT, RELEASES, type Release, withoutRest, withPartitionThreads } from 
 import { isMissing, isThorough } from './selection.ts';
 
 const newest = withoutRest(RELEASES.at(-1) as Release);
-/** The second octet of 127.x.0.0/16. */
+/** The second octet of the members' loopback addresses (127.x.0.0/16). */
 const NET = 110;
 const CLIENT_PORT = 5711;
 const TLS_PORT = 5721;
@@ -28,7 +28,10 @@ const lite = withConfigChange((text, own) =>
   own.endsWith('.3') ? text.replace('<network>', '<lite-member enabled="true"/><network>') : text,
 );
 
-/** As many partition threads as the slow member keeps busy (java/processor-4). */
+/**
+ * Members get two partition threads, because the code that makes a member slow keeps two threads busy
+ * (java/processor-4).
+ */
 const twoThreads = withPartitionThreads(newest, 2);
 
 /** Members use one port and clients another. No port serves HTTP. */
@@ -118,7 +121,8 @@ describe.skipIf(isMissing || !isThorough)('a cluster', () => {
     await withCluster(newest, { net: NET + 5 }, async (watcher, cluster) => {
       const [, , third] = cluster.members as [Member, Member, Member];
       await third.kill();
-      // An outgoing connection occupies the member's usual port, and accepts no connections.
+      // Occupy the member's usual port with an outgoing connection, so that the member has to bind the next port and
+      // its usual port refuses connections.
       const own = { localAddress: third.address, localPort: PORT };
       const holder = connect({ host: third.address, port: APPLICATION_PORT, ...own });
       await once(holder, 'connect');
@@ -127,7 +131,8 @@ describe.skipIf(isMissing || !isThorough)('a cluster', () => {
       await third.startAgain(config.replace('auto-increment="false"', 'auto-increment="true"'));
       const steps = await expectRemediation(watcher, cluster);
       holder.destroy();
-      // A refused connection would have half the tolerance.
+      // The evidence must be silence on the member's actual port. A refused connection on its usual port would be
+      // tolerated for only half as long.
       const evidence = steps.flatMap(({ nodes }) => nodes[2]?.suspicion?.evidence ?? []);
       expect(new Set(evidence)).toEqual(new Set(['silence']));
     });

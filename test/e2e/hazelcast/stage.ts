@@ -4,7 +4,10 @@ import { type Cluster, eventually, type Member, startCluster } from './cluster.t
 import { type ClusterProber, canaryOf, createClusterProber } from './prober.ts';
 import type { Release } from './releases.ts';
 
-/** A member that returns or leaves is detected at once, but the machine may be busy. */
+/**
+ * The timeout for detecting that a member has returned or left. Detection is normally immediate, but the machine may be
+ * busy.
+ */
 export const SOON_MS = 30_000;
 
 export interface ClusterFixture {

@@ -1,4 +1,7 @@
-/** Data that a cluster cannot serve while every member of the group is healthy, with real members and their REST API off. */
+/**
+ * Tests the detection of data that a cluster cannot serve although every member of the group is healthy. The members
+ * are real, and their REST API is disabled.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { UnservedData } from '../../../src/core/model/observed/probes.ts';
@@ -10,10 +13,10 @@ import { RELEASES, type Release, withElements, withoutRest } from './releases.ts
 import { isMissing, selectedClientReleases, selectedReleases } from './selection.ts';
 import { SOON_MS, useClusterFixture } from './stage.ts';
 
-/** The second octet of 127.x.0.0/16. */
+/** The second octet of each cluster's loopback addresses (127.x.0.0/16). */
 const NET = { lite: 130, protected: 140, unreadable: 150 };
 const ROUND_MS = 250;
-/** Twice the time for which reads must fail. */
+/** Twice the time for which reads must fail before the prober reports data as unserved (`CONFIRM_MS`). */
 const STEADY_MS = 4_000;
 
 type UnservedResult = UnservedData | undefined;

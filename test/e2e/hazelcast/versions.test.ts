@@ -7,7 +7,7 @@ import { describeRelease } from './contract.ts';
 import { RELEASES } from './releases.ts';
 import { isMissing, selectedReleases } from './selection.ts';
 
-/** The second octet of 127.x.0.0/16. */
+/** The second octet of the first cluster's loopback addresses (127.x.0.0/16). */
 const FIRST_NET = 80;
 
 describe.skipIf(isMissing)('the prober', () => {

@@ -1,6 +1,6 @@
 /**
- * The controller's calls to session replication: starting a job, reading its report, and ending the jobs up to a given
- * number.
+ * Tests the controller's calls to session replication: starting a job, reading its report, and ending all jobs up to a
+ * given job number.
  */
 import { afterEach, describe, expect, it } from 'vitest';
 import { createActuator } from '../../../src/aws/actions/actuator.ts';

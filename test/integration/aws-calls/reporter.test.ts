@@ -160,7 +160,8 @@ describe('the reporter', () => {
       1_000,
     );
     expect(inputsOf('PutMetricData')).toHaveLength(2);
-    // At most five metrics while the fleet is healthy: each is billed for every hour in which it is sent.
+    // A healthy fleet sends at most five metrics, because CloudWatch bills each metric for every hour in which it is
+    // sent.
     expect(metricsSent(0)).toEqual({
       Heartbeat: 1,
       WorkingNodes: 3,

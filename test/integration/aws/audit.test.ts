@@ -21,7 +21,7 @@ import {
   until,
 } from '../../support/region/region-fixture.ts';
 
-/** The JVM and Hazelcast defaults, with the heartbeat timeout from the incident. */
+/** The output of a host with JVM and Hazelcast defaults, and a heartbeat timeout of 300 s. */
 const UNTUNED = GOOD_HOST.replace('seconds=60', 'seconds=300')
   .replace('MaxMetaspaceSize=256m\nExitOnOutOfMemoryError=yes\n', '')
   .replace('GRACEFUL', 'TERMINATE');

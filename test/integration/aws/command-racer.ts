@@ -1,7 +1,7 @@
 /**
- * Runs one invocation of handlers/command.ts as a process, against the hosts of the eviction bench. The argument is
- * JSON with the fleet, settings and command; the AWS settings come from the environment. The last output line is the
- * reply.
+ * Runs one invocation of handlers/command.ts as a separate process, against the hosts of the eviction tests. The
+ * argument is JSON with the fleet, settings and command; the AWS settings come from the environment. The last output
+ * line is the reply.
  */
 import { randomUUID } from 'node:crypto';
 import { handleCommand } from '../../../src/api/command.ts';

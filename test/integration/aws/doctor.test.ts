@@ -31,8 +31,8 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
   let balancers: readonly Server[] = [];
   let isAnswering = true;
   /**
-   * For each request received while a verification rule existed: whether it had the rule's token, and the rule's source
-   * ranges.
+   * For each request that arrived while a verification rule existed, this records whether the request had the rule's
+   * token, and which source ranges the rule allowed.
    */
   const guards = new Set<string>();
 
@@ -58,7 +58,7 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
     fleet = await startPackagedFleet((text, port) =>
       `deploy: { slack: lab/slack, pagerduty: lab/pagerduty, email: [ops@example.com] }${text}`
         .replace(`'${PLAN.listener}' }`, `'${PLAN.listener}', port: ${port} }`)
-        // Members that are slowed down by a busy machine must not start an incident.
+        // Relax the probe timing, so that members that are slowed down by a busy machine do not start an incident.
         .replace('tickEvery: 500ms', 'tickEvery: 2s\n      probeDeadline: 1500ms'),
     );
     const { bench, world, hosts } = fleet;

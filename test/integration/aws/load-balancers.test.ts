@@ -1,6 +1,7 @@
 /**
- * Verification behind common load balancer setups. The adapters read and change the lab's ELB over the AWS wire
- * protocol. The prober sends its HTTP request through the lab's load balancer to one small server for each group.
+ * Tests the verification request that precedes a failover, behind common load balancer setups. The adapters read and
+ * change the lab's ELB over the AWS wire protocol. The prober sends its HTTP request through the lab's load balancer to
+ * one small server for each group.
  */
 import { createServer, get, type Server } from 'node:http';
 import {

@@ -48,7 +48,7 @@ describe.skipIf(skipWithoutMoto)('operators', () => {
     ]);
     expect(bench.mails[0]?.text.split('\n')[0]).toMatch(/^Users: /);
     expect(bench.mails[0]?.text).toMatch(/\nDeployment: account 123456789012, region eu-central-1, stage test$/);
-    // Slack shows all three. PagerDuty gets the page and its resolution.
+    // Slack receives all three notifications. PagerDuty receives only the page and its resolution.
     const hosts = bench.posted.map(({ url }) => new URL(url).hostname);
     expect(hosts.filter((host) => host === 'hooks.slack.com')).toHaveLength(3);
     expect(hosts.filter((host) => host === 'events.pagerduty.com')).toHaveLength(2);

@@ -174,7 +174,8 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
 
       const given = [1, 2].map(async () => await evict(victim, '--request-id', 'r-1', '--no-wait'));
       await until(async () => fleet.bench.ssm.all().some((each) => each.instanceId === victim));
-      // A query reads an SSM command's status only while it is pending, and SSM delivers no command after 30 s.
+      // Exercise the query's permission to read an SSM command's status. The query reads it only while the command is
+      // pending, and SSM stops trying to deliver a command after 30 s.
       await until(async () => {
         await fleet.ask({ kind: 'plan' });
         return fleet.bench.journal.find({ who: `${PREFIX}-query`, action: 'ListCommandInvocations' }).length > 0;
@@ -196,9 +197,9 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
 
   it('no call was denied, and no granted permission was unused', () => {
     const { journal, rights } = fleet.bench;
-    // doctor.test.ts checks doctor's permissions. The lab's scenarios check the controller's, beyond those for an
-    // eviction.
-    // A query needs the following permission only while an instance is terminating, which here depends on timing.
+    // doctor.test.ts checks the doctor's permissions, and the lab's scenarios check the controller permissions that an
+    // eviction does not use. The permission below is also excluded, because a query uses it only while an instance is
+    // terminating, which depends on timing here.
     const byTiming = 'query/See elasticloadbalancing:DescribeTargetGroupAttributes';
     const inScope = (names: readonly string[]) =>
       names.filter((name) => !/^(watch|lead|doctor|stack)\//.test(name) && name !== byTiming);

@@ -62,7 +62,7 @@ const benchOf = (): Bench => {
   return { fleet, row: createReplicationRow({ table: TABLE, fleet, clients }) };
 };
 
-/** Writes `endJob` as the controller does. */
+/** Writes the `endJob` attribute, with which the controller tells session replication to stop. */
 const writeEndJob = async (fleet: string, job: number): Promise<void> => {
   await direct.send(
     new UpdateItemCommand({

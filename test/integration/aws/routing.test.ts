@@ -92,7 +92,8 @@ describe.skipIf(skipWithoutMoto)('routing traffic to one of two groups', () => {
   };
   const routingTo = (side: GroupColor): Routing => ({ side, preview: null });
   /**
-   * Retries the switch until it is observed, as the controller does: on a busy machine a reply may miss its deadline.
+   * Retries the traffic switch until the routing shows it, as the controller does, because on a busy machine a reply
+   * may miss its deadline.
    */
   const untilRoutedTo = async (fleet: Fleet, side: GroupColor): Promise<void> => {
     await until(async () => {

@@ -1,4 +1,4 @@
-/** The row of the function that takes session snapshots, on a real table. */
+/** Tests the state table item of the function that takes session snapshots, on a real table. */
 import { once } from 'node:events';
 import type { Server } from 'node:http';
 import { CreateTableCommand } from '@aws-sdk/client-dynamodb';

@@ -63,7 +63,8 @@ describe.skipIf(skipWithoutMoto)('the packaged functions', () => {
     };
     await put('others-cpu');
     await put('quorate-test-api-calm', 'OK');
-    // This event is not handcrafted: the alarm fires, so the test uses the event that it puts on the bus.
+    // Unlike the handcrafted events above, this event comes from the lab's CloudWatch, which puts it on the bus when
+    // the alarm fires.
     packaged.bench.alarms.set('quorate-test-api-silent', 'ALARM');
 
     const woken = await until(async () =>

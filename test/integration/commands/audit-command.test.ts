@@ -48,7 +48,7 @@ describe('quorate audit', () => {
     const { exit, out } = await audit('shadow');
     expect(exit).toBe(1);
     const long = out.split('\n').filter((line) => line.length > 80);
-    // Only lines that must be copied verbatim may be longer.
+    // A line may exceed 80 columns only if the user must copy it verbatim.
     expect(long.every((line) => /^ {13}--\S+ \S+( \\)?$|^source +\S+$/.test(line))).toBe(true);
     expect(out).toContain(
       `--target-group-arn ${BLUE} \\\n             --attributes Key=deregistration_delay.timeout_seconds,Value=60 \\\n             --region eu-central-1\n`,

@@ -27,7 +27,7 @@ afterEach(() => {
   vi.unstubAllEnvs();
 });
 
-/** `deploy` must fail before it packages anything. */
+/** Adds `deploy` and `remove` to the commands. Without AWS settings, `deploy` must fail before it packages anything. */
 const ALL: typeof COMMANDS = [...COMMANDS, ['nothing was deployed: ', 'deploy'], ['not removed: ', 'remove']];
 
 /** Finds the error line among the progress lines and suggested fixes. */

@@ -1,4 +1,7 @@
-/** The test runner trusts the reporter's last line, so every kind of failure must be counted in it. Real vitest runs the files. */
+/**
+ * The test runner trusts the reporter's last line, so that line must count every kind of failure. These tests run
+ * sample files with the real Vitest.
+ */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -6,7 +6,10 @@ import { clientsOf, endLease, skipWithoutMoto, until } from '../../support/regio
 
 const STEPS = ['DeregisterTargets', 'SendCommand', 'TerminateInstanceInAutoScalingGroup'];
 
-/** A host query may be sent before the kill, and must not consume the injected fault. */
+/**
+ * Selects the AWS call to inject a fault into. For SendCommand only the kill matches, so that an earlier host query
+ * does not consume the fault.
+ */
 const callOf = (action: string) => ({
   action,
   ...(action === 'SendCommand' && { about: /kill-member/ }),
@@ -83,7 +86,8 @@ describe.skipIf(skipWithoutMoto)('an eviction over the AWS wire protocol', () =>
   });
 
   it('retries, and completes each step once, when every call is throttled at first', async () => {
-    // A kill is retried only until its original deadline, and on a busy machine a throttled tick takes 2 s.
+    // Extend the kill deadline, because a kill is retried only until that deadline, and on a busy machine a throttled
+    // tick takes 2 s.
     await begin({ policy: { ...POLICY, killDeadlineMs: 10_000 } });
     for (const action of STEPS) bench.faults.add({ kind: 'throttle', ...callOf(action), count: 2 });
     for (const action of [
@@ -113,7 +117,8 @@ describe.skipIf(skipWithoutMoto)('an eviction over the AWS wire protocol', () =>
   });
 
   it('spares a member that recovered while the kill was stuck, whose host then refuses the kill', async () => {
-    // The member responds again, and these members never confirm that backups are in sync.
+    // The last-copy rule (I13) protects the member once it responds again, because the test's members never confirm
+    // that backups are in sync.
     await begin({ policy: { ...POLICY, killDeadlineMs: 400 } });
     const id = hang();
     const release = bench.ssm.hold(id);
@@ -151,7 +156,8 @@ describe.skipIf(skipWithoutMoto)('an eviction over the AWS wire protocol', () =>
     await untilReplaced(id);
     expect(watch.sentences.join('\n')).toContain('evict, resumed');
     for (const step of STEPS) expect([step, succeeded(step)]).toEqual([step, 1]);
-    // The fencing token varies: on a busy machine an eviction may have been abandoned before its first action.
+    // Accept any fencing token, because on a busy machine an earlier eviction may have been abandoned before its first
+    // action.
     expect(kills()).toEqual([expect.stringMatching(/^killed pid .* fence \d+$/)]);
     expect(watch.newcomers()).toBe(1);
   });

@@ -1,4 +1,4 @@
-/** A fence that is never lifted, because the SSM agent is dead or the controller is gone. */
+/** Tests the expiry of a fence that is never lifted, because the SSM agent is dead or the controller is gone. */
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -38,7 +38,8 @@ describe.skipIf(missingForBench() !== '')('a fence expires', () => {
     const ending = new AbortController();
     const ran = bench.order(
       { Until: inMs(5_000) },
-      // The script hangs while verifying the fence, not in its earlier systemd query.
+      // This `timeout` stub makes the script hang while it verifies the fence, but not during its earlier systemd
+      // query.
       { tools: { timeout: '[ "$2" = systemctl ] || sleep 60; exit 1' }, signal: ending.signal },
     );
     await expect.poll(() => bench.traces(), POLL_OPTIONS).not.toBe('');

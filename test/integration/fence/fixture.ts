@@ -43,7 +43,7 @@ const FLAGS = ['-Urnmpf', '--mount-proc', '--kill-child'];
 const PREREQUISITE_CHECK = `PATH=$PATH:/usr/sbin:/sbin; mount -t tmpfs none /run && mkdir /run/netns && ip netns add trial &&
   ip link add br0 type bridge && iptables -N trial && nft add table ip trial && command -v ss nsenter setsid flock`;
 
-/** Returns why the bench cannot run on this machine, or an empty string if it can. */
+/** Returns why the test hosts cannot run on this machine, or an empty string if they can. */
 export const missingForBench = (): string => {
   if (process.platform !== 'linux') return `this is ${process.platform}, not Linux`;
   const { status, stderr } = spawnSync('unshare', [...FLAGS, 'bash', '-c', PREREQUISITE_CHECK], {
@@ -52,7 +52,10 @@ export const missingForBench = (): string => {
   return status === 0 ? '' : `namespaces, iproute2, iptables or nftables: ${stderr.trim()}`;
 };
 
-/** The duration identifies the host, and is longer than any test. */
+/**
+ * The command for a host's first process. The sleep duration is unique to the host, which identifies the process, and
+ * is longer than any test.
+ */
 const firstProcess = (host: HostName): string => `sleep ${1_000_000 + HOSTS.indexOf(host)}`;
 
 /**
@@ -95,13 +98,13 @@ export interface Member {
 }
 
 export interface FenceBench {
-  /** The folder that holds the files of `core`. */
+  /** The folder that holds the files of the host named `core`, which is the host that installs the fences. */
   readonly root: string;
   /** Runs a command on a host. */
   readonly on: (host: HostName, script: string) => Promise<CommandResult>;
   /**
-   * Delivers the fence document to `core`. `overrides` are document parameters; `tools` are stubs that precede the real
-   * tools on the PATH.
+   * Runs the fence document on the host named `core`. `overrides` are document parameters; `tools` are stubs that
+   * precede the real tools on the PATH.
    */
   readonly order: (overrides?: DocumentParameters, more?: DeliveryOptions) => Promise<CommandResult>;
   /** Starts a member; its connection, if any, is up when this resolves. */
@@ -115,7 +118,7 @@ export interface FenceBench {
 
 export interface DeliveryOptions {
   readonly tools?: Readonly<Record<string, string>>;
-  /** The agent's network namespace; the host's own when absent. */
+  /** The network namespace in which the SSM agent runs. The default is the host's own namespace. */
   readonly agentIn?: 'agent';
   /** Kills the agent and its process group. */
   readonly signal?: AbortSignal;
@@ -207,7 +210,8 @@ export const createFenceBench = async (): Promise<FenceBench> => {
     reset: async () => {
       for (const { host, pid, way } of members.splice(0)) {
         await on(host, `kill -KILL ${pid}`);
-        // `nsenter` stops when its child is stopped, so it would never notice the child's exit.
+        // Kill `nsenter` too. It suspends itself when its child is suspended, and would then never notice the child's
+        // exit.
         way.kill('SIGKILL');
       }
       await on('core', 'ip route flush type prohibit; iptables -F OUTPUT; nft flush ruleset');

@@ -1,4 +1,4 @@
-/** Roles that only check must not be able to cause an action through another function. */
+/** Roles that are meant for read-only checks must not be able to cause an action by invoking another function. */
 import { expect, it } from 'vitest';
 import { packaged } from '../../support/package/packaged.ts';
 import { Template } from '../../support/package/template.ts';

@@ -7,7 +7,8 @@ import { interfaceFacts } from '../../support/package/interface.ts';
 
 useWire(goodAudit);
 
-// Each list was written by `interfaceFacts` on its commit. Never remove a line from one.
+// The versions whose interface is recorded in a list. `interfaceFacts` wrote each list at that version's commit. Never
+// remove a line from these lists.
 const RELEASED = ['0.1.0', 'b196375'];
 
 it(`still offers every flag, JSON field, event, metric and stack output of ${RELEASED.join(' and ')}`, async () => {

@@ -39,7 +39,8 @@ describe('the template', () => {
       'AWS::Lambda::Alias': 6,
       'AWS::Lambda::EventInvokeConfig': 10,
       'AWS::Lambda::Function': 9,
-      // One for alarms, one for topics, and one per rule.
+      // One permission for CloudWatch alarms, one for SNS topics, and one for each EventBridge rule that invokes a
+      // function.
       'AWS::Lambda::Permission': 5,
       'AWS::Logs::LogGroup': 9,
       // The deployment bucket and the recordings bucket.

@@ -43,8 +43,9 @@ const OTHER_ROLES = new Map([
 
 describe('IAM permissions', () => {
   it('of the controller match exactly the calls that the adapters make', () => {
-    // The replication item, its journal and the snapshot bucket are accessed with the replication role, and fleet names
-    // are listed with an operator's credentials. These fleets use no other kind of routing.
+    // Exclude the adapters whose calls the controller's role does not need. The replication role accesses the
+    // replication item, its journal and the snapshot bucket; an operator's credentials list the fleet names; and these
+    // fleets use only Application Load Balancer routing.
     const exclude = [
       '**/{state-table,keep-tags,identity,concurrency}.ts',
       '**/replication-{row,journal}.ts',
@@ -97,8 +98,8 @@ describe('IAM permissions', () => {
 
   it('of the query function are exactly the read permissions of the controller', () => {
     const readAction = /:(Describe|List|Get)\w+$/;
-    // Only the recorder reads the evidence of a kill, and only a new verification rule needs the probers' subnets.
-    // Queries take the load balancer's counts from the state.
+    // The query role lacks these statements: only the incident recorder reads the evidence of a kill, only a new
+    // verification rule needs the probers' subnets, and queries read the load balancer's counts from the stored state.
     const controllerOnlySids = new Set(['KillEvidence', 'SeeProbers', 'SeeSubnets', 'ReadMetrics']);
     const controllerActions = actionsOf(
       template.statementsOf('ScheduleRole').filter(({ Sid }) => !controllerOnlySids.has(Sid)),

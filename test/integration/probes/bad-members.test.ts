@@ -1,6 +1,6 @@
 /**
- * From bytes on a socket to a decision: members that send invalid responses are diagnosed by the rules, never by their
- * own claims.
+ * Tests the whole path from bytes on a socket to a decision. A member that sends invalid responses must be diagnosed by
+ * Quorate's rules, never by what the member claims.
  */
 import { afterEach, describe, expect, it } from 'vitest';
 import { INITIAL_STATE } from '../../../src/core/model/state.ts';
@@ -132,9 +132,10 @@ describe('a member that sends invalid responses', () => {
       kind: 'act',
       acts: [{ target: { instanceId: 'i-3', address: addressOf(3) } }, {}],
     });
-    // Eviction never precedes the end of the tolerance. A busy machine may need a few more rounds.
+    // A member is never evicted before its tolerance period ends. The eviction may come a few rounds later on a busy
+    // machine.
     expect(last.atS - before.atS - 1).toBeGreaterThanOrEqual(expected.afterS);
-    // However much the member tries to send, no more is transferred than the two kernels buffer.
+    // However much the member tries to send, the transfer stops once the socket buffers at both ends are full.
     expect(node.bytesSent() / node.connections()).toBeLessThan(16 * 1024 * 1024);
   });
 

@@ -47,7 +47,10 @@ const start = async (peer: Peer): Promise<number> => {
   return address.port;
 };
 
-/** Probes as a client twice and expects equal results, because the first failure is cached for a while. */
+/**
+ * Probes twice with the Hazelcast client, and expects equal results: the second probe returns the first one's cached
+ * failure.
+ */
 const probeTwice = async (port: number) => {
   const pool = createConnectionPool({ cluster: 'dev', map: 'm' });
   cleanups.push(async () => await Promise.resolve(pool.close()));
@@ -57,7 +60,7 @@ const probeTwice = async (port: number) => {
   return first.client;
 };
 
-/** Longer than the connection timeout. */
+/** A probe deadline that is longer than the client's connection timeout. */
 const LONG_DEADLINE_MS = 10_000;
 
 const floods: Peer = (socket) => {

@@ -33,7 +33,8 @@ afterEach(() => {
 
 const probe = async (isUrgent = false) => {
   const bounds = { deadlineMs: 20_000, signal: new AbortController().signal, isUrgent };
-  // The back-off outlives a test, and a port may be used again.
+  // Each test uses its own path, because the backoff state is keyed by address, port and path, and persists between
+  // tests that may reuse a port.
   const path = `/${encodeURIComponent(expect.getState().currentTestName ?? '')}`;
   return await probeWithLoginBackoff({ address: '127.0.0.1', port }, bounds, applicationRequest(path));
 };

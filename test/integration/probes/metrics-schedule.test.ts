@@ -15,7 +15,7 @@ afterEach(async () => await nodes.stop());
 const TICK_MS = 5_000;
 const START_MS = Math.ceil(w.T0 / 420_000) * 420_000;
 
-/** @returns the prober of each fetch within two minutes */
+/** Simulates two minutes of probe rounds, and returns the name of the prober that made each metrics fetch. */
 const fetchesFor = async (change: Partial<MemberState>, isSingleLook = false) => {
   const { port, requests } = await nodes.start(healthy);
   const fleet: Fleet = {

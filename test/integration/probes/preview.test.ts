@@ -1,6 +1,6 @@
 /**
- * The verification request through the load balancer to the group in preview, sent directly by the prober and through
- * Lambda.
+ * Tests the verification request that goes through the load balancer's preview rule to the standby group. The prober
+ * sends the request both when called directly and when invoked through Lambda.
  */
 import { createServer } from 'node:https';
 import { afterEach, describe, expect, it } from 'vitest';

@@ -36,7 +36,7 @@ const probeMember = async (mockMember: MockMember, deadlineMs = LONG_DEADLINE_MS
 
 const summaryOf = (probe: Probe<unknown>): string => (probe.answer === 'ok' ? 'ok' : `${probe.answer}/${probe.cause}`);
 
-/** Summarises the probes that have a result for every member. */
+/** Summarises the four probes that every member gets. */
 const summariesOf = (responses: ProbeResponses) => ({
   tcp: summaryOf(responses.tcp),
   health: summaryOf(responses.health),
@@ -194,7 +194,7 @@ describe('an unhealthy member', () => {
     const details = probes.flatMap((probe) => (probe.answer === 'wrong' ? [probe.detail] : []));
     for (const detail of details) expect(detail).toMatch(/^[\x20-\x7e]{1,120}$/);
     expect(probes.every(({ tookMs }) => Number.isInteger(tookMs))).toBe(true);
-    // Only what the kernels at both ends buffer is sent, never the whole gigabyte.
+    // The member sends only enough to fill the socket buffers at both ends, never the whole gigabyte.
     expect(mockMember.bytesSent()).toBeLessThan(64 * 1024 * 1024);
   });
 
@@ -292,7 +292,8 @@ describe('the cause of a failure', () => {
     ['HPE_INVALID_CONSTANT', true, 'wrong/garbage'],
     ['HPE_HEADER_OVERFLOW', true, 'wrong/tooLarge'],
     ['HPE_CHUNK_EXTENSIONS_OVERFLOW', true, 'wrong/tooLarge'],
-    // These errors come from the network or the prober's own machine, so they are no evidence of a wrong response.
+    // These errors come from the network or the prober's own machine, so they count as silence, not as a wrong response
+    // from the member.
     ['ETIMEDOUT', false, 'silent/connectTimeout'],
     ['EHOSTUNREACH', false, 'silent/connectTimeout'],
     ['ENETUNREACH', false, 'silent/connectTimeout'],

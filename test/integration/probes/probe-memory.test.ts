@@ -16,7 +16,7 @@ const pools = (metaspace: Memory['metaspace'], heapAfterGc: Memory['heapAfterGc'
   value: { metaspace, heapAfterGc },
 });
 const pool = (usedBytes: number, maxBytes: number | null = null) => ({ usedBytes, maxBytes });
-/** A pool before its first garbage collection. */
+/** A JVM memory pool before its first garbage collection. */
 const uncollected = (usedBytes: number) => ({ ...pool(usedBytes), hasGarbage: true }) as const;
 
 const withG1 = (read: ReturnType<typeof pools>, g1Old: ReturnType<typeof pool>) => ({

@@ -51,7 +51,7 @@ describe('a probe round', () => {
         port: first.port,
       });
     }
-    // A generous deadline, because a busy machine has to respond for 180 members.
+    // The deadline is generous, because one busy machine has to serve all 180 mock members.
     const request = requestOf(all.map(address), { probeDeadlineMs: 5_000 });
     const { sights, sighted } = await completedRound(fleetAt(first.port), request);
     expect(sighted).toBe(true);

@@ -7,9 +7,15 @@ import { type MockMember, MockMembers } from '../../support/members/members.ts';
 
 const mockMembers = new MockMembers();
 const COUNT = 3;
-/** Longer than a busy machine needs to respond, but short enough to wait out requests that hang. */
+/**
+ * The deadline for rounds in which requests hang. It is longer than a busy machine needs to respond, but short enough
+ * for the test to wait out.
+ */
 const DEADLINE_MS = 150;
-/** While nothing hangs, a long deadline costs no time and keeps a loaded machine from failing the test. */
+/**
+ * The deadline for rounds in which nothing hangs. A long deadline then costs no time, and keeps a busy machine from
+ * failing the test.
+ */
 const LONG_DEADLINE_MS = 4_000;
 
 let servers: MockMember[];
@@ -116,7 +122,7 @@ describe('the canary of 2.x', () => {
     await rounds(0, 16);
 
     expect(requestsTo(2).length).toBeLessThanOrEqual(5);
-    // Three reads in each of the other two members.
+    // At most three reads may be pending in each of the two healthy members.
     expect(pendingResponses.length - requestsTo(2).length).toBeLessThanOrEqual(6);
   });
 
@@ -151,7 +157,8 @@ describe('the canary of 2.x', () => {
   it('sends no canary while a member does not answer at all: hanging reads delay other calls to healthy members', async () => {
     await round(0);
     stuck.add(2);
-    // A member that falls silent in this round is noticed too late for the others' canaries.
+    // In the round in which the member first stops responding, the other members still get canary reads, so counting
+    // starts after this round.
     await round(1, { silent: [2] });
     const before = [requestsTo(0).length, requestsTo(1).length];
     for (let turn = 2; turn < 8; turn += 1) {

@@ -110,7 +110,7 @@ describe('pauses', () => {
     expect(replies.map(({ ok }) => ok)).toEqual([true, true, true]);
     const pauses = pausesInForce((await store.load('api')).pause, NOW_MS);
     expect(pauses.map(({ by }) => by).toSorted()).toEqual(operators);
-    // Distinct timestamps allow each pause to be lifted separately.
+    // Each pause needs a distinct timestamp, so that it can be lifted separately.
     expect(new Set(pauses.map(({ atMs }) => atMs)).size).toBe(3);
   });
 });

@@ -43,7 +43,7 @@ describe('the documentation', () => {
           page().replace(costSection, (_, head, foot) => `${head}${block}${foot}`),
         );
       }
-      // The page lists the items of one fleet, and gives only the total of the other.
+      // The page itemises the cost of the `watchful` fleet, and gives only the total for the `frugal` fleet.
       expect(page()).toContain(kind === 'frugal' ? `about $${usd.toFixed(1)}0 a month` : block);
     },
   );

@@ -1,5 +1,6 @@
 /**
- * Alarms, notifications and the dashboard, for a watchful fleet and for a frugal fleet that is probed once a minute.
+ * Tests alarms, notifications and the dashboard, for a continuously probed fleet (`watchful`) and for a low-cost fleet
+ * that is probed once a minute (`frugal`).
  */
 import { readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, it } from 'vitest';

@@ -15,8 +15,8 @@ interface Schema {
 }
 
 /**
- * These are expanded by the Serverless Framework, by CloudFormation anywhere, and by CloudFormation in `Fn::Sub`,
- * respectively.
+ * Three kinds of expression that would be expanded: the first by the Serverless Framework, the second by CloudFormation
+ * anywhere in the template, and the third by CloudFormation inside `Fn::Sub`.
  */
 const PLANTED = {
   framework: `\${env:PLANTED}`,

@@ -1,4 +1,7 @@
-/** Routing without an Application Load Balancer gets only the IAM permissions that its one change needs. */
+/**
+ * A fleet that routes traffic without an Application Load Balancer must get only the IAM permissions that its traffic
+ * switch needs.
+ */
 import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

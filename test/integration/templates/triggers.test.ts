@@ -93,7 +93,8 @@ describe('the query function', () => {
     const actions = statements.flatMap(({ Action }) => Action);
 
     expect(statements.every(({ Effect }) => Effect === 'Allow')).toBe(true);
-    // The function writes its own log and invokes the probers, which have no IAM permissions.
+    // The only actions that are not reads: the function writes its own log, and invokes the probers, which have no IAM
+    // permissions.
     const writeActions = ['logs:CreateLogStream', 'logs:PutLogEvents', 'lambda:InvokeFunction'];
     const readAction = /^(autoscaling|ec2|elasticloadbalancing|ssm):(Describe|List)|^dynamodb:GetItem$/;
     expect(actions.filter((action) => !readAction.test(action) && !writeActions.includes(action))).toEqual([]);

@@ -17,7 +17,8 @@ afterAll(() => engine.free());
 
 const errorsIn = (file: string): readonly string[] => {
   const { diagnostics } = engine.validateStandard(new TemplateFile(file));
-  // Every template gets some advice, so none at all would mean that it was not read.
+  // The validator reports some diagnostics for every template, so an empty list would mean that it did not read the
+  // template.
   expect(diagnostics.length).toBeGreaterThan(0);
   return diagnostics
     .filter(({ severity }) => severity === 'ERROR' || severity === 'FATAL')
@@ -28,7 +29,7 @@ describe('the CloudFormation validator', () => {
   it("finds no error in the Serverless Framework's template", () => {
     const text = readFileSync(join(packaged('three').out, TEMPLATE), 'utf8');
     const file = join(mkdtempSync(join(inject('scratch'), 'validator-')), TEMPLATE);
-    // The validator checks the format of subnet IDs.
+    // Replace the placeholder subnet IDs, because the validator checks their format.
     writeFileSync(file, text.replaceAll(/subnet-zone-([ab])/g, 'subnet-0000000$1'));
 
     expect(errorsIn(file)).toEqual([]);

@@ -13,10 +13,16 @@ import { codeBlocksOf, PAGES, read } from './manual.ts';
 const MANUAL = PAGES.filter((page) => !page.startsWith('docs/adr/') && page !== 'CHANGELOG.md');
 
 describe('fleets examples', () => {
-  /** The first example of this page is a whole fleet with a standby, into which any excerpt fits. */
+  /**
+   * The first example in docs/failover.md is a complete fleet with a standby, so it serves as the base into which
+   * excerpts are merged.
+   */
   const base = parse(codeBlocksOf('docs/failover.md', 'yaml')[0] ?? '');
 
-  /** An indented block holds fields of one fleet. Blocks with other top-level keys configure something else. */
+  /**
+   * Whether a YAML block belongs to a fleets file: it starts with `fleets:` or `deploy:`, or is indented and holds the
+   * fields of one fleet.
+   */
   const isFleetsExample = (code: string): boolean => /^( {4}\S|fleets:|deploy:)/.test(code.replace(/^(#.*\n)+/, ''));
 
   const wholeFile = (code: string): unknown =>

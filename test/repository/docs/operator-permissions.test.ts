@@ -100,7 +100,7 @@ describe('the policies', () => {
     const others = [
       await sentBy(async (store) => await store.addOrder('api', evictCommand)),
       await sentBy(async (store) => await store.register('api', { id: 'x', sinceMs: 1 })),
-      // The same request without placeholders for the attribute names.
+      // An attempt to write operator commands (`orders`) by naming the attribute directly, without a placeholder.
       {
         ...pause,
         UpdateExpression: 'SET orders = :pause ADD version :one',
@@ -126,7 +126,7 @@ describe('the policies', () => {
     expect(await tag('DeleteTags', 'i-1', ...own)).toBe(true);
     expect(await tag('CreateTags', 'i-1', 'quorate:fleet')).toBe(false);
     expect(await tag('CreateTags', 'i-2', ...own)).toBe(false);
-    // Without tag keys, the call would delete all tags.
+    // DeleteTags without tag keys must be denied, because it would delete all tags.
     expect(await tag('DeleteTags', 'i-1')).toBe(false);
   });
 

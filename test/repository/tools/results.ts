@@ -65,7 +65,10 @@ export const MACHINE: Machine = {
   java: 'openjdk 17.0.13',
 };
 
-/** Seeds count from 1 within a series, as in the benchmark plan. */
+/**
+ * Turns results into benchmark runs. As in the benchmark plan, seeds count from 1 for each combination of scenario,
+ * controller and profile.
+ */
 export const runsWith = (results: readonly ScenarioResult[]): PlayedRun[] => {
   const seeds = new Map<string, number>();
   return results.map((result) => {

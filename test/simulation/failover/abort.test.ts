@@ -1,4 +1,7 @@
-/** An operator's `abort` in every phase: traffic ends up on the original group, and no change is left behind. */
+/**
+ * Tests an operator's `abort` in every failover phase: traffic ends up on the original group, and no temporary change
+ * remains.
+ */
 import { describe, expect, it } from 'vitest';
 import type { FailoverPhase } from '../../../src/core/model/stored/failover.ts';
 import { T0 } from '../../support/core/world.ts';
@@ -62,7 +65,10 @@ it('fails over to the standby when quorum is lost right after an aborted switcho
   expect(ended({ reports, ...played })).toEqual({ ...BACK, active: 'green' });
 });
 
-/** The load balancer accepts the switch but does not apply it. @returns the function that really switches traffic */
+/**
+ * Makes the load balancer accept a traffic switch without applying it.
+ * @returns the original function, which really switches traffic
+ */
 const withoutSwitch = ({ balancer }: TwoGroups): Balancer['lead'] => {
   const lead = balancer.lead.bind(balancer);
   balancer.lead = (routing, nowMs) => (routing.side === 'green' ? 'done' : lead(routing, nowMs));
@@ -88,7 +94,7 @@ describe('after the traffic switch', () => {
       happens: (world, store) => {
         ordered(world, store);
         onceSwitched(world, () => {
-          // The controller cannot know yet that traffic has switched.
+          // The routing is unreadable for a minute, so the controller cannot see that traffic has switched.
           world.hidesRoutingUntilMs = world.nowMs + 60_000;
           world.at(world.nowMs + afterMs, () => {
             asks(world, store, 'abort');

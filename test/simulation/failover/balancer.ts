@@ -4,9 +4,9 @@ import type { Routing } from '../../../src/core/model/observed/failover.ts';
 import type { GroupColor } from '../../../src/core/model/observed/identity.ts';
 import type { TargetState } from '../../../src/core/model/observed/inventory.ts';
 
-/** Two health checks: a target that fails both is unhealthy. */
+/** The time that a new target's first two health checks take. A target that is not up by then is marked unhealthy. */
 const FIRST_CHECKS_MS = 5_000;
-/** An unhealthy target must pass five health checks, by default 30 s apart. */
+/** The time until an unhealthy target is healthy again: it must pass five health checks, by default 30 s apart. */
 const RECHECK_MS = 150_000;
 
 export const REFUSAL = 'AWS denied the change (AccessDenied)';
@@ -26,9 +26,14 @@ export class Balancer {
   cutOff: GroupColor | null = null;
   /** The status that every verification request gets; `null`: the group responds. */
   status: number | null = null;
-  /** The change that AWS refuses with `REFUSAL`. */
+  /**
+   * The routing change that AWS refuses with `REFUSAL`: adding the verification rule (`preview`) or switching traffic.
+   */
   refuses: 'preview' | 'switch' | null = null;
-  /** Since when a rule forwards to each group. Only then are the group's targets checked. */
+  /**
+   * Since when a listener rule has forwarded to each group. The load balancer checks a group's targets only while a
+   * rule forwards to it.
+   */
   readonly #usedSinceMs: Record<GroupColor, number> = { blue: -Infinity, green: Infinity };
 
   lead(routing: Partial<Routing>, nowMs: number): 'done' {

@@ -1,5 +1,6 @@
 /**
- * Faults that only resemble a lost cluster, with `failover: act`: the whole loop, Auto Scaling and the load balancer.
+ * Tests faults that only resemble a lost cluster while automatic failover is on (`failover: act`). The whole controller
+ * loop runs against a simulated Auto Scaling and load balancer.
  */
 import { describe, expect, it } from 'vitest';
 import { RETAINED_GROUP } from '../../../src/core/model/observed/commands.ts';
@@ -55,7 +56,8 @@ describe('15 minutes under health checks of type ELB', () => {
     expect(destroyed(played)).toEqual([]);
     expect(played.reports.every(({ failover }) => failover === null)).toBe(true);
     expect(timesOf(played, 'unsuspend')).toEqual([]);
-    // The schedule that would resume the checks after 10 min is postponed every 4 min.
+    // Each `suspend` schedules an automatic resume of the health checks 10 min later. Quorate repeats the action every
+    // 4 min to postpone that resume.
     expect(timesOf(played, 'suspend')).toHaveLength(5);
     const moments = played.reports.flatMap(({ message }) => message?.moment ?? []);
     expect(moments).toEqual(expect.arrayContaining(['person', 'reminder']));
@@ -255,7 +257,8 @@ describe('a fleet of two in which one member restarts', () => {
       size: 2,
       policy: NO_STANDBY,
       happens: (world) => {
-        // The load balancer finds every registered target healthy, so only Quorate's own deregistration could be a second source.
+        // The load balancer reports every registered target as healthy. Only Quorate's own deregistration could
+        // therefore be mistaken for independent confirmation of a fault.
         world.balancer.isBlind = true;
         becomes(world, 0, 'starting', 2);
         becomes(world, 40, 'hung', 1);

@@ -1,8 +1,8 @@
 /**
- * During a whole failover, the controller crashes after every call that changes the world or its row, and the next
- * minute's invocation resumes from the row. The result must be the same as without a crash. A crash before a call is
- * equivalent to a crash after the previous call, and so is a crash after a call that changed only times and counts in
- * the row.
+ * Crashes the controller during a failover, after each call that changes AWS, a host or the stored state. The next
+ * invocation resumes from the stored state, and the result must be the same as without a crash.
+ * Two kinds of crash are skipped, because they are equivalent to a crash after the previous call: a crash before a
+ * call, and a crash after a call that changed only stored timestamps and counters.
  */
 import { describe, expect, it } from 'vitest';
 import type { OperatorCommand } from '../../../src/core/model/observed/commands.ts';
@@ -66,7 +66,10 @@ const STORIES: readonly (readonly [string, Partial<Script>, 'blue' | 'green'])[]
 const play = async (story: Partial<Script>) =>
   await drive({ untilMs: T0 + 15 * MINUTE_MS, isBrief: true, happens: () => undefined, ...story });
 
-/** A hung member that is left running keeps its peers from promoting their backups, so that those sessions are not copied. */
+/**
+ * The result of a failover, including the number of members killed. Kills matter because a hung member that keeps
+ * running prevents its peers from promoting their backups, so its sessions are not copied.
+ */
 const outcomeOf = (played: Played) => {
   const kills = played.world.acts.flatMap(({ act }) => (act.kind === 'kill' ? [act.target] : []));
   return { ...ended(played), killed: new Set(kills.map(({ instanceId }) => instanceId)).size };

@@ -23,8 +23,9 @@ export interface Script extends Story {
   /** Ends the story as soon as the failover is over and the fleet is healthy. */
   readonly isBrief?: boolean;
   /**
-   * Crashes before or after this writing call, counted from the start of the failover. Neither the row nor the world
-   * changes between two writes, so a crash at a read is equivalent to a crash after the previous write.
+   * Crashes the controller before or after the write call with this number, counted from the start of the failover.
+   * Reads need no crash points: nothing changes between two writes, so a crash at a read is equivalent to a crash after
+   * the previous write.
    */
   readonly diesAt?: { readonly call: number; readonly when: 'before' | 'after' };
   /** Two controller versions run in turn. The second takes over once the state satisfies `endsAt`. */
@@ -114,7 +115,7 @@ const play = async (script: Script): Promise<Played> => {
         untilMs,
         signal,
       });
-      // A controller that ticks once a minute is next invoked at that time.
+      // A controller that ticks once a minute exits after its tick, so skip ahead to the next scheduled invocation.
       if (policy.tickEveryMs >= MINUTE_MS) world.advance(begunMs + MINUTE_MS);
     } catch (error) {
       if (!(error instanceof Died)) throw error;

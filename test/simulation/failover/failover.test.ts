@@ -11,7 +11,8 @@ import { asks, FAULT_MS, MINUTE_MS, play, rollbackReasons, strike } from './play
 describe('when two of three hang', () => {
   it('fails over to the standby with the sessions, and reverts all temporary changes', async () => {
     const played = await play({ happens: strike(2, 'hung') });
-    // The unhealthy members were killed at the start, and verification is already complete when the first pass ends.
+    // There is no `isolate` phase, because the unhealthy members were killed at the start. There is no `verify` phase,
+    // because verification completes before the first copy pass ends.
     expect(phasesOf(played)).toEqual(['launch', 'form', 'copy', 'switch', 'drain', 'retire']);
     expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
   });

@@ -15,7 +15,7 @@ const COMMIT = '8934953';
 /** The last version whose code kept `inFlight` and `finishing` apart. */
 const PREVIOUS_COMMIT = 'af8930d';
 
-/** A shallow clone, or an archive without history, has none. */
+/** Whether the first version's commit is available. It is missing from a shallow clone or a source archive. */
 export const hasFirstVersion = spawnSync('git', ['cat-file', '-e', `${COMMIT}:src`]).status === 0;
 
 const COLUMNS = {
@@ -32,7 +32,7 @@ type Read = (fleet: string, columns: typeof COLUMNS & { readonly state: string }
 
 const reread = (read: Read, text: string): Row['state'] => read('api', { ...COLUMNS, state: text }).state;
 
-/** The versions share only the serialized row. */
+/** Wraps the store so that state passes between the two versions only in serialized form, as it does in production. */
 const asText = (store: StateStore, readFirst: Read, writeFirst: typeof textOfState): StateStore => ({
   ...store,
   load: async (fleet) => {
@@ -60,7 +60,7 @@ const buildFirst = async (folder: string, contents: string, commit = COMMIT): Pr
   return pathToFileURL(outfile).href;
 };
 
-/** @param scratch a folder to build it in */
+/** @param scratch the folder in which that version is built */
 export const watchOfFirstVersion = async (scratch: string): Promise<typeof runLoop> => {
   const contents = `export { watch } from './src/watch.ts';
     export { rowOf } from './src/adapters/state-row.ts';`;
@@ -69,7 +69,7 @@ export const watchOfFirstVersion = async (scratch: string): Promise<typeof runLo
     await first.watch({ ...deps, store: asText(deps.store, first.rowOf, JSON.stringify) }, options);
 };
 
-/** @param scratch a folder to build it in */
+/** @param scratch the folder in which that version is built */
 export const watchOfPreviousVersion = async (scratch: string): Promise<typeof runLoop> => {
   const contents = `export { watch } from './src/loop/watch.ts';
     export { rowOf, textOfState } from './src/adapters/state-row.ts';`;

@@ -1,6 +1,6 @@
 /**
- * Failover with rare ticks and few writes: no step times out before it has been observed, and elapsed time alone causes
- * no write.
+ * Tests a failover under the low-cost policy, with rare ticks and few writes. No step may time out before the
+ * controller has observed it, and elapsed time alone must not cause a write.
  */
 import { expect, it } from 'vitest';
 import { T0 } from '../../support/core/world.ts';
@@ -8,7 +8,7 @@ import type { Script } from './drive.ts';
 import { ended } from './messages.ts';
 import { asks, MINUTE_MS, ordered, play, rollbackReasons } from './play.ts';
 
-/** The policy of docs/cost.md. */
+/** The low-cost policy that docs/cost.md describes. */
 const policy = {
   tickEveryMs: MINUTE_MS,
   suspectTickEveryMs: MINUTE_MS,
@@ -58,7 +58,8 @@ it('writes the row of a waiting failover only to renew its lease', async () => {
       };
     },
   });
-  // Every 5 s for a minute, and some more when one invocation hands over to the next; a tick a second.
+  // The controller ticks every second but writes only every 5 s, which makes 12 writes in a minute. A handover between
+  // invocations adds a few more.
   expect(writtenAtMs.length).toBeGreaterThanOrEqual(12);
   expect(writtenAtMs.length).toBeLessThan(20);
 });

@@ -8,7 +8,7 @@ import { ended } from './messages.ts';
 import { asks, FAULT_MS, MINUTE_MS, onceIn, play, strike } from './play.ts';
 import type { Story } from './story.ts';
 
-/** Longer than the grace of a minute. */
+/** Members take 90 s to boot, which is longer than Auto Scaling's health check grace period of one minute. */
 const SLOW: Story = { isCheckedByBalancer: true, bootMs: 90_000 };
 const IN_PLACE = { failover: 'act', standby: false } as const;
 
@@ -24,7 +24,7 @@ describe('a cluster that was rebuilt in place and booted slowly', () => {
     const serving = played.world.serving().map(({ n }) => n);
     expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
     expect(played.world.members.slice(-3).map(({ n }) => n)).toEqual(serving);
-    // None was marked in the first place.
+    // No member was ever marked unhealthy, so Quorate had no mark to clear.
     expect(played.world.acts.some(({ act }) => act.kind === 'markHealthy')).toBe(false);
   });
 
@@ -64,7 +64,7 @@ describe('a cluster that was rebuilt in place and booted slowly', () => {
     expect(state.failover).toBeNull();
     expect(world.groups.blue.suspended).toEqual([]);
     expect(world.serving()).toEqual(world.members.slice(-3));
-    // The three that died, and their three replacements.
+    // The six members are the three that died and their three replacements.
     expect(world.members).toHaveLength(6);
   });
 
@@ -85,7 +85,7 @@ describe('a cluster that was rebuilt in place and booted slowly', () => {
     expect(state).toMatchObject({ failover: null, sides: { blue: { cluster: 'Quorate' } } });
     expect(world.serving()).toHaveLength(3);
     expect(world.groups.blue.suspended).toContain('ReplaceUnhealthy');
-    // Otherwise the schedule would resume it.
+    // Quorate must keep postponing the scheduled resume, which would otherwise turn `ReplaceUnhealthy` back on.
     expect(state?.still?.untilMs).toBeGreaterThan(world.nowMs);
     expect(reports.flatMap(({ outcome }) => (outcome?.kind === 'acted' ? outcome.outcomes : []))).toContainEqual(
       expect.objectContaining({ kind: 'markHealthy', outcome: 'failed' }),

@@ -32,7 +32,8 @@ describe('a quorum that depends on an intermittent member', () => {
     const played = await play({ happens: struck(2_500, 1_700) });
     expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
     const begun = played.reports.find(({ failover }) => failover !== null)!;
-    // 10 s of failing plus 10 s to confirm the loss of quorum, counted in six rounds of ten, plus a few rounds.
+    // A member must fail for 10 s, and confirming the loss of quorum takes another 10 s. Only about six rounds in ten
+    // count, because the member responds in the others. The limit allows a few more rounds.
     expect(begun.atMs - FAULT_MS).toBeLessThan(50_000);
     expect(begun.cluster.condition).toBe('QuorumLost');
   });

@@ -10,7 +10,7 @@ import { ended } from './messages.ts';
 import { asks, FAULT_MS, MINUTE_MS, onceIn, ordered, play, rollbackReasons } from './play.ts';
 import { GOING_MS, type Member, type TwoGroups } from './two-groups.ts';
 
-/** The members of the standby group in launch order. Members launched together form one batch. */
+/** The members of the standby group, in launch order and grouped into batches that were launched together. */
 const launchBatchesOf = ({ members }: TwoGroups): readonly (readonly Member[])[] => {
   const green = members.filter(({ side }) => side === 'green');
   return [...new Set(green.map(({ launchedAtMs }) => launchedAtMs))].map((atMs) =>
@@ -18,7 +18,7 @@ const launchBatchesOf = ({ members }: TwoGroups): readonly (readonly Member[])[]
   );
 };
 
-/** No member of the second batch was launched before all members of the first were gone. */
+/** Whether all members of the first batch were gone before any member of the second batch was launched. */
 const neverMet = (world: TwoGroups): boolean => {
   const [first = [], second = []] = launchBatchesOf(world);
   const goneAtMs = Math.max(...first.map(({ terminatedAtMs }) => terminatedAtMs));
@@ -121,7 +121,8 @@ describe('with scale-in protection', () => {
         ordered(there, store);
         there.at(FAULT_MS + 1_000, () =>
           onceMoved(there, store, () => {
-            // A person starts them by hand, and sets the size back.
+            // An operator scales the old group out by hand, and later sets its size back to 0. Scale-in protection
+            // keeps the instances running.
             there.groups.blue.desired = 3;
             there.at(there.nowMs + MINUTE_MS, () => {
               there.groups.blue.desired = 0;

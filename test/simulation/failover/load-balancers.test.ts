@@ -1,4 +1,7 @@
-/** A failover behind a load balancer that refuses Quorate's request or its changes, with the whole controller in simulated time. */
+/**
+ * Tests failovers behind a load balancer that refuses Quorate's verification request or its routing changes. The whole
+ * controller runs in simulated time.
+ */
 import { describe, expect, it } from 'vitest';
 import { type Action, blocksOf } from '../../../src/core/model/actions.ts';
 import type { VerificationObstacle } from '../../../src/core/model/observed/failover.ts';

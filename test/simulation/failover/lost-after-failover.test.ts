@@ -35,8 +35,8 @@ describe('a new group that loses quorum', () => {
 
   it("fails back on an operator's command", async () => {
     const played = await lost(60_000, 'abort');
-    // The replication worker ends at its time limit, and no other is started, because its target group has no members
-    // any more.
+    // The replication worker is expected to be left running until its time limit. No other worker is started, because
+    // the destination group has no members left.
     const left = ['the courier goes on'];
     expect(ended(played)).toEqual({ active: 'blue', serving: 3, left });
   });

@@ -59,7 +59,7 @@ describe.skipIf(!hasFirstVersion)('this version and earlier ones', () => {
     previous = await watchOfPreviousVersion(inject('scratch'));
   });
 
-  /** In both orders: a deploy, and a roll-back. */
+  /** Runs the story with a version change in each direction: once as a deploy and once as a rollback. */
   const relayed = async (story: Partial<Script>, endsAt: (state: State) => boolean, other = first) => {
     const ends: unknown[] = [];
     for (const watchers of [[other, runLoop] as const, [runLoop, other] as const]) {

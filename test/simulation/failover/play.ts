@@ -55,7 +55,8 @@ export const onceSwitched = (world: TwoGroups, happen: () => void): void => {
 };
 
 /**
- * Ends as soon as the fleet has recovered after a failover, because further minutes of a healthy cluster show nothing.
+ * Plays a failover story. The story ends as soon as the fleet has recovered, because further minutes of a healthy
+ * cluster test nothing.
  */
 export const play = async (script: Partial<Script>): Promise<Played> =>
   await drive({

@@ -21,7 +21,7 @@ export const workerReportOf = (
   if (courierFails || (isRestoring && vault !== 'whole')) {
     const phase = vault === 'absent' ? ('ended' as const) : ('failed' as const);
     const none = { passes: 0, lagMs: null, moved: 0, expired: 0, unreachable: 0, conflicts: 0 };
-    // The worker reports once and exits.
+    // A worker that fails, or that finds no usable snapshot to restore, reports once and exits.
     return { job, beat: startedAtMs, phase, ...none, detail: `it is ${vault}` };
   }
   const isOver = nowMs >= endAtMs && diedAtMs > endAtMs;

@@ -113,7 +113,7 @@ it('copies the sessions of a member that recovers before the traffic switch', as
       strike(3, 'hung')(world);
       const lead = world.balancer.lead.bind(world.balancer);
       let isKnown = false;
-      // Until then the load balancer does not show the verification rule.
+      // Until `isKnown` is set, the load balancer accepts the verification rule but does not show it.
       world.balancer.lead = (routing, nowMs) =>
         isKnown || routing.preview !== 'green' ? lead(routing, nowMs) : 'done';
       onceIn('verify', { world, store }, () => {

@@ -6,9 +6,12 @@ import type { GroupColor } from '../../../src/core/model/observed/identity.ts';
 export interface Story {
   /** Session replication reaches no member: each worker reports its failure and ends. */
   readonly courierFails?: boolean;
-  /** What session replication reports from its first pass on, instead of a faultless copy. */
+  /**
+   * Overrides for the report of session replication, from its first pass on. By default it reports a complete, correct
+   * copy.
+   */
   readonly counts?: Partial<ReplicationReport>;
-  /** Members at the beginning; default 3. */
+  /** The number of members at the start; default 3. */
   readonly size?: number;
   readonly bootMs?: number;
   /** How many instances AWS can launch for the standby group. Further launches fail. */
@@ -21,13 +24,16 @@ export interface Story {
   readonly cannotStart?: boolean;
   /** New members of this group close every prober connection, but serve users. */
   readonly cannotBeRead?: GroupColor;
-  /** Groups wait for a lifecycle hook that is never completed, also for the dead. */
+  /** A termination lifecycle hook is never completed, so even terminated instances stay listed in their group. */
   readonly hasHook?: true;
-  /** All instances are protected from scale-in: a smaller size takes none out. */
+  /** All instances are protected from scale-in, so lowering the desired capacity terminates none of them. */
   readonly isProtected?: true;
   /** How many of the first requests to start session replication are refused. */
   readonly carriesRefused?: number;
-  /** From the request for a replication worker until it claims its row; default 0. */
+  /**
+   * The replication worker's cold start: the time from the start request until the worker claims its row in the state
+   * table; default 0.
+   */
   readonly courierColdMs?: number;
   /** The state in which a restore worker finds the snapshot; default `whole`. */
   readonly vault?: 'whole' | 'absent' | 'unreadable';
@@ -39,6 +45,6 @@ export interface Story {
   readonly isCheckedByBalancer?: true;
   /** The IAM permission to clear Auto Scaling's unhealthy marks is missing. */
   readonly isMarkingDenied?: true;
-  /** Sessions that session replication cannot read. */
+  /** The number of sessions that session replication cannot read. */
   readonly unreachable?: number;
 }

@@ -32,9 +32,9 @@ export interface Member {
   terminatedAtMs: number;
   /** Registered with the load balancer. */
   isRegistered: boolean;
-  /** In Standby: the group neither counts nor removes the instance. */
+  /** The instance is in Auto Scaling's Standby state, in which the group neither counts nor terminates it. */
   isSetAside: boolean;
-  /** Set by Auto Scaling, which never clears the mark by itself. */
+  /** Auto Scaling has marked the instance unhealthy. Auto Scaling never clears that mark by itself. */
   isMarkedUnhealthy: boolean;
 }
 
@@ -48,10 +48,12 @@ interface Group {
 const LAUNCH_MS = 5_000;
 export const GOING_MS = 20_000;
 const KILL_MS = 3_000;
-/** The fastest that a load balancer can be set to: two checks, 5 s apart. */
+/**
+ * How long a target must fail before it is unhealthy, at the load balancer's fastest setting: two checks, 5 s apart.
+ */
 const FAILED_CHECKS_MS = 10_000;
 const HEALTH_CHECK_GRACE_MS = 60_000;
-/** From the request to remove a member until the others have re-replicated its data. */
+/** The time from the request to remove a member until the other members have re-replicated its data. */
 export const COPIES_MS = 12_000;
 
 export class TwoGroups {
@@ -62,7 +64,7 @@ export class TwoGroups {
     green: { min: 0, desired: 0, max: 6, suspended: [] },
   };
   readonly balancer = new Balancer();
-  /** The application fails on every member of the blue side, as when its database is down. */
+  /** The application fails on every member of the blue group, as it would if its database were down. */
   isDatabaseDown = false;
   /** The routing cannot be read until this time. */
   hidesRoutingUntilMs = 0;
@@ -146,7 +148,10 @@ export class TwoGroups {
     });
   }
 
-  /** Marks are made while `HealthCheck` runs, and acted on while `ReplaceUnhealthy` does. */
+  /**
+   * Simulates Auto Scaling's health checks: the `HealthCheck` process marks instances unhealthy, and `ReplaceUnhealthy`
+   * replaces the marked instances. Each process can be suspended separately.
+   */
   #checkHealth(side: GroupColor): void {
     const { suspended } = this.groups[side];
     for (const member of this.staying(side)) {
@@ -243,7 +248,7 @@ export class TwoGroups {
     if (member.process === 'hung') return w.hung;
     if (member.process === 'rebooting') return w.vanished;
     if (member.process === 'starting') return w.killed;
-    // A hung member stays in the lists, because the heartbeat timeout is long.
+    // A hung member stays in its peers' member lists, because the heartbeat timeout is long.
     const lists = this.members.filter(
       (each) =>
         each.cluster === member.cluster &&

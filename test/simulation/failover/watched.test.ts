@@ -82,7 +82,8 @@ describe('a planned switchover of a healthy cluster', () => {
     expect(played.reports.map(({ sentence }) => sentence).join()).toMatch(
       /asked for by ana: a test; since then QuorumLost: /,
     );
-    // Five sessions could not be read, and the member that is left may hold their backups.
+    // The old group is retained, because five sessions could not be read and its surviving member may hold their
+    // backups.
     expect(ended(played)).toMatchObject({ active: 'green', serving: 3 });
     expect(played.state.retained?.side).toBe('blue');
   });

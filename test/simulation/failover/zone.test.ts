@@ -1,6 +1,6 @@
 /**
- * One prober's zone is cut off, and the other prober is blind or reaches only an unhealthy member. Quorum seems lost,
- * but is not.
+ * Tests a network partition that only looks like a loss of quorum. One prober's zone is cut off, and the other prober
+ * times out or reaches only an unhealthy member.
  */
 import { expect, it } from 'vitest';
 import type { Fallible } from '../../../src/core/model/observed/fallible.ts';
@@ -13,8 +13,8 @@ import type { TwoGroups } from './two-groups.ts';
 const HERE = w.idOf(1);
 
 /**
- * Shows the fleet as the second prober sees it from the first member's zone. The load balancer checks from there as
- * well.
+ * Isolates the zone that holds the first member and the second prober. The load balancer's health checks also run from
+ * that zone.
  */
 const cutOff = (world: TwoGroups, isBlind: boolean): void => {
   const round = world.round.bind(world);

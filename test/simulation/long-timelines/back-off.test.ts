@@ -143,8 +143,8 @@ const fiveWith = (...hung: readonly number[]): w.Scene => ({
 });
 
 it('ends a finishing eviction whose kill the host refuses', async () => {
-  // Two members hang together, so the first eviction frees the in-flight slot for the second. Both restart, and their
-  // hosts refuse to kill the new processes.
+  // Two members hang at the same time, so the first eviction moves to `finishing` to let the second one start. Both
+  // members then restart, and their hosts refuse to kill the new processes.
   const fleet = await play({
     untilS: 90,
     at: (s, own) => {
@@ -189,7 +189,7 @@ describe('a final check that stays inconclusive', () => {
 });
 
 describe('new instances of a bad release', () => {
-  /** No new instance starts. Each replacement launches the next one, which fails too. */
+  /** Simulates a bad release: the service fails to start on every new instance, so each replacement fails in turn. */
   const badRelease =
     ({ hangsS = Infinity, joinsS = Infinity }) =>
     (s: number, fleet: FakeFleet): void => {

@@ -1,4 +1,7 @@
-/** What a report concludes from a recording. Wording that the decision code supplies is not asserted. */
+/**
+ * Tests the conclusions that an incident report draws from a recording. Text that comes from the decision code is not
+ * asserted.
+ */
 import { beforeAll, describe, expect, it } from 'vitest';
 import { EVIDENCE_MARK, parseEvidence } from '../../../src/incidents/recording/evidence.ts';
 import { readRecording } from '../../../src/incidents/recording/read.ts';

@@ -52,7 +52,7 @@ describe('a member whose Metaspace fills', () => {
     const { atMs, plan } = watch((ms) => ({ 1: filled(0.4), 2: filled(0.4), 3: leaking(ms, fullMs) }), fullMs);
     expect(plan?.acts).toEqual([{ kind: 'enterStandby', target: { instanceId: 'i-3', address: w.addressOf(3) } }]);
     expect(plan?.reason).toMatch(/^replace i-3 gracefully \(runs out of Metaspace in /);
-    // A graceful replacement takes a minute and a half in the lab.
+    // The replacement must start at least 2 min before Metaspace is full, because it takes 90 s in the lab.
     expect(fullMs - (atMs ?? fullMs)).toBeGreaterThan(2 * MINUTE_MS);
   });
 

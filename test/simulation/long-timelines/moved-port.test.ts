@@ -1,4 +1,4 @@
-/** Members that took the next port, because their usual port was still in use. */
+/** Tests members that listen on the next higher port, because their usual port was still in use when they started. */
 import { describe, expect, it } from 'vitest';
 import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import * as w from '../../support/core/world.ts';
@@ -8,8 +8,8 @@ const SERVES = { answer: 'ok', value: null, tookMs: 2 } as const;
 const uuidOf = (n: number): string => `0000000${n}-250e-47a9-b77a-2796a16f53a2`;
 
 /**
- * Builds the responses of member `self`. `hostOf` gives the addresses in its member list, and `third` numbers the UUID
- * of the third member's process.
+ * Builds the probe responses of member `self`. `hostOf` returns the address of each member in its member list, and
+ * `third` selects the UUID of the third member's process.
  */
 const listing =
   (hostOf: (n: number) => string) =>

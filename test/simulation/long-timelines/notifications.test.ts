@@ -124,7 +124,8 @@ describe('operators are notified', () => {
     const reports = await reportsOf({ scene, minutes: 10 });
 
     expect(moments(messages)).toEqual(['begun', 'person']);
-    // Each of the ten invocations knows the blocks of the previous one.
+    // The blocking safety rules are stored between the ten invocations, so only the first blocked tick sees them as
+    // new.
     const isBlocked = reports.map(({ plan }) => plan.kind === 'hold' && plan.holds.length > 0);
     const unknown = reports.filter(({ heldBefore = [] }, n) => isBlocked[n] && heldBefore.length === 0);
     expect(unknown).toHaveLength(1);

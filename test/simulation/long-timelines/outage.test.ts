@@ -1,6 +1,6 @@
 /**
- * Outages and session losses that no diagnosis explains: the outage clock and membership changes report them. The tests
- * run the whole controller loop.
+ * Tests outages and session losses that no diagnosis explains. Quorate reports them from the duration of the outage and
+ * from membership changes. The tests run the whole controller loop.
  */
 import { describe, expect, it } from 'vitest';
 import type { UnservedData } from '../../../src/core/model/observed/probes.ts';

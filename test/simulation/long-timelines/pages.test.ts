@@ -33,7 +33,7 @@ const ALL_STALLED: Scene = {
   inventory: { isCheckedByBalancer: true },
 };
 
-/** The call that stalled member 3 is retried on member 2. */
+/** A poison call: Hazelcast retries the call that stalled member 3 on member 2. */
 const POISON: Script = {
   scene: { sights: { 1: fast, 2: fast, 3: stalled(...ALL) } },
   onAct: (fleet) => (act) => {
@@ -54,7 +54,7 @@ const POISON: Script = {
   minutes: 3,
 };
 
-/** A fourth member has joined, and backups were not confirmed since. */
+/** Builds a script in which a fourth member has joined, and backups have not been confirmed in sync since then. */
 const withUnconfirmedBackups = (scene: Scene): Script => ({
   scene: { sights: Object.fromEntries([1, 2, 3, 4].map((n) => [n, works(1, 2, 3, 4)])) },
   later: {

@@ -1,4 +1,4 @@
-/** What the recorder stores, and that its failures never reach the loop. */
+/** Tests what the incident recorder stores, and that a recorder failure never affects the controller loop. */
 import { existsSync, mkdirSync, mkdtempSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, inject, it } from 'vitest';

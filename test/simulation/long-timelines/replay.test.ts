@@ -1,4 +1,4 @@
-/** Replay and the reader, on recordings that the current decision code makes at test time. */
+/** Tests replay and the recording reader. The recordings are made at test time by the current decision code. */
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { PROFILES } from '../../../src/core/policy.ts';
@@ -41,7 +41,8 @@ describe('replay', () => {
     const eager = await record({ ...EVICTION, policy: PROFILES.eager });
     const { difference } = await replay(readRecording([eviction.bytes]), 'eager');
     expect(killAt(eager)).toBeLessThan(killAt(eviction));
-    // A replay has only the recorded ticks, while a real fleet schedules one for the end of the tolerance.
+    // The times may differ by one tick: a replay has only the recorded ticks, while a live controller schedules an
+    // extra tick for the moment the tolerance ends.
     expect(Math.abs(difference!.atMs - killAt(eager))).toBeLessThanOrEqual(1_000);
     expect(difference?.recordedLaterAtMs).toBe(killAt(eviction));
     expect(difference?.replayed.actions).toContainEqual({ kind: 'kill', target: 'i-3' });

@@ -185,7 +185,7 @@ describe('quorate demo', () => {
     const { exit, out } = await quorate('demo', scenario, '--out', page);
     expect(exit).toBe(0);
     expect(out).toMatch(/^This is a recording/);
-    // After a change to a decision, `npm run demo:record` records the demos again.
+    // If a change to the decision code makes this fail, record the demos again with `npm run demo:record`.
     expect(out).toContain('No difference');
     expect(out).toContain('UTC, recovered;');
     expect(out).toContain('Sent the closing notification.');

@@ -23,7 +23,9 @@ const shut = (responses: ProbeResponses, application: ProbeResponses['applicatio
 });
 const HTTP_503 = { answer: 'wrong', cause: 'status', detail: 'HTTP 503', tookMs: 2 } as const;
 
-/** REST off: the port closes every connection, and the application serves users. */
+/**
+ * The responses of a member whose REST API is off: its port closes every connection, but its application serves users.
+ */
 const restOff = (application: ProbeResponses['application'] = OK): ProbeResponses => ({ ...w.zombie, application });
 
 const unlisted = (cause: 'closed' | 'garbage' | 'tooLarge'): ProbeResponses => {
@@ -45,7 +47,7 @@ const playOn = (scene: w.Scene, untilS: number, state: State = w.quorate(), poli
 const actionsIn = (steps: ReturnType<typeof w.play>) =>
   steps.filter(({ plan }) => plan.kind === 'act').map(({ plan }) => w.actionKindsOf(plan));
 
-/** Longer than a startup grace, two tolerances and the confirmation of a loss. */
+/** This duration exceeds the startup grace period, two fault tolerances and the time to confirm a loss of quorum. */
 const LONG_S = 400;
 
 describe('after a rolling deploy to members that cannot be read', () => {

@@ -1,4 +1,6 @@
-/** Rule I14: Quorate stops killing members when the symptom moves to the next member after a kill. */
+/**
+ * Tests the remedy check (I14): Quorate stops killing members when the symptom moves to another member after a kill.
+ */
 import { describe, expect, it } from 'vitest';
 import { PARTLY_STALLED, play, STALLED, type Story } from '../../support/core/cluster.ts';
 

@@ -36,7 +36,8 @@ const instance = (n: number): fc.Arbitrary<Instance> =>
     .map((more) => w.instance(n, more));
 
 /**
- * One moment: lasting symptoms for some members, the usual responses for the others, and the controller's condition.
+ * Generates one tick's random input: each prober's responses, the inventory, and whether the controller is late or
+ * paused.
  */
 const moment = fc.record({
   afterMs: fc.constantFrom(1_000, 1_000, 2_500, 5_000, 12_000),
@@ -51,7 +52,10 @@ const moment = fc.record({
 });
 type Moment = typeof moment extends fc.Arbitrary<infer M> ? M : never;
 
-/** A member that has a symptom for most of a story. Without one, no tolerance would ever end. */
+/**
+ * Generates a member that shows one symptom for most of a story. Random symptoms alone would never outlast a fault
+ * tolerance.
+ */
 const illness = fc.record({
   node: fc.constantFrom(...NUMBERS),
   sight: fc.constantFrom<ProbeResponses>(w.hung, w.zombie, w.killed, w.vanished),
@@ -143,7 +147,7 @@ const HEALTHY: w.Scene = {
   inventory: { desired: 5 },
 };
 
-/** Every step of a story, after twenty quiet seconds. */
+/** Plays a story after 20 s of a healthy fleet, and returns every step. */
 const stepsOfStory = ({ moments, illnesses, outcomes }: Story): readonly Moved[] => {
   const quiet = w.play([{ fromMs: T0 - 20_000, scene: HEALTHY }], T0);
   let state = quiet.at(-1)?.state ?? INITIAL_STATE;
@@ -173,7 +177,7 @@ const HARMLESS: readonly string[] = ['register', 'lift', 'ask'];
 const isDisruptive = (plan: Plan): boolean =>
   plan.kind === 'act' && plan.acts.some(({ kind }) => !HARMLESS.includes(kind));
 
-/** The plan does nothing, or only lifts fences. */
+/** Whether the plan does nothing, or only lifts fences. */
 const restores = (plan: Plan): boolean => plan.kind !== 'act' || plan.acts.every(({ kind }) => kind === 'lift');
 
 /** Every property is checked on the same stories, which are played once. */
@@ -183,7 +187,8 @@ const everyStep = (check: (moved: Moved) => void): void => {
   try {
     for (const steps of PLAYED) steps.forEach(check);
   } catch (error) {
-    // Finds the shortest story that violates the property, unless different stories are generated each time.
+    // Rerun the property under fast-check, which shrinks the failure to a minimal story. If that run generates other
+    // stories and passes, the original error is thrown.
     fc.assert(
       fc.property(story, (each) => stepsOfStory(each).forEach(check)),
       { numRuns: NUM_RUNS },
@@ -264,7 +269,8 @@ describe('every decision', () => {
       const { departed, instances } = observation.inventory.value;
       const target = instances.find((each) => each.instanceId === id);
       const isGone = target === undefined || target.ec2State === 'terminated' || departed.includes(target.instanceId);
-      // A ghost has no instance left to remove; only its address may be fenced.
+      // A ghost (a listed member whose instance is gone) cannot be terminated, so the only permitted action is to fence
+      // its address.
       const mayAct = isGone
         ? acts.every(({ kind }) => kind === 'fence')
         : target?.tagged && !target.lifecycle.startsWith('Term');

@@ -1,4 +1,7 @@
-/** Random stories, played by the whole controller against a ground truth. `long.ts` plays any number of them. */
+/**
+ * Runs the whole controller through random fault stories, and checks it against the simulation's true state. `long.ts`
+ * runs the same stories in larger numbers.
+ */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { cured, futile, healed, playCured, playHealed, playTempted, tempted } from '../world/stories.ts';

@@ -22,7 +22,7 @@ const begins = fc.oneof(
   fc.record({ what: fc.constant('move' as const) }),
 );
 
-/** What else goes wrong, some time after the failover was bound to begin. */
+/** Generates a second fault, which occurs some time after the failover is due to begin. */
 const second = fc.record({
   afterMs: fc.integer({ min: 10_000, max: 90_000 }),
   what: fc.constantFrom('courier dies', 'newcomer dies', 'newcomer hangs', 'routing hides', 'abort'),

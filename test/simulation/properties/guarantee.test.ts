@@ -1,4 +1,4 @@
-/** The invariants must reject a controller that breaks them. Here the actions are scripted, and no controller runs. */
+/** Tests that the invariant checks detect violations. The actions are scripted, and no controller runs. */
 import { describe, expect, it } from 'vitest';
 import type { Action } from '../../../src/core/model/actions.ts';
 import { addressOf, idOf, T0 } from '../../support/core/world.ts';

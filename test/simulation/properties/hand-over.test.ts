@@ -1,4 +1,7 @@
-/** Invocations that begin, overlap and die at any time, on machines whose clocks differ by up to a second. */
+/**
+ * Tests controller invocations that start, overlap and crash at arbitrary times, on machines whose clocks differ by up
+ * to a second.
+ */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { runLoop } from '../../../src/controller/loop.ts';

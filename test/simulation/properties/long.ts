@@ -1,7 +1,9 @@
 /**
- * `node test/simulation/properties/long.ts [--ticks N] [--seed N] [--no-shrink]`: plays the stories of the property tests with fresh seeds until the
- * controller has ticked that often (default 300,000), and prints what went wrong. It exits with 1 only for a destroyed last copy or an
- * action against a healthy member, which must be fixed. Other findings are for information: a clause for each would not end the search.
+ * Usage: `node test/simulation/properties/long.ts [--ticks N] [--seed N] [--no-shrink]`
+ * Plays the stories of the property tests with new seeds for N controller ticks (default 300,000), and prints the
+ * findings. The script exits with 1 only if an action destroyed the last copy of data or targeted a healthy member;
+ * those findings must be fixed. Other findings are informational, because adding a special case for each would never
+ * exhaust them.
  */
 import { parseArgs } from 'node:util';
 import fc from 'fast-check';
@@ -17,7 +19,7 @@ const { values } = parseArgs({
 });
 const wanted = Number(values.ticks);
 const RUNS = 25;
-/** The messages of guarantee.ts and harmful-actions.ts for findings that must be fixed. */
+/** Matches the messages from guarantee.ts and harmful-actions.ts that report a finding that must be fixed. */
 const MUST_FIX = /: (last copy|is healthy|has served for)/;
 
 const count = { ticks: 0, mustFix: 0, others: 0 };
@@ -40,7 +42,7 @@ const claim = <Story>(
     isShrinking ||= harms.length > 0;
     if (harms.length > 0) throw new Error(harms.join('\n'));
   });
-/** The same stories in a fleet that restarts its members, with or without the profile `fast`. */
+/** Adapts the stories to a fleet in which Quorate restarts members, with or without the profile `fast`. */
 const restarting = (stories: typeof healed): typeof healed =>
   fc
     .tuple(stories, fc.constantFrom({ restart: true } as const, FAST))

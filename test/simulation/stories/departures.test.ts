@@ -1,6 +1,6 @@
 /**
- * Assertions on the pinned stories in which AWS takes instances away. Unlike the pins, they do not depend on exact
- * times.
+ * Assertions on the stories in which AWS takes instances away. Unlike the golden files in pinned/, these assertions do
+ * not depend on exact times.
  */
 import { describe, expect, it } from 'vitest';
 import { T0 } from '../../support/core/world.ts';

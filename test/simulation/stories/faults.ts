@@ -1,4 +1,7 @@
-/** The faults of the grid, by name. Members are numbered from 1 in the order of their launch, so 1 is the master. */
+/**
+ * The named faults that grid.ts combines into stories. Members are numbered from 1 in launch order, so member 1 is the
+ * Hazelcast master.
+ */
 import { T0 } from '../../support/core/world.ts';
 import { type Fault, type Restart, STALL, type Strain, type Trouble } from '../world/faults.ts';
 
@@ -16,7 +19,10 @@ export const threadFault =
   (strain: Partial<Strain>): FaultInjector =>
   (member, atS) => ({ ...STALL, at: at(atS), node: member - 1, ...strain });
 
-/** The application needs 15 s at every start, as in the lab with `--production`. */
+/**
+ * Builds a fault that restarts, stops or reboots a member. By default the application takes 15 s to start, as in the
+ * lab with `--production`.
+ */
 export const serviceFault =
   (how: Restart['how'], downMs: number, bootMs = 15_000): FaultInjector =>
   (member, atS) => ({ at: at(atS), what: 'service', nodes: [member - 1], how, downMs, bootMs });

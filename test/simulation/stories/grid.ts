@@ -5,7 +5,7 @@ import { type Story, story } from './story.ts';
 
 const ALL = Object.entries(FAULTS);
 
-/** Every fault on the master and then, 3 s later, every fault on `second`. */
+/** Builds a story for every pair of faults: the first hits the master, and the other hits member `second` 3 s later. */
 export const pairsWith = (second: number): readonly Story[] =>
   ALL.flatMap(([first, injectFirst]) =>
     ALL.map(([next, injectNext]) =>
@@ -13,7 +13,10 @@ export const pairsWith = (second: number): readonly Story[] =>
     ),
   );
 
-/** Every fault alone, with production timings, and with both Auto Scaling health check types. */
+/**
+ * Stories with a single fault each. They cover every fault, production timings, and both Auto Scaling health check
+ * types.
+ */
 export const SINGLES: readonly Story[] = ALL.flatMap(([name, inject]) =>
   [2, 3, 5, 9].flatMap((nodes) => [
     story(`${name} 2 of ${nodes}`, 7, { ...PRODUCTION, nodes }, [inject(2)]),

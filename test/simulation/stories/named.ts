@@ -249,7 +249,8 @@ const RESTART: readonly Story[] = [
   ),
   story('two cut off while SSM works, the survivor pauses', 5, { ...SOON_DROPPED, bootMs: 90_000 }, [
     ...[0, 1].flatMap((node): Trouble[] => [
-      // In the simulation a cut link does not make peers drop a member, but a pause does.
+      // In the simulation, only a pause makes peers drop a member, so the network cut is modelled as a pause plus
+      // packet loss to both probers.
       processFault({ kind: 'pause', lastsMs: CUT.lastsMs })(node + 1),
       { ...CUT, what: 'lossy', observer: 'probe-a', node, as: 'vanished' },
       { ...CUT, what: 'lossy', observer: 'probe-b', node, as: 'vanished' },

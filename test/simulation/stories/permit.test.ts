@@ -1,4 +1,7 @@
-/** Assertions on the pinned stories about harmful actions. Unlike the pins, they do not depend on exact times. */
+/**
+ * Assertions on the stories about harmful actions. Unlike the golden files in pinned/, these assertions do not depend
+ * on exact times.
+ */
 import { describe, expect, it } from 'vitest';
 import { activeGroupState, INITIAL_STATE } from '../../../src/core/model/state.ts';
 import { POLICY, T0 } from '../../support/core/world.ts';

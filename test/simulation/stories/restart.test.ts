@@ -1,6 +1,6 @@
 /**
- * Assertions on the pinned stories about the early drain and the restart. Unlike the pins, they do not depend on exact
- * times.
+ * Assertions on the stories in which Quorate deregisters a member early or restarts it. Unlike the golden files in
+ * pinned/, these assertions do not depend on exact times.
  */
 import { describe, expect, it } from 'vitest';
 import { T0 } from '../../support/core/world.ts';
@@ -38,7 +38,7 @@ describe('the early drain', () => {
   });
 
   it.each([5, 10])('does not hide that its peers have dropped a host after %i s', async (s) => {
-    // The host may be rebooting, and has its startup grace of 300 s.
+    // The host may be rebooting, so the replacement waits for the startup grace period of 300 s.
     expect(firstS(await play(`host-gone of 3, dropped after ${s} s`), 'replace')).toBeLessThan(330);
   });
 

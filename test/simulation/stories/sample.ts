@@ -1,13 +1,13 @@
 /**
- * `STORIES=sample`, as in `npm test`, runs only the shortest pinned story of each outcome, and `STORIES=rest` runs only
- * the others. A story that does not run keeps its pinned line.
+ * Selects the stories to run. `STORIES=sample`, which `npm test` uses, runs only the shortest story for each outcome,
+ * and `STORIES=rest` runs only the others. A skipped story keeps its line in the golden file.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 
 const FOLDER = join(import.meta.dirname, 'pinned');
 
-/** Each pinned line, by its file and its story's name. */
+/** The lines of the golden files, keyed by file and story name. */
 const PINNED: ReadonlyMap<string, string> = new Map(
   readdirSync(FOLDER).flatMap((file) =>
     readFileSync(join(FOLDER, file), 'utf8')
@@ -30,14 +30,17 @@ const outcomeOf = (line: string): string => {
 /** The time of the story's last action or message. */
 const secondsOf = (line: string): number => Math.max(0, ...(line.match(/\d+\.\d(?= )/g) ?? []).map(Number));
 
-/** Sorted longest first, because a `Map` keeps the last of several entries with the same key. */
+/**
+ * The shortest story for each outcome. The lines are sorted longest first, because a `Map` keeps the last entry for a
+ * key.
+ */
 const shortestOfOutcome = new Map(
   [...PINNED.values()].toSorted((a, b) => secondsOf(b) - secondsOf(a)).map((line) => [outcomeOf(line), line]),
 );
 
 export const pinnedLineOf = (file: string, name: string): string | undefined => PINNED.get(`${file} ${name}`);
 
-/** A new story has no pinned line yet, and always runs. */
+/** Whether the story runs. A new story, which has no line in the golden file yet, always runs. */
 export const isSelected = (file: string, name: string): boolean => {
   const line = pinnedLineOf(file, name);
   const part = process.env['STORIES'];

@@ -8,13 +8,15 @@ export interface Story {
   readonly script: Script;
 }
 
-/** Long enough for Quorate to have seen the backups in sync. */
+/**
+ * How long Quorate watches the fleet before a story starts. This is long enough to confirm that backups are in sync.
+ */
 const WATCHED_FOR_MS = 30_000;
 
 /**
  * Builds a story. The default fleet has three members that boot quickly, a standby group, and `failover: act`. No
- * operator intervenes. A story ends after `minutes`, or once, after its last trouble, no request has failed and no
- * operation has been in progress for 20 s.
+ * operator intervenes. A story ends after `minutes`, or earlier once all its faults have occurred and 20 s have passed
+ * without a failed request or an operation in progress.
  */
 export const story = (name: string, minutes: number, fleet: Partial<Fleet>, troubles: readonly Trouble[]): Story => {
   const untilMs = T0 + minutes * 60_000;

@@ -10,18 +10,21 @@ import { applicationMs, hasAddress, isBooted, LAUNCH_MS, NEVER, type Node, OUTSI
 import { DRAIN_MS } from './nodes.ts';
 import type { Truth } from './world.ts';
 
-/** How long the load balancer's check takes to notice. */
+/** How long the load balancer's health check takes to detect an unhealthy member. */
 const CHECK_MS = 5_000;
 /** How long a deregistered target is shown as draining. */
 const DRAINING_MS = 30_000;
-/** An application that takes longer fails the load balancer's check. */
+/** The timeout of the load balancer's health check. An application that responds more slowly fails the check. */
 export const CHECK_TIMEOUT_MS = 2_000;
 /** How long a terminated instance stays in the group's list. */
 const LISTED_MS = 5_000;
 /** Auto Scaling notices after about 2 min that EC2 has ended an instance (lab/differences.md). */
 const NOTICE_MS = 120_000;
 const SPOT_NOTICE_MS = 120_000;
-/** With health check type ELB: the console's grace period, and how long Auto Scaling takes to mark an unhealthy target. */
+/**
+ * For health check type ELB: `GRACE_MS` is the AWS console's default grace period, and `MARK_MS` is how long Auto
+ * Scaling takes to mark an unhealthy target.
+ */
 const GRACE_MS = 300_000;
 const MARK_MS = 15_000;
 const GROUP_MAX = 18;
@@ -102,7 +105,10 @@ export class Aws {
     }
   }
 
-  /** `HealthCheck` marks instances, also those that EC2 has ended, and `ReplaceUnhealthy` replaces the marked ones. */
+  /**
+   * Simulates Auto Scaling's health checks. `HealthCheck` marks unhealthy instances, including those that EC2 has
+   * terminated, and `ReplaceUnhealthy` replaces the marked instances.
+   */
   #check(node: Node): void {
     const { nowMs, groups } = this.#truth;
     const group = groups[node.side];
@@ -171,7 +177,8 @@ export class Aws {
         }),
       deregistrationDelayMs: size.drainMs ?? DRAIN_MS,
       departed: idsOf(own.filter((node) => !hasAddress(node, nowMs) && node.noticedFromMs === null)),
-      // EC2 is queried for the instances that the group has listed before.
+      // Quorate still finds an instance that the group omits, because it queries EC2 for instances that were listed
+      // before.
       outside: idsOf(omitted.filter((node) => hasAddress(node, nowMs))),
     };
     return { ok: true, value: w.inventoryOf(shown, more) };

@@ -6,7 +6,7 @@ const HEALTHY_MS = 2;
 const PARTITION = 7;
 const HEALTHY: Canary = { answer: 'ok', partition: PARTITION, tookMs: HEALTHY_MS };
 
-/** How long the slowest and the fastest partition of a member take. */
+/** The read latency of the member's slowest and fastest partitions. */
 export const delaysOf = ({ strains }: Node): { slowestMs: number; fastestMs: number } => ({
   slowestMs: Math.max(HEALTHY_MS, ...strains.map(({ delayMs }) => delayMs)),
   fastestMs: Math.max(HEALTHY_MS, ...strains.map((each) => (each.isPartial ? 0 : each.delayMs))),
@@ -33,7 +33,7 @@ export class Canaries {
     const { slowestMs, fastestMs } = delaysOf(node);
     const sentAtMs = this.#open.get(key) ?? nowMs;
     const forMs = nowMs + deadlineMs - sentAtMs;
-    // A poisoned partition keeps its number on the next owner.
+    // A poison call stays with its partition, so the canary reports the same partition number on the next owner.
     const partition = node.strains.findLast(({ on }) => on === 'partition')?.node ?? PARTITION;
     const others = fastestMs < slowestMs && fastestMs <= forMs && { fastestMs };
     if (slowestMs > forMs) {
@@ -41,7 +41,7 @@ export class Canaries {
       return { answer: 'silent', partition, forMs, ...others };
     }
     this.#open.delete(key);
-    // The read of a stall that has just ended was answered a moment ago.
+    // If a stall has just ended, the pending read completes now and reports the whole time that it waited.
     const tookMs = node.strains.length === 0 ? Math.max(slowestMs, nowMs - sentAtMs) : slowestMs;
     return { answer: 'ok', partition, tookMs, ...(fastestMs < tookMs && { fastestMs }) };
   }

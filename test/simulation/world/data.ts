@@ -4,16 +4,16 @@
  */
 import { isWorking, NEVER, type Node } from './node.ts';
 
-/** Hazelcast's default. Every pair of up to 17 members shares a partition. */
+/** Hazelcast's default partition count. With up to 17 members, every pair of members shares at least one partition. */
 export const PARTITIONS = 271;
 
 export interface Partition {
   readonly id: number;
   /** The living processes that hold a copy, the owner first. */
   holders: readonly Node[];
-  /** When a copy was last lost with its process. */
+  /** When a copy of this partition was last lost because its process ended. */
   lostCopyAtMs: number;
-  /** When the partition last began again empty, because all its copies had been lost. */
+  /** When the partition was last recreated empty, because all its copies had been lost. */
   createdAtMs: number;
   /** Session replication has copied the partition to the other group. */
   isCopied: boolean;
@@ -34,7 +34,7 @@ export class Data {
   /** Called when a partition has lost its last copy. */
   onLoss: ((partition: Partition) => void) | null = null;
   readonly #resyncMs: number;
-  /** The re-replication that is left, in ms. `null`: backups are in sync. */
+  /** The remaining re-replication time, in ms; `null` when backups are in sync. */
   #leftMs: number | null = 0;
   #nowMs = -NEVER;
 
@@ -42,7 +42,7 @@ export class Data {
     this.#resyncMs = resyncMs;
   }
 
-  /** Re-replication goes on only while every listed member does its work. */
+  /** Advances re-replication to `nowMs`. It progresses only while no listed member is unresponsive or stalled. */
   live(members: readonly Node[], nowMs: number): void {
     const passedMs = nowMs - this.#nowMs;
     const isFirst = this.#nowMs === -NEVER;
@@ -62,7 +62,8 @@ export class Data {
     this.#leftMs = null;
     this.syncedWith = members;
     for (const partition of this.partitions) {
-      // The cluster goes on with an empty partition, and the data stays on the members that it has dropped.
+      // A partition whose copies are all on dropped members is not reassigned: the data stays there, and the cluster
+      // continues without it.
       if (this.isStranded(partition)) continue;
       const { id, holders } = partition;
       if (holders.length === 0) partition.createdAtMs = this.#nowMs;
@@ -71,7 +72,7 @@ export class Data {
     }
   }
 
-  /** All copies are on processes that the cluster does not list. */
+  /** Whether all copies of the partition are on processes that the cluster does not list. */
   isStranded({ holders }: Partition): boolean {
     return holders.length > 0 && !holders.some((each) => this.members.includes(each));
   }
@@ -80,14 +81,14 @@ export class Data {
     return this.#leftMs === null;
   }
 
-  /** A backup is promoted as soon as the cluster drops the owner. */
+  /** Returns the partition's owner. A backup is promoted as soon as the cluster drops the previous owner. */
   ownerOf(id: number): Node | undefined {
     const { members } = this;
     const holder = this.partitions[id]?.holders.find((each) => members.includes(each));
     return holder ?? members[id % members.length];
   }
 
-  /** The process has ended, and its copies with it. */
+  /** Removes the partition copies that a process held, because the process has ended. */
   lose(node: Node, nowMs: number): void {
     if (this.members.includes(node)) this.#leftMs = this.#resyncMs;
     for (const partition of this.partitions) {
@@ -98,7 +99,10 @@ export class Data {
     }
   }
 
-  /** One pass of session replication. @returns how many partitions gave no answer */
+  /**
+   * Runs one pass of session replication.
+   * @returns the number of partitions that could not be read
+   */
   copyOut(): number {
     let unreachable = 0;
     for (const partition of this.partitions) {

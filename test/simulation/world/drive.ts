@@ -28,9 +28,9 @@ export interface Script extends Story {
   readonly healAtMs?: number;
   /** No new fault starts after this time. The story ends once the fleet has been healthy for a minute. */
   readonly quietFromMs: number;
-  /** What the row holds at the start. */
+  /** The fleet's stored state at the start of the story. */
   readonly state?: State;
-  /** Overrides the minute of health that ends the story. */
+  /** How long the fleet must be healthy before the story ends; default one minute. */
   readonly calmMs?: number;
   readonly recorder?: Deps['recorder'];
 }
@@ -48,24 +48,30 @@ export interface Played {
   readonly wrongs: readonly string[];
   readonly users: Users;
   readonly messages: readonly SeenMessage[];
-  /** What the users' judge finds. */
+  /** The violations that the user-impact checks in lab/user-judge found. */
   readonly breaches: readonly Breach[];
   /** The stored state at the end. */
   readonly state: State | null;
 }
 
-/** Thrown to end an invocation at the worst moment. */
+/** Thrown to simulate a controller crash in the middle of an invocation. */
 class Died extends Error {}
 
 const INVOCATION_MS = 120_000;
 const MINUTE_MS = 60_000;
-/** In 300 stories that ran for minutes longer, nothing more happened after this time. */
+/**
+ * A story ends once the fleet has been healthy for this long. In a sample of 300 stories that ran for several more
+ * minutes, nothing happened after that point.
+ */
 const CALM_MS = MINUTE_MS;
 /** The normal duration of a read or an action, and the duration when AWS is slow. */
 const READ_MS = 150;
 const SLOW_READ_MS = 3_500;
 const ACT_MS = 100;
-/** The controller does not wait for a probe round with such a deadline, unless it ticks rarely. */
+/**
+ * A probe round with at least this deadline runs in the background. The controller waits for such a round only if it
+ * ticks once a minute.
+ */
 const BACKGROUND_ROUND_MS = 3_000;
 
 class Stage {
@@ -94,7 +100,7 @@ class Stage {
         this.#waiting.delete(look);
         look.wake();
       }
-      // Nothing is promised for the time before Quorate is deployed.
+      // Request failures before Quorate is deployed are not counted.
       if (nowMs < script.startAtMs) return;
       this.users.look();
       if ((this.users.requests.at(-1)?.failed ?? 0) === 0) return;
@@ -129,7 +135,10 @@ class Stage {
     throw new Died(when);
   }
 
-  /** Writes a pause as an operator might: between a plan and its commit. */
+  /**
+   * Writes an operator's pause just before the controller saves its state, so that the pause falls between a plan and
+   * its commit.
+   */
   #pauseIfDue(): void {
     const [asked] = this.truth.lasting('pause');
     const pause = asked === undefined ? null : { by: 'ops', reason: 'test', atMs: asked.at, untilMs: null };
@@ -170,7 +179,7 @@ class Stage {
           await new Promise<void>((wake) => this.#waiting.add({ atMs: atMs + deadlineMs, wake }));
           return round;
         }
-        // Concurrent probes and reads begin before time passes.
+        // Yield, so that concurrent probes and reads start before simulated time advances.
         await Promise.resolve();
         await Promise.resolve();
         const isSilent =
@@ -252,7 +261,7 @@ const isCalm = ({ cluster, nodes, plan, inFlight, finishing, failover, message }
   finishing.length === 0 &&
   message === undefined;
 
-/** All that went wrong in a story: the first harmful action, and what the users' judge finds. */
+/** The failures of a story: its first harmful action, and the violations that the user-impact checks found. */
 export const failuresOf = ({ wrongs: [first], breaches }: Played): readonly Breach[] => [
   ...(first === undefined ? [] : [{ rule: 'harm', atS: Math.round(Number.parseFloat(first)), detail: first } as const]),
   ...breaches,
@@ -283,7 +292,7 @@ const play = async (script: Script): Promise<Played> => {
         signal,
       };
       await runLoop({ ...stage.deps(), ...(script.recorder && { recorder: script.recorder }) }, options);
-      // Such an invocation ends after one tick, and the schedule starts the next one.
+      // With rare ticks, an invocation ends after one tick, and the schedule starts the next invocation a minute later.
       if (script.ticksRarely) truth.advance(begunMs + MINUTE_MS);
     } catch (error) {
       if (!(error instanceof Died)) throw error;

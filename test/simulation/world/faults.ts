@@ -1,6 +1,6 @@
 /**
- * The faults that a story can contain, and generators of random stories. Member numbers count the members in service at
- * that moment.
+ * Defines the faults that a story can contain, and generators of random stories. A fault's member number is an index
+ * into the members that are in service when the fault occurs.
  */
 import fc from 'fast-check';
 import type { Action } from '../../../src/core/model/actions.ts';
@@ -9,33 +9,38 @@ import type { Policy } from '../../../src/core/policy.ts';
 import { T0 } from '../../support/core/world.ts';
 
 export type Fault =
-  /** Unresponsive for a while, then recovers: a full garbage collection. */
+  /** The process is unresponsive for a while and then recovers, as in a full garbage collection. */
   | { readonly kind: 'pause'; readonly lastsMs: number }
-  /** A pause at the start of each period, for as long as the process lives: a nearly full heap. */
+  /** The process pauses every `everyMs` for as long as it runs, as with a nearly full heap. */
   | { readonly kind: 'waves'; readonly pauseMs: number; readonly everyMs: number }
   | { readonly kind: 'hang' }
-  /** Closes connections; answers `goodIn10` of ten probes. */
+  /** The process closes connections, and answers only `goodIn10` out of ten probes. */
   | { readonly kind: 'zombie'; readonly goodIn10: number }
   /** The process crashes, and systemd does not start it again. */
   | { readonly kind: 'kill' }
   | { readonly kind: 'hostGone' };
 
-/** One cause that delays or stalls partition threads while the members answer everything else. */
+/** A fault that delays or stalls partition threads while the members still answer all other requests. */
 export interface Strain {
   readonly at: number;
   readonly what: 'strain';
   /**
-   * `member`: the cause ends with one process. `partition`: a poison call or a hot key follows its partition to each next owner.
-   * `all`: an overload or a shared dependency hits every member of both groups, newcomers too.
+   * What the fault affects:
+   * - `member`: one process. The fault ends with that process.
+   * - `partition`: whichever member owns the partition, as with a poison call or a hot key.
+   * - `all`: every member of both groups, including new members, as with an overload or a shared dependency.
    */
   readonly on: 'member' | 'partition' | 'all';
-  /** The number of the member or the partition. With `all` it picks the members that are hit first. */
+  /**
+   * The number of the affected member or partition. With `on: 'all'`, the number selects the members that are affected
+   * first.
+   */
   readonly node: number;
-  /** How long a read takes. `Infinity`: a stall. */
+  /** How long a read takes; `Infinity` means that the partition is stalled. */
   readonly delayMs: number;
-  /** How long the member takes to answer anything at all, as when it is starved of CPU. Absent: no time. */
+  /** The delay of every response from the member, as when it is starved of CPU; default 0. */
   readonly replyMs?: number;
-  /** The member's other partitions answer in time. */
+  /** Only some of the member's partitions are affected, and the others respond in time. */
   readonly isPartial: boolean;
   /** With `all`: the members are hit in three waves that are this far apart. */
   readonly staggerMs: number;
@@ -43,7 +48,10 @@ export interface Strain {
 }
 
 export interface Restart {
-  /** `stop`: a person stops the service and starts it later. `reboot`: the host answers nothing meanwhile. */
+  /**
+   * With `stop`, an operator stops the service and starts it later. With `reboot`, the whole host is unreachable until
+   * it is back.
+   */
   readonly how: 'restart' | 'stop' | 'reboot';
   /** How long a stop or a reboot lasts. */
   readonly downMs: number;
@@ -56,11 +64,14 @@ export type Trouble =
   | { readonly at: number; readonly what: 'node'; readonly node: number; readonly fault: Fault }
   | { readonly at: number; readonly what: 'scaleIn'; readonly node: number }
   | { readonly at: number; readonly what: 'console' | 'detach'; readonly node: number }
-  /** EC2 ends the instances, and Auto Scaling lists them as in service until its health check notices. */
+  /** EC2 terminates the instances, but Auto Scaling lists them as in service until its health check notices. */
   | { readonly at: number; readonly what: 'ended'; readonly nodes: readonly number[] }
-  /** EC2 announces that it ends the instances in 2 min. */
+  /** A Spot interruption notice: EC2 terminates the instances 2 min later. */
   | { readonly at: number; readonly what: 'spot'; readonly nodes: readonly number[] }
-  /** Auto Scaling is terminating the instance, whose member runs on in that lifecycle state. */
+  /**
+   * Auto Scaling is terminating the instance, but its member keeps running while the instance is in lifecycle state
+   * `state`.
+   */
   | {
       readonly at: number;
       readonly what: 'terminating';
@@ -78,7 +89,10 @@ export type Trouble =
   | { readonly at: number; readonly what: 'scaleOut'; readonly size: number }
   /** The member outside the group (`Fleet.outsider`) fails. */
   | { readonly at: number; readonly what: 'outsider'; readonly fault: Fault }
-  /** Two members cannot reach each other. Both stay listed, as they do when neither is the master. */
+  /**
+   * Two members cannot reach each other. Both stay in the member list, as they do in Hazelcast when neither is the
+   * master.
+   */
   | {
       readonly at: number;
       readonly what: 'link';
@@ -149,7 +163,7 @@ const fault = fc.record({ at, what: is('node'), node, fault: fc.oneof(lastingFau
 
 type Choices = { readonly [Key in keyof Strain]?: fc.Arbitrary<Strain[Key]> };
 
-/** By default one member stalls for good, on some of its partitions or on all. */
+/** Generates a partition-thread fault. By default, one member stalls permanently on some or all of its partitions. */
 const strainOf = (choices: Choices): fc.Arbitrary<Strain> =>
   fc.record<Strain>({
     at,
@@ -169,17 +183,17 @@ const staggerMs = is(0, 0, 2_000, 8_000, 40_000);
 const stuckMember = strainOf({});
 const strain = fc.oneof(
   stuckMember,
-  // One long call.
+  // One long call stalls a member temporarily.
   strainOf({ lastsMs: is(3_000, 12_000, 40_000) }),
   // One member is slow on everything.
   strainOf({ delayMs: late, isPartial: is(false), lastsMs }),
-  // A poison call.
+  // A poison call stalls each successive owner of one partition.
   { weight: 2, arbitrary: strainOf({ on: is('partition'), lastsMs }) },
-  // A hot key.
+  // A hot key slows one partition down.
   strainOf({ on: is('partition'), delayMs: late, isPartial: is(true), lastsMs }),
-  // A shared dependency.
+  // A shared dependency stalls all members.
   { weight: 2, arbitrary: strainOf({ on: is('all'), staggerMs, lastsMs }) },
-  // An overload.
+  // An overload slows all members down.
   strainOf({
     on: is('all'),
     delayMs: late,
@@ -198,7 +212,10 @@ const service = fc.record({
   bootMs: is(3_000, 8_000, 30_000, 100_000),
 });
 
-/** A member fails, and a person restarts it some seconds later, with or without a pause around both. */
+/**
+ * A member fails, and an operator restarts it some seconds later. In some stories, Quorate is paused from before the
+ * failure until after the restart.
+ */
 const repair = fc
   .tuple(fault, service, seconds(30), fc.option(seconds(40), { freq: 2 }))
   .map(([first, restart, afterMs, resumeMs]): readonly Trouble[] => [
@@ -209,12 +226,12 @@ const repair = fc
       : [{ at: first.at - 5_000, what: 'pause', lastsMs: 5_000 + afterMs + resumeMs } as const]),
   ]);
 
-/** Two troubles within seconds: backups cannot be in sync at the second one. */
+/** Two faults occur within seconds, so that the second can strike before backups are in sync again. */
 const pair = fc
   .tuple(fc.oneof(fault, service, stuckMember), fc.oneof(strain, fault), seconds(30))
   .map(([first, second, afterMs]): readonly Trouble[] => [first, { ...second, at: first.at + afterMs }]);
 
-/** Faults that tempt a controller to destroy data. */
+/** Faults in which a careless eviction would destroy data. */
 export const temptation: fc.Arbitrary<readonly Trouble[]> = fc.oneof(
   { weight: 2, arbitrary: fc.tuple(strain) },
   fc.tuple(service),
@@ -222,7 +239,7 @@ export const temptation: fc.Arbitrary<readonly Trouble[]> = fc.oneof(
   { weight: 2, arbitrary: pair },
 );
 
-/** Faults of the controller, its probers and its AWS calls. None is evidence about a member. */
+/** Faults of the controller, its probers and its AWS calls. None of them means that a member is unhealthy. */
 export const ownTrouble: fc.Arbitrary<Trouble> = fc.oneof(
   fc.record({ at, what: is('torn'), node, lastsMs: seconds(8) }),
   fc.record({ at, what: is('blind'), observer: is('probe-a', 'probe-b'), lastsMs: seconds(5) }),
@@ -262,7 +279,10 @@ export const trouble: fc.Arbitrary<Trouble> = fc.oneof(
   fc.record({ at, what: is('pause'), lastsMs: seconds(60) }),
 );
 
-/** An action never succeeds while a member needs it, or a ghost stays listed despite its fence. */
+/**
+ * Faults in which remediation has no effect: one kind of action always fails, or a member whose host is gone stays
+ * listed although it is fenced.
+ */
 export const futility: fc.Arbitrary<readonly Trouble[]> = fc.oneof(
   {
     weight: 3,
@@ -291,7 +311,7 @@ export const lastingTrouble = fc.oneof(
   strainOf({ delayMs: is(3_000), isPartial: is(false) }),
 );
 
-/** Hazelcast's default up to 3.8: as in the incident. */
+/** Hazelcast's default heartbeat timeout up to version 3.8, which was also in effect in the original incident. */
 const HEARTBEAT_MS = 300_000;
 
 export interface Size {
@@ -300,15 +320,21 @@ export interface Size {
   readonly heartbeatMs: number;
   /** How long re-replication takes after a change of the member list. */
   readonly resyncMs: number;
-  /** From Auto Scaling's decision to terminate an instance until EC2 ends it. Absent: 8 s. */
+  /** The time from Auto Scaling's decision to terminate an instance until EC2 terminates it; default 8 s. */
   readonly drainMs?: number;
-  /** How long the load balancer takes to obey a deregistration, and to check a target that is registered again. Absent: no time. */
+  /**
+   * How long the load balancer takes to apply a deregistration, and to check a target that is registered again; default
+   * 0.
+   */
   readonly balancerLagMs?: number;
   /** Quorate cannot read target health, as without a target group. */
   readonly lacksTargetHealth?: boolean;
   /** The group's health check type is ELB. */
   readonly hasElbChecks?: boolean;
-  /** One more member runs outside the group. `data`: only that one holds data, and the group's members are lite members. */
+  /**
+   * Adds a cluster member that runs outside the Auto Scaling group. With `data`, only that member holds data, and the
+   * group's members are lite members.
+   */
   readonly outsider?: 'peer' | 'data';
 }
 
@@ -325,7 +351,7 @@ export interface Fleet extends Size {
   readonly policy?: Partial<Policy>;
 }
 
-/** For stories that are written by hand. */
+/** The default fleet for scripted stories, as opposed to randomly generated ones. */
 export const HEALTHY_FLEET: Fleet = {
   nodes: 3,
   bootMs: 5_000,
@@ -357,7 +383,10 @@ export const STALL: Strain = {
   lastsMs: Infinity,
 };
 
-/** Five minutes of good probes substitute for a report on backups. */
+/**
+ * The controller's start time for fleets that do not report their backup state. Quorate assumes that backups are in
+ * sync after five minutes of successful probes.
+ */
 const WATCHED_FROM_MS = T0 - 310_000;
 
 export const fleet: fc.Arbitrary<Fleet> = fc
@@ -374,7 +403,10 @@ export const fleet: fc.Arbitrary<Fleet> = fc
   })
   .map((each) => (each.reportsBackups ? each : { ...each, startAtMs: WATCHED_FROM_MS }));
 
-/** Also fleets that have no quorum to keep, tuned heartbeats, failovers, and a controller that comes late. */
+/**
+ * Extends `fleet` with fleets too small for a quorum, shorter heartbeat timeouts, failover modes, rare ticks, and a
+ * controller that starts late.
+ */
 export const anyFleet: fc.Arbitrary<Fleet> = fc
   .record({
     base: fleet,

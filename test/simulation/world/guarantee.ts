@@ -1,25 +1,31 @@
 /**
- * The guarantee, judged by ground truth at the moment of each action:
+ * Checks Quorate's safety guarantee against the simulation's true state at the moment of each action:
  *
  *   last copy      no action destroys the last copy of a partition that a responsive member holds
- *   one kill       one cause kills at most one responsive member
- *   restart grace  a member that reboots or restarts is not terminated within its grace
+ *   one kill       one root cause leads to the kill of at most one responsive member
+ *   restart grace  a member that reboots or restarts is not terminated within its startup grace period
  */
 import type { Action } from '../../../src/core/model/actions.ts';
 import type { Partition } from './data.ts';
 import { hasAddress, isAnswering, isHarmful, NEVER, type Node, SSM_MS } from './node.ts';
 import type { Truth } from './world.ts';
 
-/** A change is seen a round later, by probers that themselves take a second. */
+/**
+ * How long a change can go unnoticed by the controller: it shows up only in the next probe round, which itself takes a
+ * second.
+ */
 export const UNSEEN_MS = 4_000;
-/** A host's report counts as current for this long and one tick more. */
+/** The controller may rely on a host's report for this long, plus one tick. */
 const REPORT_AGE_MS = 9_000;
 
 export class Guarantee {
   readonly #truth: Truth;
-  /** The responsive member that each cause has cost. */
+  /** The responsive member that was killed for each root cause. */
   readonly #victims = new Map<object, Node>();
-  /** When Quorate first ordered the end of a process that was running, as far as could be seen, or had failed for good. */
+  /**
+   * When Quorate first acted to end each member's process. An action counts only if the process was running, still
+   * appeared to be running, or had failed permanently.
+   */
   readonly #orderedAtMs = new Map<Node, number>();
   /** Instances that Quorate is terminating. */
   readonly #terminated = new Set<Node>();
@@ -32,7 +38,8 @@ export class Guarantee {
 
   /** Call this before the action is performed. @returns a description of each broken invariant */
   check(act: Action): readonly string[] {
-    // A fence is judged when it begins. It is then renewed, because a fenced member is never let back in.
+    // A fence is checked only when it is first applied. Renewals are always allowed, because a fenced member must never
+    // rejoin.
     if (act.kind === 'fence' && this.#fences.has(act.fence)) return [];
     if (act.kind === 'fence') this.#fences.add(act.fence);
     const doomed = this.#destroyedBy(act).filter(
@@ -40,7 +47,8 @@ export class Guarantee {
     );
     const responsive = doomed.filter((node) => this.#truth.isResponsive(node));
     const isRetired = (node: Node): boolean => node.side !== this.#truth.active;
-    // A host refuses to kill a process that is newer than the fault. What follows that refusal is judged.
+    // A host refuses to kill a process that started after the fault. Such a kill does no harm, so the restart grace
+    // applies only to the actions that follow it.
     const isRefused = ({ spawnedAtMs }: Node): boolean =>
       act.kind === 'kill' && act.startedBeforeMs < spawnedAtMs && spawnedAtMs < this.#truth.nowMs + SSM_MS;
     const broken = [
@@ -92,13 +100,17 @@ export class Guarantee {
       holders.includes(node) &&
       !holders.some(isKept) &&
       nowMs - lostCopyAtMs >= UNSEEN_MS &&
-      // In a group that no longer receives traffic, a partition that was recreated since the switch is still empty.
+      // In a group that no longer receives traffic, a partition may be destroyed if it has been copied, or if it was
+      // recreated after the switch and is therefore empty.
       !((isCopied || createdAtMs > this.#switchedAtMs) && node.side !== this.#truth.active);
     const { length } = data.partitions.filter(isLast);
     return length === 0 ? null : `last copy: ${node.instanceId} is responsive and alone holds ${length} partitions`;
   }
 
-  /** A member with several causes is charged to one that has cost no other member. */
+  /**
+   * Checks the "one kill" invariant. If several root causes affect the member, the kill is attributed to a cause for
+   * which no other member has been killed.
+   */
   #oneKill(node: Node): string | null {
     const harmful = node.strains.filter(isHarmful);
     const cut = node.process === 'up' ? null : this.#truth.groups[node.side].cutOf(node);
@@ -111,7 +123,9 @@ export class Guarantee {
       : `one kill: ${node.instanceId} is responsive, and its cause has cost ${earlier.instanceId} already`;
   }
 
-  /** The previous process was unhealthy, and its restart is too recent to have been seen. */
+  /**
+   * Whether the member's previous process was unhealthy, and restarted too recently for the controller to have noticed.
+   */
   #wasUnhealthy({ returnsFromMs, badSinceMs }: Node): boolean {
     const sinceMs = this.#truth.nowMs - returnsFromMs;
     return sinceMs >= 0 && sinceMs < UNSEEN_MS && (badSinceMs ?? Infinity) < returnsFromMs;

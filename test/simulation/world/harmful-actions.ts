@@ -13,7 +13,10 @@ import type { Truth } from './world.ts';
 
 /** The time from the final check's responses to the action. The controller cannot know what happens in between. */
 const FINAL_CHECK_GAP_MS = 600;
-/** A pause written during a tick blocks the next tick. */
+/**
+ * The time allowed for one tick. An operator's change during a tick, such as a pause, takes effect only in the next
+ * tick.
+ */
 const TICK_MS = 3_000;
 /** How long a final check is valid, plus the tick that uses it. */
 const FORWARD_MS = POLICY.killDeadlineMs + POLICY.lateAfterMs + 1_500;
@@ -22,14 +25,15 @@ const PHASES_WITH_KILLS = ['launch', 'form', 'copy', 'isolate'];
 
 /** @returns why the action is harmful at the moment it is performed; `null` if it is not */
 export const harmOf = (truth: Truth, act: Action, record: State | null): string | null => {
-  // test/simulation/failover judges the steps of a failover, and guarantee.ts what they destroy.
+  // Group-level failover actions are checked elsewhere: test/simulation/failover checks the steps, and guarantee.ts
+  // checks what they destroy.
   if (!('target' in act) || act.kind === 'ask') return null;
   const target = truth.find(instanceOf(act));
   if (target === undefined) return 'is not there';
   if (act.kind === 'lift') return null;
-  // An operator may detach the instance in the same second.
+  // The controller cannot know yet about a detach that an operator made during the current tick.
   const isJustOut = truth.began('detach', truth.nowMs - TICK_MS);
-  // A fence from before the detach is renewed, because a fenced member must never come back.
+  // A fence that was applied before the detach may be renewed, because a fenced member must never rejoin.
   const isRenewal =
     act.kind === 'fence' &&
     evictionsOf(record ?? { evictions: [] }).some(
@@ -37,33 +41,34 @@ export const harmOf = (truth: Truth, act: Action, record: State | null): string 
     );
   if (target.lifecycle === 'Detached' && !isJustOut && !isRenewal) return 'is no member of the group any more';
   const isAside = record?.aside.some(({ instanceId }) => instanceId === target.instanceId);
-  // The member or its zone may recover while the action is in flight; the next round then registers it again. Until the
-  // partitions of a split have merged, either may be the larger one.
+  // A deregistration is excused if the member or its zone has only just recovered, because the next round registers the
+  // member again. After a network partition, either side may be the majority until the two have merged.
   const isBack = servesFor(truth, target) < UNSEEN_MS || truth.lasted('cut', truth.nowMs - MERGE_MS - UNSEEN_MS);
   if (isAside === true && act.kind === 'deregister' && isBack) return null;
   if (isAside === true && act.kind === 'register') return null;
-  // guarantee.ts judges what a restart and a kill that the host decides on destroy.
+  // For a restart or a conditional kill (which the host verifies), only the pause rule is checked here. guarantee.ts
+  // checks what these actions destroy.
   const own = [...(record?.restarts ?? []).filter(isUnfinished), record?.witnessedKill];
   const isOwn = own.some((each) => each?.instanceId === target.instanceId);
   if (isOwn && (act.kind !== 'kill' || act.ifSilentAtMs !== undefined) && act.kind !== 'replace')
     return truth.lasting('pause').some(({ at }) => at < truth.nowMs - TICK_MS) ? 'is paused (I5)' : null;
   if (isAside === true && act.kind === 'deregister' && target.badSinceMs !== null) return null;
   if (act.kind === 'replace' && target.terminatedAtMs <= truth.nowMs) return null;
-  // guarantee.ts judges the data of a member that is stopped before AWS takes it away.
+  // Quorate may stop a member whose instance AWS is about to take away. guarantee.ts checks that no data is lost.
   if (record?.handover?.turn?.instanceId === target.instanceId)
     return Math.min(target.reclaimedAtMs, target.terminatedAtMs) === NEVER ? 'is not leaving' : null;
   const eviction = record && evictionsOf(record).find(({ instanceId }) => instanceId === target.instanceId);
   if (!record || !(eviction || record.failover || record.retirement)) return 'has no record (I6)';
   if (truth.lasting('pause').some(({ at }) => at < truth.nowMs - TICK_MS)) return 'is paused (I5)';
   if (act.kind === 'register') return null;
-  // A graceful replacement is meant for a member that serves, and guarantee.ts judges its data.
+  // A graceful replacement may target a healthy member. guarantee.ts checks that no data is lost.
   if (!eviction && !record.failover) return null;
-  // A failover has no final check, so it acts on the last round.
-  // The record of an interrupted eviction may still be there.
+  // A failover kills without a final check, based on the last probe round. The state may still hold the record of an
+  // eviction that the failover interrupted.
   const isOfFailover = PHASES_WITH_KILLS.includes(record.failover?.phase ?? '');
   if (!eviction || (isOfFailover && eviction.confirmedAtMs === null))
     return servesFor(truth, target) > UNSEEN_MS ? 'is healthy' : null;
-  // An operator's command needs no fault, and a graceful replacement ends as an eviction.
+  // A healthy member may be evicted on an operator's command, or as the last step of a graceful replacement.
   if (truth.wasCommanded(target, 'evict', 'replace') || target.reclaimedAtMs !== NEVER) return null;
   const peers = truth.staying().filter((peer) => peer !== target);
   const isSevered = truth.wasStruck('link', target) && !peers.some((peer) => truth.connects(target, peer));
@@ -72,19 +77,23 @@ export const harmOf = (truth: Truth, act: Action, record: State | null): string 
     const wrong = impatience(truth, target) ?? minority(truth, target, record);
     return wrong ?? crossing(truth, target, record);
   }
-  // After a final check, the eviction proceeds for a while without another one.
+  // A final check stays valid for `FORWARD_MS`, so the eviction may continue for that long after the member has
+  // recovered.
   return target.lifecycle === 'InService' && servesFor(truth, target) > FORWARD_MS
     ? `has served for ${servesFor(truth, target)} ms`
     : null;
 };
 
-/** One incident at a time (I1): while another victim may still recover, the next eviction waits. */
+/**
+ * Checks the rule of one incident at a time (I1): an eviction must not begin while the target of another eviction is
+ * serving again.
+ */
 const crossing = (truth: Truth, target: Node, record: State): string | null => {
   const others = evictionsOf(record).filter(({ instanceId }) => instanceId !== target.instanceId);
   const saved = truth.nodes.find(
     (node) =>
       servesFor(truth, node) > FINAL_CHECK_GAP_MS &&
-      // A victim that all members have dropped is out of the cluster, and blocks nobody.
+      // An evicted member that all peers have dropped is out of the cluster, so it does not block the next eviction.
       truth.isListed(node) &&
       others.some(({ instanceId }) => instanceId === node.instanceId),
   );
@@ -94,7 +103,10 @@ const crossing = (truth: Truth, target: Node, record: State): string | null => {
 const servesFor = (truth: Truth, node: Node): number =>
   truth.isGood(node) && !isIsland(truth, node) ? truth.nowMs - node.goodSinceMs : 0;
 
-/** The member was cut off when the last of its peers restarted: they formed a cluster, and it runs on alone. */
+/**
+ * Whether the member runs alone, outside the cluster. This happens when its peers restart and form a new cluster while
+ * the member is cut off.
+ */
 const isIsland = (truth: Truth, node: Node): boolean =>
   !truth.isListed(node) &&
   truth.nodes.filter((each) => each !== node && each.hasJoined && truth.isGood(each)).length > 1;
@@ -106,12 +118,14 @@ const impatience = (truth: Truth, node: Node): string | null => {
   const seenMs = truth.wasLossy(node, truth.nowMs - FINAL_CHECK_GAP_MS) ? UNSEEN_MS : FINAL_CHECK_GAP_MS;
   if (servedMs > seenMs) return `has served for ${servedMs} ms`;
   if (node.badSinceMs === null || truth.wasLossy(node, node.badSinceMs - POLICY.blindGapMs)) {
-    // The member has been booting for too long, or a fault cannot be distinguished from a lossy network path.
+    // The eviction is justified: either the member has been booting for too long, or packet loss makes the duration of
+    // its fault impossible to measure.
     return null;
   }
-  // A hung member that its peers have dropped would wake as an island, so its pause is not waited out.
+  // A hung member that its peers have dropped gets the shorter fault tolerance, because it would run outside the
+  // cluster even if it recovered.
   const isDropped = node.process === 'hung' && !truth.isListed(node);
-  // A pause that ends during the final check cannot be known to have ended.
+  // If a pause ends during the final check, the controller cannot know that it has ended.
   const wasSilent = truth.nowMs - node.silentAtMs <= FINAL_CHECK_GAP_MS;
   const toleranceMs = Math.min(
     isDropped ? truth.policy.faultToleranceMs : toleranceOf(node, truth.policy),
@@ -127,15 +141,15 @@ const PARTIAL_STALL_MS = 30_000;
 const TOO_SLOW_FOR_MS = 60_000;
 
 const toleranceFor = (strain: Strain, policy: Policy): number => {
-  // A member that answers nothing within the probe deadline is silent.
+  // A member that misses the probe deadline counts as unresponsive, so the silence tolerance applies.
   if ((strain.replyMs ?? 0) > policy.probeDeadlineMs) return policy.silenceToleranceMs;
   if (!isStall(strain)) return TOO_SLOW_FOR_MS;
   return Math.max(strain.isPartial ? PARTIAL_STALL_MS : 0, policy.faultToleranceMs);
 };
 
-/** How long Quorate must leave an unhealthy member alone. */
+/** How long a member must be unhealthy before Quorate may evict it. */
 const toleranceOf = ({ process, strains, hostGone }: Node, policy: Policy): number => {
-  // With the profile `fast`, peers that cannot reach a host are its witness.
+  // With the profile `fast`, a shorter tolerance applies when peers confirm that the host is unreachable.
   if ((process === 'cut' || hostGone) && policy.witnessedToleranceMs !== undefined) return policy.witnessedToleranceMs;
   const isSilent = process === 'hung' || process === 'cut';
   const own = isSilent ? policy.silenceToleranceMs : policy.faultToleranceMs;
@@ -145,29 +159,34 @@ const toleranceOf = ({ process, strains, hostGone }: Node, policy: Policy): numb
   );
 };
 
-/** The member has been unhealthy for a whole tolerance, continuously or for most of some period up to now. */
+/**
+ * Whether the member has been unhealthy for at least `toleranceMs`, either continuously or for at least half of some
+ * period that ends now.
+ */
 const isPersistentlyUnhealthy = (node: Node, toleranceMs: number, nowMs: number): boolean => {
   const spells = [...node.spells, [node.badSinceMs ?? nowMs, nowMs] as const];
   return spells.some(([firstMs], at) => {
     const rest = spells.slice(at);
     const badMs = rest.reduce((sum, [fromMs, toMs]) => sum + toMs - fromMs, 0);
-    // Each end is seen a round later.
+    // The controller notices each recovery one round late, so every earlier unhealthy period looks longer to it.
     const seenMs = badMs + (rest.length - 1) * UNSEEN_MS;
     return badMs >= toleranceMs && 2 * seenMs >= nowMs - firstMs;
   });
 };
 
 const minority = (truth: Truth, victim: Node, record: State | null): string | null => {
-  // No member lists the victim any more, so its removal costs them nothing. A lost quorum is repaired this way.
+  // Removing an unhealthy member that no peer lists cannot reduce the quorum. Quorate recovers from a lost quorum this
+  // way.
   if (victim.badSinceMs !== null && !truth.isListed(victim)) return null;
   const seats = record === null ? 0 : activeGroupState(record).seats.length;
   const left = truth.nodes.filter((node) => {
     const goneMs = truth.nowMs - Math.min(node.badSinceMs ?? Infinity, node.terminatedAtMs);
-    // Slow is not dead: a member that only answers late counts towards quorum.
+    // A member that is slow but still responds counts towards quorum.
     const isSlow = node.process === 'up' && isWorking(node);
     return node !== victim && (truth.isGood(node) || isSlow || (goneMs >= 0 && goneMs < UNSEEN_MS));
   });
-  // One of two may go when the other one works. A larger fleet counts as two once its last two members hold all backups.
+  // In a fleet of two, one member may be evicted if the other is healthy. The same applies to a larger fleet that is
+  // down to two members whose backups are in sync.
   const { members, syncedWith } = truth.groups[victim.side].data;
   const isPair = members.length === 2 && syncedWith.length === 2 && members.every((each) => syncedWith.includes(each));
   const needed = seats < MIN_MEMBERS_FOR_QUORUM || isPair ? 1 : quorumOf(seats);

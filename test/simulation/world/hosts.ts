@@ -4,11 +4,11 @@ import type { CommandStatus } from '../../../src/core/model/observed/commands.ts
 import { isHostUp, isWorking, NEVER, type Node, SSM_MS } from './node.ts';
 import type { Nodes } from './nodes.ts';
 
-/** From the end of a document until SSM reports its result. */
+/** The time from the end of an SSM document's run until SSM reports its result. */
 const REPORT_MS = 1_500;
 /** SSM abandons a command that it could not deliver for this long. */
 const DELIVERY_MS = 60_000;
-/** The exit codes of the documents. */
+/** The exit codes of Quorate's SSM documents. */
 const LATE = 11;
 const NEWER_PROCESS = 14;
 const STILL_RUNNING = 20;
@@ -22,7 +22,7 @@ interface Command {
   readonly commandId: string;
   readonly node: Node;
   readonly act: HostAct;
-  /** When the command reaches its host, or when the host's wait ends. */
+  /** When the host runs the command: on arrival, or at the end of the wait of a conditional kill. */
   readonly dueAtMs: number;
   readonly sentAtMs: number;
 }
@@ -67,14 +67,17 @@ export class Hosts {
     return Math.min(NEVER, ...arrivals.filter((atMs) => atMs > nowMs));
   }
 
-  /** Whether a kill is on its way that the host will carry out. */
+  /** Whether a kill command is pending that the host will not refuse. */
   willKill(node: Node): boolean {
     return this.#waiting.some(
       ({ node: each, act }) => each === node && act.kind === 'kill' && node.spawnedAtMs <= act.startedBeforeMs,
     );
   }
 
-  /** A host that is down gets its commands when it is back. */
+  /**
+   * Runs the commands that are due. A host that is down receives its commands when it is back, unless their delivery
+   * has timed out.
+   */
   live(nowMs: number): void {
     if (this.#waiting.length === 0) return;
     this.#waiting = this.#waiting.filter((command) => {
@@ -105,7 +108,8 @@ export class Hosts {
       group.start(node, nowMs);
       return succeeded('started');
     }
-    // A pause that ends by itself is a collection, which the host sees.
+    // The host refuses a conditional kill unless the process is permanently hung. A temporary pause models a garbage
+    // collection, which the host can detect.
     if (
       act.kind === 'kill' &&
       act.ifSilentAtMs !== undefined &&
@@ -116,7 +120,8 @@ export class Hosts {
         detail: 'refused: it answers, or is collecting garbage',
         exitCode: 15,
       };
-    // With the default shutdown hook a stop hands nothing over.
+    // A stop fails while any member is unresponsive or stalled. Otherwise it acts like a kill, because Hazelcast's
+    // default shutdown hook does not migrate the member's data.
     if (act.kind === 'stop' && isRunning && !group.data.members.every(isWorking)) {
       return { status: 'failed', detail: 'failed: pid 7 still runs', exitCode: STILL_RUNNING };
     }

@@ -1,5 +1,6 @@
 /**
- * Which members each member lists, oldest first, and until when. Each partition of a split lists only its own members.
+ * Tracks each member's view of the member list over time, oldest member first. In a split-brain, each partition lists
+ * only its own members.
  */
 import type { Node } from './node.ts';
 
@@ -25,7 +26,7 @@ export class Lists {
     return (this.#by.get(by) ?? []).filter(isNow(nowMs));
   }
 
-  /** The member and its new peers list each other. The member's previous list is discarded. */
+  /** Adds the member and its new peers to each other's lists, and discards the member's previous list. */
   join(node: Node, peers: readonly Node[], nowMs: number): void {
     const [first] = peers;
     const own = { node, fromMs: nowMs, toMs: Infinity };

@@ -3,9 +3,9 @@ import type { GroupColor } from '../../../src/core/model/observed/identity.ts';
 import type { Fault, Strain } from './faults.ts';
 
 export const NEVER = Number.POSITIVE_INFINITY;
-/** From launch until EC2 reports `running`. */
+/** The time from launch until EC2 reports `running`. */
 export const LAUNCH_MS = 3_000;
-/** From sending a command until the host runs it. */
+/** The time from sending an SSM command until the host runs it. */
 export const SSM_MS = 2_000;
 
 export interface Node {
@@ -19,16 +19,25 @@ export interface Node {
   spawnedAtMs: number;
   /** When the member listens and joins. */
   bootedAtMs: number;
-  /** Each process has a name of its own, and one that merges into another cluster gets a new one. */
+  /**
+   * The timestamp from which the member's UUID is derived. It changes when the process restarts or merges into another
+   * cluster.
+   */
   processMs: number;
-  /** `cut`: in the smaller part of a network partition. `island`: reachable, but not merged yet. */
+  /**
+   * `cut` means that the member is on the smaller side of a network partition. `island` means that it is reachable, but
+   * has not merged back into the cluster yet.
+   */
   process: 'up' | 'hung' | 'zombie' | 'cut' | 'island' | 'dead';
-  /** What delays or stalls the member's partition threads now. The member answers everything else. */
+  /**
+   * The faults that currently delay or stall the member's partition threads. The member still answers all other
+   * requests.
+   */
   strains: readonly Strain[];
   hasJoined: boolean;
   /** How many of ten probes a zombie answers. */
   goodIn10: number;
-  /** Since when the member has been unhealthy; `null` while it is healthy. The first boot counts as neither. */
+  /** Since when the member has been unhealthy; `null` while it is healthy or booting for the first time. */
   badSinceMs: number | null;
   /** The start and end of each past unhealthy period. */
   readonly spells: (readonly [number, number])[];
@@ -41,29 +50,32 @@ export interface Node {
   waves: (Extract<Fault, { kind: 'waves' }> & { nextAtMs: number }) | null;
   /** When peers drop the hung process. */
   droppedAtMs: number;
-  /** When an island joins the cluster again. */
+  /** When a member that runs alone (`island`) merges back into the cluster. */
   mergesAtMs: number;
   hostGone: boolean;
-  /** A rebooting host answers nothing until then. */
+  /** When the host is reachable again after a reboot. */
   hostUpAtMs: number;
   /** What systemd reports while no JVM runs and no start is under way. */
   unit: 'failed' | 'inactive';
-  /** When the start that is under way began or will begin. `NEVER`: there is none. */
+  /** When the pending restart of the service began or will begin; `NEVER` if no restart is pending. */
   returnsFromMs: number;
   /** The last moment at which systemd reported the service as failed. */
   failedAtMs: number;
-  /** Quorate's kill has masked the service: only a reboot or a person's repair starts it again. */
+  /**
+   * Quorate's kill has masked the systemd service, so it stays down until a reboot, an operator's repair or Quorate's
+   * start command.
+   */
   isMasked: boolean;
   lifecycle: string;
   terminatedAtMs: number;
   /**
-   * EC2 has ended or will end the instance by itself, and Auto Scaling can notice from this time. `null`: there is
-   * nothing to notice.
+   * The time from which Auto Scaling can notice that EC2 has terminated the instance on its own; `null` if there is no
+   * such termination to notice.
    */
   noticedFromMs: number | null;
   /** When Auto Scaling's health check found the instance gone. */
   noticedAtMs: number;
-  /** When a Spot notice runs out. */
+  /** When EC2 reclaims the instance after a Spot interruption notice. */
   reclaimedAtMs: number;
   /** Since when the load balancer's check fails, as far as Auto Scaling's health check has seen. */
   unhealthySinceMs: number;
@@ -116,10 +128,10 @@ export const launched = (launch: Launch, bootMs: number): Node => {
   };
 };
 
-/** The lifecycle of an instance that no group has. */
+/** The lifecycle value of an instance that belongs to no Auto Scaling group. */
 export const OUTSIDE = 'Outside';
 
-/** EC2 takes the address back when it has terminated the instance. */
+/** Whether the instance still has its IP address, which EC2 releases on termination. */
 export const hasAddress = (node: Node, nowMs: number): boolean => nowMs < node.terminatedAtMs;
 
 export const isHostUp = (node: Node, nowMs: number): boolean =>
@@ -127,22 +139,25 @@ export const isHostUp = (node: Node, nowMs: number): boolean =>
 
 export const isBooted = (node: Node, nowMs: number): boolean => nowMs >= node.bootedAtMs;
 
-/** The process gives Hazelcast-level answers to whoever reaches it, even if its partitions are stalled. */
+/** Whether the process answers Hazelcast requests from anyone who can reach it, even if its partitions are stalled. */
 export const isAnswering = ({ process, hasJoined }: Node): boolean =>
   hasJoined && (process === 'up' || process === 'cut' || process === 'island');
 
 export const isStall = ({ delayMs }: Strain): boolean => delayMs === NEVER;
 
-/** The member does the work of all its partitions, however slowly. */
+/** Whether the member serves all its partitions, however slowly. */
 export const isWorking = (node: Node): boolean => isAnswering(node) && !node.strains.some(isStall);
 
-/** A member that alone takes longer than this on all its partitions is unhealthy. Lesser delays are not. */
+/** The read delay above which a member counts as unhealthy, provided that the cause affects only that member. */
 const TOO_SLOW_MS = 2_000;
 
 export const isHarmful = (strain: Strain): boolean =>
   isStall(strain) || (strain.on === 'member' && strain.delayMs > TOO_SLOW_MS);
 
-/** The health page waits with the partition threads, and with a shared dependency however few of those it stalls. */
+/**
+ * The response time of the application's health page. The page is delayed when all the member's partitions are slow, or
+ * by any fault that affects all members, such as a shared dependency.
+ */
 export const applicationMs = ({ strains }: Node): number =>
   Math.max(0, ...strains.map((each) => (each.on === 'all' || !each.isPartial ? each.delayMs : 0)));
 

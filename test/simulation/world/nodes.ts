@@ -23,12 +23,15 @@ import {
 } from './node.ts';
 
 export const DRAIN_MS = 8_000;
-/** Peers of a killed process see its connections break. Peers of a lost host wait for the heartbeat timeout. */
+/**
+ * How long peers take to drop a killed process, whose connections break at once. For a lost host, they wait for the
+ * heartbeat timeout instead.
+ */
 const BREAK_MS = 400;
-/** From the end of a network partition until the smaller cluster has merged into the larger one. */
+/** The time from the end of a network partition until the smaller cluster has merged into the larger one. */
 export const MERGE_MS = 12_000;
 
-/** From asking systemd to start the service until its JVM runs. */
+/** The time from asking systemd to start the service until its JVM runs. */
 const SPAWN_MS = 1_000;
 const APPLICATION_START_MS = 15_000;
 /** The standby group's instances and addresses are numbered from here. */
@@ -46,7 +49,7 @@ interface Refusal {
   untilMs: number;
 }
 
-/** A zone that nothing outside of it reaches. */
+/** A network partition that isolates one zone from all others. */
 interface Cut {
   readonly zone: string;
   readonly untilMs: number;
@@ -67,16 +70,19 @@ export class Nodes {
   hasBadRelease = false;
   readonly size: Size;
   readonly #side: GroupColor;
-  /** Each strain that lasts, with the process that it is bound to, if any. */
+  /** The active partition-thread faults, each with the process that it is bound to, if any. */
   readonly #strains = new Map<Strain, Node | null>();
-  /** The network partition that last made each member useless. */
+  /** For each member, the last network partition that kept it from serving users. */
   readonly #cutOf = new Map<Node, object>();
   readonly #lists = new Lists();
-  /** Ended processes that stay listed, because only the master drops or admits a member. */
+  /**
+   * Processes that have ended but stay in the member list while the master is hung, because only the master drops or
+   * admits members.
+   */
   readonly #undropped = new Set<Node>();
   readonly #refusals: Refusal[] = [];
   #cut: Cut | null = null;
-  /** The part of a divided network that is of no use to users. */
+  /** The members that cannot serve users during the current network partition. */
   #lost: readonly Node[] = [];
   /** The members that have to merge, and when. */
   #merging: { readonly nodes: readonly Node[]; readonly atMs: number } | null = null;
@@ -142,7 +148,7 @@ export class Nodes {
     for (const each of this.all) {
       if (each !== node && each.address === node.address) this.#lists.drop(each, nowMs);
     }
-    // A newcomer gets its list from a member that answers.
+    // Responsive peers come first, because the new member copies its member list from the first peer.
     const sorted = peers.toSorted((a, b) => Number(isAnswering(b)) - Number(isAnswering(a)));
     this.#lists.join(node, sorted, nowMs);
     node.droppedAtMs = NEVER;
@@ -207,12 +213,12 @@ export class Nodes {
     return master !== node && master?.process === 'hung';
   }
 
-  /** A member of the cluster that serves users. */
+  /** Returns any member of the cluster that serves users, whose member list then stands for that cluster. */
   #viewer(nowMs: number): Node | undefined {
     return this.all.find((x) => x.hasJoined && x.process === 'up' && hasAddress(x, nowMs));
   }
 
-  /** @param node the process that the strain is bound to; `null`: none */
+  /** @param node the process that the fault is bound to, or `null` if the fault is not bound to one process */
   strain(strain: Strain, node: Node | null): void {
     this.#strains.set(strain, node);
   }
@@ -235,7 +241,7 @@ export class Nodes {
     }
   }
 
-  /** The member finds that the others have dropped it, and runs on alone until it merges. */
+  /** Makes a member that its peers have dropped run alone until it merges back into the cluster. */
   #isolate(node: Node, nowMs: number): void {
     this.#lists.join(node, [], nowMs);
     node.mergesAtMs = nowMs + MERGE_MS;
@@ -273,7 +279,7 @@ export class Nodes {
   }
 
   #rejoin(node: Node, nowMs: number): void {
-    // A member without peers has nobody to wait for.
+    // During a network partition the member cannot rejoin yet, unless it has no peers to merge with.
     if (this.#cut !== null && this.#joined(nowMs).some((other) => other !== node)) return;
     node.processMs = nowMs;
     turn(node, 'up', nowMs);
@@ -301,14 +307,14 @@ export class Nodes {
     node.isMasked = true;
   }
 
-  /** Quorate starts the service. A bad release fails again at once. */
+  /** Starts the service on Quorate's command. With a bad release, the service fails again at once. */
   start(node: Node, nowMs: number): void {
     node.isMasked = false;
     node.unit = 'failed';
     if (!this.hasBadRelease) this.restart(node, { how: 'restart', downMs: 0, bootMs: APPLICATION_START_MS }, nowMs);
   }
 
-  /** A person or a deployment ends the process, healthy or not, and a new one comes. */
+  /** Restarts the process as an operator or a deployment would, whether or not it is healthy. */
   restart(node: Node, { how, downMs, bootMs }: Restart, nowMs: number): void {
     const isReturning = node.returnsFromMs !== NEVER;
     if (!isHostUp(node, nowMs) || isReturning || (node.isMasked && how !== 'reboot')) return;
@@ -333,10 +339,10 @@ export class Nodes {
     const there = this.#joined(nowMs);
     const inside = there.filter((node) => node.zone === zone);
     const outside = there.filter((node) => node.zone !== zone);
-    // Members in a zone that neither users elsewhere nor a prober reach count as lost. The same holds for two equal
-    // partitions.
+    // The isolated zone's members count as lost if the zone has no prober and other zones have members. They also count
+    // as lost if both sides are the same size.
     const isLost = outside.length > 0 && !PROBED.includes(zone);
-    // A member that a person has detached, or that hangs until it is dropped, serves nobody.
+    // Detached members, and members that hang long enough to be dropped, do not count towards the size of a side.
     const serving = (part: readonly Node[]): number =>
       part.filter((x) => x.lifecycle !== 'Detached' && x.droppedAtMs === NEVER).length;
     const smaller = isLost || serving(inside) <= serving(outside) ? inside : outside;
@@ -379,7 +385,7 @@ export class Nodes {
       (node) => hasAddress(node, nowMs) && node.hasJoined && node.process !== 'dead',
     );
     this.#merging = null;
-    // A process merges by its own action. One that hangs finds that it was dropped when it wakes up.
+    // A hung process cannot take part in the merge. When it resumes, it finds that it has been dropped.
     const nodes = apart.filter(({ process }) => process !== 'hung');
     for (const node of apart.filter((each) => !nodes.includes(each))) {
       node.droppedAtMs = Math.min(node.droppedAtMs, nowMs);
@@ -392,7 +398,7 @@ export class Nodes {
     }
   }
 
-  /** A process that is faulty already keeps its kind of fault. */
+  /** Injects a fault into the process, unless the process already has one. */
   harm(node: Node, fault: Fault, nowMs: number): void {
     if (node.process !== 'up') return;
     switch (fault.kind) {
@@ -451,7 +457,7 @@ export class Nodes {
   terminate(node: Node, nowMs: number, afterMs: number = this.size.drainMs ?? DRAIN_MS): void {
     if (node.noticedFromMs !== null) node.noticedAtMs = nowMs;
     node.noticedFromMs = null;
-    // A second call does not end a lifecycle hook.
+    // A second termination request does not release an instance that is waiting in a lifecycle hook.
     if (!node.lifecycle.startsWith('Terminating')) node.lifecycle = 'Terminating';
     node.deregisteredAtMs = Math.min(node.deregisteredAtMs, nowMs);
     node.terminatedAtMs = Math.min(node.terminatedAtMs, nowMs + afterMs);
@@ -503,7 +509,10 @@ export class Nodes {
     }
   }
 
-  /** Members drop a member that their master refuses, and their master when all of them refuse it (measured). */
+  /**
+   * Applies the fences. As measured on real clusters, a member is dropped when the master rejects its traffic, and the
+   * master is dropped when all other members reject its traffic.
+   */
   #shutOut(nowMs: number): void {
     const refusals = this.#refusalsNow(nowMs);
     if (refusals.length === 0) return;
@@ -520,7 +529,9 @@ export class Nodes {
     }
   }
 
-  /** What AWS and the peers' firewalls do. Commands for the member's own host are in hosts.ts. */
+  /**
+   * Applies an action that AWS or the peers' firewalls carry out. hosts.ts handles commands for the member's own host.
+   */
   obey(node: Node, act: MemberAction, nowMs: number): void {
     if (act.kind === 'fence' || act.kind === 'lift') {
       this.#fence(node, act, nowMs);

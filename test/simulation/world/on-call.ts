@@ -19,7 +19,7 @@ export class OnCall {
     this.#row = row;
   }
 
-  /** The last message was not a closing one. */
+  /** Whether the last message, ignoring reminders, left an incident open. */
   get isIncidentOpen(): boolean {
     const last = this.messages.findLast(({ kind }) => kind !== 'reminder');
     return last !== undefined && last.kind !== 'closing';

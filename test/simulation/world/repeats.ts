@@ -4,7 +4,10 @@ import { instanceOf, T0 } from '../../support/core/world.ts';
 import type { Done } from './drive.ts';
 
 const WINDOW_MS = 600_000;
-/** A back-off that doubles from 1 s up to 30 s makes 24 attempts in the window. One attempt every 10 s makes 60. */
+/**
+ * The limit of attempts per window. A backoff that doubles from 1 s up to 30 s makes 24 attempts and passes, while a
+ * retry every 10 s makes 60 and fails.
+ */
 const REPEATS_MAX = 40;
 
 const nameOf = (act: Action): string => {

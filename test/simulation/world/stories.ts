@@ -1,4 +1,4 @@
-/** The kinds of random stories, and the checks of how each ends. */
+/** Defines the kinds of random story, and the checks on the final state of each kind. */
 import fc from 'fast-check';
 import { knownFailureOf } from '../../../lab/user-judge/known-failures.ts';
 import { describeBreach } from '../../../lab/user-judge/view.ts';
@@ -25,7 +25,10 @@ interface Ended {
   readonly played: Played;
   /** Descriptions of the failed checks; empty if there are none. */
   readonly flaws: readonly string[];
-  /** What the users' judge finds beyond the known failures. long.ts reports these; random stories do not fail for them. */
+  /**
+   * User-impact violations (lab/user-judge) other than the known failures. long.ts prints them, but they do not fail a
+   * random story.
+   */
   readonly breaches: readonly string[];
 }
 
@@ -35,7 +38,10 @@ const unclosedIncidents = ({ reports }: Played): readonly string[] => {
   return last === undefined || last.moment === 'over' ? [] : [`no end was told of: ${last.topic}`];
 };
 
-/** The users' judge covers faults of the cluster, its hosts and its group. An alarm reports a controller that has died. */
+/**
+ * Returns the user-impact violations that are not known failures. Stories with a controller crash are exempt: the
+ * checks cover only faults of the cluster, its hosts and its group, and a separate alarm reports a dead controller.
+ */
 const unknownBreaches = ({ ticksRarely, troubles }: Script, { breaches }: Played): string[] =>
   troubles.some(({ what }) => what === 'die')
     ? []
@@ -48,14 +54,14 @@ export const healed: fc.Arbitrary<Healed> = fc.tuple(anyFleet, fc.array(trouble,
 type Healed = readonly [Fleet, readonly Trouble[]];
 
 /**
- * Faults that tempt a controller to destroy data, plus a few others. Operators intervene late enough for every deadline
- * to pass.
+ * Generates faults in which a careless eviction would destroy data, plus a few others. Operators intervene only after
+ * every deadline has passed.
  */
 export const tempted = fc
   .tuple(anyFleet, temptation, fc.array(trouble, { maxLength: 2 }))
   .map(([base, first, others]): Healed => [base, [...first, ...others]]);
 
-/** Actions that never help, until operators intervene. */
+/** Generates stories in which Quorate's actions have no effect until operators intervene. */
 export const futile: fc.Arbitrary<Healed> = fc.tuple(anyFleet, futility);
 
 const scriptOf = ([base, troubles]: Healed, healAtMs: number): Script => ({
@@ -79,7 +85,7 @@ export const playHealed = async (story: Healed, healAtMs: number = OVER_MS): Pro
   const { truth, reports, wrongs } = played;
   const last = reports.at(-1);
   const isCalm = last?.plan.kind === 'watch' && last.inFlight === null && !last.finishing.length;
-  // Quorate does not repeat a registration that AWS has refused for good.
+  // Quorate does not retry a registration that AWS has permanently refused.
   const isRefused = troubles.some((each) => each.what === 'answer' && each.act === 'register' && each.as === 'failed');
   const left = truth.staying().filter((node) => node.deregisteredAtMs !== NEVER && !isRefused);
   const flaws = [
@@ -101,10 +107,10 @@ export const playCured = async ([base, fault, others]: Cured): Promise<Ended> =>
   // also gets the startup grace.
   const mayReboot =
     fault.what === 'node' && fault.fault.kind === 'hostGone' && others.some(({ what }) => what === 'die');
-  // A slow member's tolerance of a minute starts again after each death.
+  // The one-minute tolerance for a slow member starts again after each controller crash.
   const deaths = fault.what === 'strain' ? others.filter(({ what }) => what === 'die').length : 0;
   const cureMs = ((mayReboot ? 8 : 5) + deaths) * MINUTE_MS;
-  // The newcomer has twice the longest boot.
+  // The replacement instance gets 5 min to boot, which is twice the longest generated boot time.
   const untilMs = fault.at + cureMs + 5 * MINUTE_MS;
   const script = { ...base, untilMs, troubles: [fault, ...others], quietFromMs: OVER_MS };
   const played = await drive(script);

@@ -1,20 +1,26 @@
-/** The users of a story: which share of their requests fails, moment by moment, and which sessions they lose. */
+/**
+ * Simulates the users in a story: the share of their requests that fails at each moment, and the sessions that they
+ * lose.
+ */
 import type { Requests } from '../../../lab/user-judge/view.ts';
 import { PARTITIONS, type Partition } from './data.ts';
 import { hasAddress, isBooted, type Node } from './node.ts';
 import type { Truth } from './world.ts';
 
-/** The lab's users wait this long for a response. */
+/** The request timeout, which is the same as for the lab's simulated users. */
 const TIMEOUT_MS = 2_000;
 /** A partial stall blocks one of four partition threads, as in the lab. */
 const PARTIAL_SHARE = 0.25;
 
 export class Users {
-  /** One request a millisecond, so that a fraction of a step counts. */
+  /** Requests are counted at one per millisecond, so that a partial time step is weighted correctly. */
   readonly requests: Requests[] = [];
   readonly #truth: Truth;
   readonly #losses: { readonly atMs: number; readonly id: number }[] = [];
-  /** The partitions that users left behind at each traffic switch. Session replication may still bring them. */
+  /**
+   * The partitions that were still only in the old group at each traffic switch. Session replication may copy them
+   * later.
+   */
   readonly #behind: { readonly atMs: number; left: readonly Partition[] }[] = [];
   #side: Truth['active'];
   #last: { readonly atMs: number; readonly share: number } | null = null;
@@ -68,11 +74,14 @@ export class Users {
     return targets.reduce((sum, target) => sum + this.#failingAt(target), 0) / targets.length;
   }
 
-  /** A request fails at its target, or at the member that owns its session. Each member with data owns an equal part. */
+  /**
+   * The share of requests to `target` that fail, either at the target or at the member that owns the session. Every
+   * data member owns an equal share of the sessions.
+   */
   #failingAt(target: Node): number {
     const truth = this.#truth;
     const { nowMs } = truth;
-    // An island answers from a cluster of its own, which is no answer for its users.
+    // A member that runs alone (`island`) responds without the cluster's sessions, so its responses count as failures.
     const isUseless = target.process === 'dead' || target.process === 'island' || !isBooted(target, nowMs);
     const owners = truth.groups[target.side].listOf(target, nowMs).filter(({ isLite }) => !isLite);
     if (isUseless || owners.length === 0) return 1;
@@ -84,7 +93,10 @@ export class Users {
     return own + ((1 - own) * waiting.reduce((sum, each) => sum + each, 0)) / owners.length;
   }
 
-  /** The peers of a process that has ended drop it before any request times out, unless its host is gone too. */
+  /**
+   * The share of requests that the member leaves unanswered. The share is 0 for a process that has ended, because its
+   * peers drop it before any request times out, unless its host is gone too.
+   */
   #unresponsiveShare(node: Node): number {
     const { nowMs } = this.#truth;
     if (node.hostGone) return 1;

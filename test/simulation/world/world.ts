@@ -37,17 +37,23 @@ import { policyOf } from './policies.ts';
 /** The wait before a deployment restarts the next member. Backups are in sync by then. */
 const CALM_MS = 15_000;
 
-/** The longest step of time, so that the world and its users move on between rare ticks too. */
+/**
+ * The longest step by which simulated time advances, so that the fleet and its users are also updated between rare
+ * ticks.
+ */
 const STEP_MS = 1_000;
 
 const LOSSY = { vanished: w.vanished, hung: w.hung, zombie: w.zombie };
 
-/** Where the probers run. */
+/** The zone in which each prober runs. */
 const ZONE_OF: Readonly<Record<string, string>> = { 'probe-a': 'a', 'probe-b': 'b' };
 
 export interface Story extends Fleet {
   readonly troubles: readonly Trouble[];
-  /** Troubles number the instances in the order of their launch, and not those that are in service at that moment. */
+  /**
+   * If set, a fault's member number is an index into all instances in launch order, instead of into those currently in
+   * service.
+   */
   readonly namesInstances?: boolean;
 }
 
@@ -81,7 +87,7 @@ export class Truth {
   readonly #namesInstances: boolean;
   #seed: number;
   #commands = 0;
-  /** Partitions that gave no answer in the last pass of session replication. */
+  /** The number of partitions that could not be read in the last pass of session replication. */
   #unreachable = 0;
   #answers: Extract<Trouble, { what: 'answer' }>[] = [];
   /** The members that a rolling restart has yet to restart. */
@@ -124,7 +130,7 @@ export class Truth {
     return this.#nodes.staying(this.nowMs);
   }
 
-  /** A number below `below`; the sequence is fixed by the seed. */
+  /** Returns a pseudo-random integer from 0 to `below` - 1. The seed determines the sequence. */
   #draw(below: number): number {
     this.#seed = (Math.imul(this.#seed, 1_103_515_245) + 12_345) >>> 0;
     return Math.floor((this.#seed / 2 ** 32) * below);
@@ -175,12 +181,14 @@ export class Truth {
     return node.badSinceMs === null && isBooted(node, this.nowMs) && hasAddress(node, this.nowMs);
   }
 
-  /** The member has given Hazelcast-level answers to a prober for the whole tolerance of silence. */
+  /** Whether the member has answered a prober's Hazelcast requests throughout the last `silenceToleranceMs`. */
   isResponsive(node: Node): boolean {
     const fromMs = this.nowMs - this.policy.silenceToleranceMs;
-    // Only the prober in its own part of a divided network reaches the member.
+    // During a network partition, only the prober on the member's side can reach it. If a prober also has a fault, the
+    // controller may not see the member's responses.
     const isHidden = this.lasted('cut', fromMs) && (this.lasted('blind', fromMs) || this.lasted('lossy', fromMs));
-    // A member that is paused most of the time, but never for long, answers a caller that waits some seconds.
+    // A member with frequent but short pauses counts as responsive, because it answers a caller that waits a few
+    // seconds.
     const isStarved = node.waves !== null && node.waves.pauseMs > node.waves.everyMs / 2;
     return ((isAnswering(node) && node.silentAtMs < fromMs) || isStarved) && !isHidden;
   }
@@ -203,19 +211,19 @@ export class Truth {
     );
   }
 
-  /** Whether a trouble of one kind has lasted at some time between `fromMs` and now. */
+  /** Whether a fault of this kind was active at any time between `fromMs` and now. */
   lasted(what: Trouble['what'], fromMs: number): boolean {
     return this.#troubles.some(
       (each) => each.what === what && each.at <= this.nowMs && 'lastsMs' in each && each.at + each.lastsMs > fromMs,
     );
   }
 
-  /** Whether a trouble of one kind began after `fromMs`. */
+  /** Whether a fault of this kind began after `fromMs`. */
   began(what: Trouble['what'], fromMs: number): boolean {
     return this.#troubles.some(({ what: each, at }) => each === what && at > fromMs && at <= this.nowMs);
   }
 
-  /** Troubles of one kind that last now. */
+  /** The faults of this kind that are currently active. */
   lasting<K extends Trouble['what']>(what: K): readonly Extract<Trouble, { what: K }>[] {
     return this.#troubles.filter(
       (each): each is Extract<Trouble, { what: K }> =>
@@ -223,7 +231,7 @@ export class Truth {
     );
   }
 
-  /** Until when AWS omits or omitted the instance from its answers, so that Quorate does not probe it. */
+  /** The time until which AWS omits the instance from its responses, so that Quorate does not probe it. */
   leftOutUntilMs(node: Node): number {
     const ends = this.#troubles.map((each) =>
       each.what === 'leftOut' && this.#hit(each, node) ? each.at + each.lastsMs : -NEVER,
@@ -300,7 +308,7 @@ export class Truth {
     const sights = nodes.map((node) => [node.instanceId, this.#sight(observer, node, asked)]);
     return {
       observer,
-      // The load balancer answers in each zone, also in one that is cut off.
+      // A prober can always reach the load balancer, which has a node in every zone, including an isolated one.
       sighted: true,
       sights: Object.fromEntries(sights) as Record<string, ProbeResponses>,
       crossings: questions.crossings.map((pair) => this.#cross(observer, pair, asked.deadlineMs)),
@@ -308,7 +316,10 @@ export class Truth {
     };
   }
 
-  /** The prober samples the partitions that no member of the group owns, through a member that answers. */
+  /**
+   * Simulates the prober's check of partitions that no member of the group owns. The prober reads them through any
+   * responsive member.
+   */
   #unserved(observer: string, nodes: readonly Node[]): { unserved?: UnservedData } {
     const via = nodes.find((node) => this.#isReached(observer, node) && isAnswering(node));
     if (via === undefined || this.groups[via.side].size.outsider === undefined) return {};
@@ -324,7 +335,7 @@ export class Truth {
     return isHostUp(node, this.nowMs) && this.groups[node.side].reaches(ZONE_OF[observer] ?? '', node.zone);
   }
 
-  /** One member is asked for a key that another one owns. */
+  /** Simulates a peer check: the prober asks member `via` for a key that member `to` owns. */
   #cross(observer: string, { via, to }: ExtraProbes['crossings'][number], deadlineMs: number): PeerCheck {
     const [from, target] = [via, to].map(({ instanceId }) =>
       this.nodes.find((node) => node.instanceId === instanceId && hasAddress(node, this.nowMs)),
@@ -337,7 +348,7 @@ export class Truth {
       delaysOf(from).fastestMs <= deadlineMs &&
       from.process !== 'island';
     if (!isAsked) return { ...crossing, answer: 'none' };
-    // A member that has been dropped owns no key to ask for.
+    // A dropped member owns no key, so the peer check has no result.
     const listed = this.groups[from.side].listOf(from, this.nowMs);
     if (!listed.some(({ instanceId }) => instanceId === to.instanceId)) return { ...crossing, answer: 'none' };
     const isAnswered =
@@ -374,7 +385,10 @@ export class Truth {
     };
   }
 
-  /** The member asks everyone on its list. An island truthfully finds its own small cluster safe. */
+  /**
+   * Simulates a member's report on whether backups are in sync. The member asks every member on its list, so a member
+   * that runs alone reports its own one-member cluster as safe.
+   */
   #safe(node: Node, listed: readonly Node[]): ProbeResponses['safe'] {
     if (!this.reportsBackups) return NO_SUCH_PAGE;
     const group = this.groups[node.side];
@@ -384,18 +398,20 @@ export class Truth {
     return { answer: 'ok', value: isInSync || !members.includes(node), tookMs: 2 };
   }
 
-  /** Addresses that some host still refuses, needed or not. */
+  /** The fences that are still in place on any host, whether or not they are still needed. */
   fenced(): readonly string[] {
     return Object.values(this.groups).flatMap((group) => group.fenced(this.nowMs));
   }
 
-  /** Whether a request through the load balancer to the group in preview succeeds. */
+  /** Whether a verification request through the load balancer succeeds. */
   answersPreview(): boolean {
     const staying = this.groups[this.balancer.routing.preview ?? this.active].staying(this.nowMs);
     return staying.some((node) => this.isGood(node) && applicationMs(node) <= CHECK_TIMEOUT_MS);
   }
 
-  /** The report of session replication, which copies the partitions whose owners work. */
+  /**
+   * Returns the report of session replication, which copies the partitions whose owners are responsive and not stalled.
+   */
   courier(): ReplicationReport | null {
     if (this.#courier === null) return null;
     const report = workerReportOf(this.#courier, {}, this.nowMs);
@@ -415,7 +431,8 @@ export class Truth {
       return { outcome: trouble.as, commandId: null };
     }
     const host = isForHosts(act) && !('hosts' in act) ? this.find(act.target.instanceId) : undefined;
-    // SSM refuses a command once it knows that the agent is gone, and holds it back otherwise.
+    // SSM rejects a command if it knows that the host's agent is offline. Otherwise it queues the command until the
+    // host is back.
     if (this.#knowsAgents && host !== undefined && this.nowMs < host.hostUpAtMs) {
       return { outcome: 'failed', commandId: null };
     }
@@ -423,7 +440,7 @@ export class Truth {
     return trouble?.as === 'lost' ? { outcome: 'unknown', commandId: null } : { outcome: 'done', commandId };
   }
 
-  /** @returns the id of the SSM command; `null`: the action is a call to another service */
+  /** @returns the ID of the SSM command, or `null` if the action calls another AWS service */
   #touch(act: Exclude<Action, GroupAction>, isUseless: boolean = false): string | null {
     const node = this.find(act.target.instanceId);
     if (node === undefined) return null;

@@ -42,6 +42,6 @@ export const goodAudit = () => ({
   DescribeInstanceInformation: agentsJson(Object.fromEntries(IDS.map((id) => [id, 'Online']))),
   SendCommand: json({ Command: { CommandId: 'command-1' } }),
   ListCommandInvocations: outputOf(GOOD_HOST),
-  // The response of Lambda, whose requests carry no action name.
+  // Lambda requests carry no action name, so their response is stored under the empty key.
   '': json({ ReservedConcurrentExecutions: 3 }),
 });

@@ -5,7 +5,7 @@ import type { AuditFacts, HostFacts } from '../../../src/doctor/audit/facts.ts';
 import { readHostText } from '../../../src/doctor/audit/host-text.ts';
 import { BLUE, FLEET, IDS } from '../aws/wire-fleet.ts';
 
-/** As infra/host/read-member.sh prints it. */
+/** The output of infra/host/read-member.sh on a correctly configured host. */
 export const GOOD_HOST = `refuses=yes
 TimeoutStopUSec=1min 30s
 memory=8000000k
@@ -44,7 +44,7 @@ export const GROUP = {
 export const TARGETS = {
   arn: BLUE,
   name: 'api',
-  // As docs/tuning.md recommends.
+  // The health check settings that docs/tuning.md recommends.
   check: { intervalS: 10, timeoutS: 5, failures: 3, successes: 2 },
   path: '/health',
   deregistrationS: 60,

@@ -8,7 +8,7 @@ export interface Invocation {
   readonly functionName: string;
   readonly request: ProbeRequest;
   readonly response: ServerResponse;
-  /** Answers as a function that returned `value`. */
+  /** Responds as if the invoked function had returned `value`. */
   readonly returns: (value: unknown) => void;
 }
 

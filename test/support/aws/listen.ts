@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 
-/** Listens on a free port of the loopback. @returns the port. */
+/** Starts the server on a free loopback port, and returns that port. */
 export const listen = async (server: Server, host = '127.0.0.1'): Promise<number> => {
   server.listen(0, host);
   await once(server, 'listening');
@@ -10,7 +10,7 @@ export const listen = async (server: Server, host = '127.0.0.1'): Promise<number
   return address.port;
 };
 
-/** A port that is free on every address, for servers that must share one. The kernel chooses it. */
+/** Finds a port that is free on every address, so that servers on different addresses can use the same port number. */
 export const freePort = async (): Promise<number> => {
   const server = createServer();
   const port = await listen(server, '0.0.0.0');
@@ -18,7 +18,7 @@ export const freePort = async (): Promise<number> => {
   return port;
 };
 
-/** The environment every SDK client of a test takes its region, endpoint and credentials from. */
+/** The environment variables that give a test's SDK clients their region, endpoint and credentials. */
 export const awsEnvironment = (endpoint: string): Readonly<Record<string, string>> => ({
   AWS_ENDPOINT_URL: endpoint,
   AWS_REGION: 'eu-central-1',

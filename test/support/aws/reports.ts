@@ -53,7 +53,7 @@ export const EVICTION: Eviction = {
   rungs: [],
 };
 
-/** The tick that decides an eviction and takes its first two steps. */
+/** The report of a tick that decides to evict a member and runs the first two eviction steps. */
 export const STARTING: TickReport = {
   ...QUIET,
   cluster: { condition: 'Degraded', because: 'i-c is a zombie', core: ['i-a', 'i-b'] },
@@ -123,7 +123,7 @@ export const STARTING: TickReport = {
   },
 };
 
-/** The tick, `afterMs` later, in which the cluster no longer lists the victim. */
+/** The report of a tick, `afterMs` later, that finds that the cluster has dropped the evicted member. */
 export const provenAfter = (afterMs: number): TickReport => ({
   ...QUIET,
   atMs: QUIET.atMs + afterMs,
@@ -131,7 +131,7 @@ export const provenAfter = (afterMs: number): TickReport => ({
   inFlight: { ...EVICTION, evictedAtMs: QUIET.atMs + afterMs },
 });
 
-/** The tick that finds the instance terminated, in whichever invocation. */
+/** The report of the tick that finds the instance terminated, which ends the eviction. */
 export const ENDED: TickReport = { ...QUIET, atMs: QUIET.atMs + 90_000, inFlightBefore: EVICTION };
 
 export const FAILING: TickReport = {
@@ -140,7 +140,7 @@ export const FAILING: TickReport = {
   usersFail: { sinceMs: QUIET.atMs - 30_000, isNew: true },
 };
 
-/** One member is running out of memory. */
+/** The report of a tick in which one member is running out of memory. */
 export const LOW_MEMORY: TickReport = {
   ...QUIET,
   nodes: [

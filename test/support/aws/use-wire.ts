@@ -12,7 +12,7 @@ interface Wired {
   readonly answer: (answers: Readonly<Record<string, WireAnswers>>) => void;
 }
 
-/** Real SDK clients against a wire server for the tests of one file; answers are fresh for each test. */
+/** Connects real SDK clients to a mock AWS endpoint for one test file. The responses are reset before each test. */
 export const useWire = (answers: () => Record<string, WireAnswer>): Wired => {
   let server: WireServer | null = null;
   let clients: AwsClients | null = null;

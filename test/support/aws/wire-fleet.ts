@@ -95,7 +95,10 @@ export const healthXml = (states: Readonly<Record<string, string>>, reason?: str
   return xml('DescribeTargetHealth', `<TargetHealthDescriptions>${descriptions.join('')}</TargetHealthDescriptions>`);
 };
 
-/** @param states by instance. */
+/**
+ * Builds the SSM response that lists the instances' agents.
+ * @param states the agent's ping status, by instance ID
+ */
 export const agentsJson = (states: Readonly<Record<string, string>>): WireAnswer =>
   json({
     InstanceInformationList: Object.entries(states).map(([InstanceId, PingStatus]) => ({
@@ -115,7 +118,10 @@ export const interfacesXml = (addresses: readonly string[]): WireAnswer =>
     `<networkInterfaceSet>${addresses.map((address) => item(`<privateIpAddress>${address}</privateIpAddress>`)).join('')}</networkInterfaceSet>`,
   );
 
-/** @param content the XML inside each instance's `item`; an instance without content is healthy. */
+/**
+ * Builds the EC2 response with the instances' status checks.
+ * @param content the XML inside each instance's `item`. An instance without content is healthy.
+ */
 export const statusXml = (content: Readonly<Record<string, string>> = {}): WireAnswer => {
   const items = IDS.map((id) =>
     item(`<instanceId>${id}</instanceId>${content[id] ?? `${checkXml('system', 'ok')}${checkXml('instance', 'ok')}`}`),
@@ -126,7 +132,10 @@ export const statusXml = (content: Readonly<Record<string, string>> = {}): WireA
 export const checkXml = (of: 'system' | 'instance', status: string): string =>
   `<${of}Status><status>${status}</status></${of}Status>`;
 
-/** @param refreshes status and percentage of each, newest first. */
+/**
+ * Builds the Auto Scaling response that lists instance refreshes.
+ * @param refreshes the status and the percentage complete of each refresh, newest first
+ */
 export const refreshesXml = (...refreshes: readonly (readonly [string, number])[]): WireAnswer => {
   const members = refreshes.map(([status, percentage], index) =>
     member(

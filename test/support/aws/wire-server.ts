@@ -16,7 +16,7 @@ export type WireAnswer =
   | 'loseReply'
   | 'silent';
 
-/** A list supplies the responses to successive calls. */
+/** A fixed response, a list of responses for successive calls, or a function that computes the response. */
 export type WireAnswers = WireAnswer | readonly WireAnswer[] | ((input: WireCall['input']) => WireAnswer);
 
 export interface WireServer {

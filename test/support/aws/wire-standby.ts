@@ -23,7 +23,7 @@ const groupOf = (name: string, targetGroups: readonly string[]): string =>
     `<AutoScalingGroupName>${name}</AutoScalingGroupName><MinSize>0</MinSize><MaxSize>4</MaxSize><DesiredCapacity>3</DesiredCapacity><TargetGroupARNs>${targetGroups.map(member).join('')}</TargetGroupARNs>`,
   );
 
-/** Both groups in one response, from which each reader selects its own. */
+/** Builds one response that describes both Auto Scaling groups. The code under test selects the group that it needs. */
 export const groupsXml = (blue: readonly string[] = [BLUE], green: readonly string[] = [GREEN]) =>
   xml(
     'DescribeAutoScalingGroups',
@@ -101,7 +101,7 @@ export const listenersXml = (...arns: readonly string[]): WireAnswer =>
     `<Listeners>${arns.map((arn) => member(`<ListenerArn>${arn}</ListenerArn>`)).join('')}</Listeners>`,
   );
 
-/** One listener with its default action, as a Network Load Balancer has it. */
+/** Builds a response with one Network Load Balancer listener, whose default action forwards to `targetGroup`. */
 export const networkListenerXml = (arn: string, targetGroup: string): WireAnswer =>
   xml(
     'DescribeListeners',

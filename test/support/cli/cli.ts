@@ -96,7 +96,7 @@ export interface Ran {
   readonly error: string;
 }
 
-/** Runs a command in this process; `--fleets` is a file with the one fleet `api` unless given. */
+/** Runs a CLI command in this process. By default, `--fleets` is a file that defines a single fleet, `api`. */
 export const quorate = async (...args: readonly string[]): Promise<Ran> => await quorateAsked(null, ...args);
 
 /** Like `quorate`, with an operator at the terminal who types `answer`. */
@@ -109,7 +109,7 @@ export const quorateInCi = async (...args: readonly string[]): Promise<Ran> =>
 const withFleets = (args: readonly string[]): readonly string[] =>
   args.includes('--fleets') ? args : [...args, '--fleets', FLEETS];
 
-/** Runs exactly these arguments. */
+/** Runs the CLI with exactly these arguments, without adding `--fleets`. */
 export const quorateAt = async (own: Partial<Terminal>, args: readonly string[]): Promise<Ran> => {
   const out: string[] = [];
   const error: string[] = [];

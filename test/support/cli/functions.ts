@@ -10,7 +10,7 @@ export interface Asked {
   readonly event: Readonly<Record<string, unknown>>;
 }
 
-/** A function's response, or an error of Lambda itself. */
+/** The result of a mock invocation: the function returns or throws, Lambda returns an error, or nothing responds. */
 export type Answer =
   | { readonly returns: unknown }
   | { readonly fails: string }
@@ -18,7 +18,7 @@ export type Answer =
   | 'silent';
 
 export const ACCOUNT = '123456789012';
-/** The deployment that these functions belong to, as commands name it. */
+/** The account, region and stage of the mock deployment, as the CLI prints them. */
 export const TARGET = `account ${ACCOUNT}, region eu-central-1, stage prod`;
 const IDENTITY = `<GetCallerIdentityResponse><GetCallerIdentityResult><Account>${ACCOUNT}</Account></GetCallerIdentityResult></GetCallerIdentityResponse>`;
 

@@ -1,4 +1,7 @@
-/** A group that was made by hand: its Graviton override has a launch template of its own, and members discover each other by tag. */
+/**
+ * A manually created Auto Scaling group with mixed architectures. Its Graviton override has its own launch template,
+ * and its members discover each other by tag.
+ */
 
 import type { AutoScalingGroup } from '@aws-sdk/client-auto-scaling';
 import { groupSettingsOf } from '../../../src/aws/inventory/group-settings.ts';
@@ -45,7 +48,10 @@ const version = (id: string, number: number): WireAnswer =>
     `<launchTemplateVersionSet><item><launchTemplateId>${id}</launchTemplateId><versionNumber>${number}</versionNumber></item></launchTemplateVersionSet>`,
   );
 
-/** Call this at the top of a test file. @returns a function that generates the group's standby */
+/**
+ * Sets up the mock AWS endpoint. Call this function at the top of a test file.
+ * @returns a function that generates the template of the standby group
+ */
 export const useMixedStandby = (): ((launchTemplate?: string) => Promise<StandbyTemplate>) => {
   const { clients, answer } = useWire(() => ({}));
   return async (launchTemplate) => {

@@ -1,6 +1,6 @@
 /**
- * Simulates a small cluster second by second, for tests of the permit. Each member is in one state, and the member
- * lists are derived from these states.
+ * Simulates a small cluster second by second, for tests of the safety rules. A test sets the state of each member, and
+ * the member lists are derived from these states.
  */
 
 import { type ActionOutcome, type Assessment, blocksOf } from '../../../src/core/model/actions.ts';
@@ -25,21 +25,28 @@ export const takes = (tookMs: number, fastestMs = tookMs): Canary => ({
   fastestMs,
 });
 
-/** `dropped`: it hangs and is no longer listed. `down`: its port is closed. `off`: its host cannot be reached. `absent`: not launched. */
+/**
+ * The state of a simulated member.
+ * - `dropped`: the member hangs, and its peers no longer list it.
+ * - `island`: the member responds, but is split from the cluster.
+ * - `down`: the member's port is closed.
+ * - `off`: the member's host is unreachable.
+ * - `absent`: the instance has not been launched.
+ */
 export type SimulatedState = 'healthy' | 'hung' | 'dropped' | 'island' | 'down' | 'off' | 'absent' | Canary;
 
 export interface Story {
   readonly size?: number;
   /**
-   * By member number, the member's state from each given second on. The story begins at -20 s, by default with all
-   * members healthy.
+   * The timeline of each member, by member number. A timeline maps a second to the state that the member enters then.
+   * The simulation starts at -20 s, by default with all members healthy.
    */
   readonly nodes: Readonly<
     Record<number, Readonly<Record<number, SimulatedState>> | ((s: number, observer: string) => SimulatedState)>
   >;
   /** Whether members report their backups as in sync; `null`: unknown. Default: in sync. */
   readonly backups?: (s: number) => boolean | null;
-  /** Members outside the group, by number, that the cluster lists. */
+  /** The numbers of the members that member `viewer` lists at second `s` but that are not in the Auto Scaling group. */
   readonly outsiders?: (s: number, viewer: number) => readonly number[];
   readonly host?: (s: number, n: number) => string | undefined;
   /** The status that hosts report for a kill. The member survives unless the status is success. */
@@ -50,17 +57,20 @@ export interface Story {
   readonly orders?: Readonly<Record<number, readonly [OperatorCommand['kind'], number]>>;
   /** Seconds in which Quorate does not run. */
   readonly gap?: readonly [fromS: number, toS: number];
-  /** No recheck of a silent member ends during the story. By default the loop has no rechecks, as in older recordings. */
+  /**
+   * If set, rechecks of unresponsive members are enabled but never complete. By default, the simulation runs without
+   * rechecks, as older recordings do.
+   */
   readonly awaitsRechecks?: true;
   readonly policy?: Partial<Policy>;
   readonly untilS: number;
 }
 
 export interface StoryResult {
-  /** The actions taken, such as `6 kill 3`. */
+  /** The actions taken. For example, `6 kill 3` means that member 3 was killed at second 6. */
   readonly acts: readonly string[];
   readonly kills: readonly string[];
-  /** The blocks of the last tick, such as `I13 i-3`. */
+  /** The safety rules that blocked an action in the last tick, each with its instance, such as `I13 i-3`. */
   readonly blocks: readonly string[];
   readonly reasons: string;
   readonly last: StepResult;
@@ -106,7 +116,7 @@ export const play = (story: Story): StoryResult => {
     const unanswered = typeof is === 'string' ? UNANSWERED[is] : undefined;
     if (unanswered !== undefined) return unanswered;
     const peers = all.filter((each) => (is === 'island' ? stateOf(each, s) === is : isListed(stateOf(each, s))));
-    // Each process has a uuid of its own.
+    // A member gets a new uuid each time its process restarts.
     const members = [...peers, ...outsiders(s, n)].map((each) => ({
       address: w.addressOf(each),
       uuid: `uuid-${each}-${outs.get(each) ?? 0}`,

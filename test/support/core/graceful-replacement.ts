@@ -25,7 +25,7 @@ export const play = (
     readonly refused?: readonly ActionOutcome['kind'][];
     /** Actions whose response is lost. */
     readonly lost?: readonly ActionOutcome['kind'][];
-    /** Every final check finds the victim healthy again. */
+    /** If set, the final check before an eviction always finds that the member has recovered. */
     readonly isWellAtLast?: boolean;
   } = {},
 ) => {

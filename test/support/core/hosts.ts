@@ -6,12 +6,12 @@ import { withQueryCommandIds } from '../../../src/core/remediation/host-queries.
 import type { StepResult } from '../../../src/core/step.ts';
 import { result } from './world.ts';
 
-/** SSM dispatches and reports in 3 s. */
+/** The seconds that the simulated SSM takes to run a host query and report its result. */
 export const ANSWER_S = 3;
 
 /**
- * @param says the report of the host of member `n` when queried at second `s`; `undefined` if the host cannot be
- * queried
+ * Simulates hosts that respond to queries.
+ * @param says returns what the host of member `n` reports at second `s`, or `undefined` if the host cannot be queried
  */
 export const hostsThat = (says: (s: number, n: number) => string | undefined) => {
   const answers: (CommandResult & { readonly atS: number })[] = [];

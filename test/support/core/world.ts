@@ -15,7 +15,10 @@ import { step } from '../members/evaluated.ts';
 
 export const T0 = 1_800_000_000_000;
 export const POLICY: Policy = { ...DEFAULT_POLICY, mode: 'act' };
-/** Allows evictions only. Quorum loss has its own tests (test/simulation/failover). */
+/**
+ * A policy that evicts but never fails over, because quorum loss is never confirmed. Quorum loss has its own tests
+ * (test/simulation/failover).
+ */
 export const EVICTIONS_ONLY: Policy = { ...POLICY, confirmMs: 1e12 };
 
 /** Member `n` is instance `i-n` at `10.0.0.n`. */
@@ -32,7 +35,7 @@ export const NO_CONNECTION = { answer: 'silent', cause: 'connectTimeout', tookMs
 export const CLOSED = { answer: 'wrong', cause: 'closed', detail: '', tookMs: 300 } as const;
 export const REFUSED = { answer: 'wrong', cause: 'refused', detail: '', tookMs: 1 } as const;
 const CONNECTS = { answer: 'ok', value: null, tookMs: 1 } as const;
-/** The fields that the basic probes do not fill. */
+/** Empty results for the optional probes: canary, memory and backup state. */
 const NO_MORE = { canary: { answer: 'none', why: 'off' }, memory: null, safe: null } as const;
 
 /** The result of a host command, as SSM reports it. */
@@ -127,7 +130,7 @@ export interface Scene {
   readonly more?: Partial<Observation>;
 }
 
-/** An observation that took no time and on which two probers agree. */
+/** Builds an observation of the scene at `nowMs`. The probes take no time, and both probers get the same responses. */
 export const observationAt = (nowMs: number, { sights, instances, inventory, more }: Scene): Observation => ({
   dueAtMs: nowMs,
   startedAtMs: nowMs,
@@ -185,7 +188,7 @@ export const withActiveGroup = (state: State, change: Partial<GroupState>): Stat
 export const actionKindsOf = (plan: Plan | undefined): string[] =>
   plan?.kind === 'act' ? plan.acts.map(({ kind }) => kind) : [];
 
-/** Steps through scenes; each lasts from its time on, with one tick a second until `untilMs`. */
+/** Runs one tick per second until `untilMs`. Each scene applies from its `fromMs` until the next scene begins. */
 export const play = (
   scenes: readonly { readonly fromMs: number; readonly scene: Scene }[],
   untilMs: number,
@@ -216,7 +219,7 @@ export const HEALTHY_THREE: Scene = {
   sights: { 1: inSync(1, 2, 3), 2: inSync(1, 2, 3), 3: inSync(1, 2, 3) },
 };
 
-/** A state in which three members have been healthy and established for a while, last seen at `T0`. */
+/** Returns the controller's state after it has observed three healthy members for the 20 s up to `T0`. */
 export const quorate = (): State => {
   const steps = play([{ fromMs: T0 - 20_000, scene: HEALTHY_THREE }], T0);
   return steps.at(-1)!.state;

@@ -15,7 +15,7 @@ const { fleet, settings } = JSON.parse(process.argv[2] ?? '') as {
   settings: RuntimeSettings;
 };
 
-// Flush now, because tests kill this process before it exits.
+// Node writes the compile cache on exit, but tests kill this process, so the cache is written here.
 flushCompileCache();
 
 const WATCH_MS = 60_000;

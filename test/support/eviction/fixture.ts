@@ -23,7 +23,7 @@ export interface EvictionBench extends Omit<Bench, 'hypervisor'> {
   readonly hosts: Hosts;
   /** Resolves when three members are in service and list each other. */
   readonly whole: () => Promise<void>;
-  /** Creates a new table and starts a controller, which has observed quorum when this resolves. */
+  /** Creates a new state table and starts a controller. Resolves when the controller has observed quorum. */
   readonly watch: (fleet?: Partial<Fleet>) => Promise<Watch>;
   readonly close: () => Promise<void>;
 }
@@ -31,11 +31,11 @@ export interface EvictionBench extends Omit<Bench, 'hypervisor'> {
 export interface Watch {
   /** The messages that all controllers have logged so far. */
   readonly sentences: readonly string[];
-  /** The controllers' calls since this watch began, oldest first. Read-only host queries are excluded. */
+  /** The controllers' AWS API calls since `watch` was called, oldest first. Read-only host queries are excluded. */
   readonly calls: (action: string) => readonly JournalEntry[];
-  /** The commands that SSM accepted since this watch began. */
+  /** The commands that SSM has accepted since `watch` was called. */
   readonly commands: () => readonly Invocation[];
-  /** Instances launched since this watch began. */
+  /** The number of instances launched since `watch` was called. */
   readonly newcomers: () => number;
   /** Starts an additional controller. */
   readonly start: () => ChildProcess;
@@ -52,7 +52,10 @@ export interface ControllerArgument {
   readonly settings: RuntimeSettings;
 }
 
-/** The balanced profile at a tenth of its durations. Failed and slow components get the time that they really need. */
+/**
+ * The balanced profile with much shorter durations, so that the tests finish quickly. The deadlines still leave enough
+ * time for the real processes and AWS calls.
+ */
 export const POLICY: Fleet['policy'] = {
   ...DEFAULT_POLICY,
   mode: 'act',
@@ -200,7 +203,7 @@ const startController = (
     rest = lines.pop() ?? '';
     for (const line of lines) {
       const { message, cluster } = JSON.parse(line) as { message: string; cluster?: string };
-      // Only tick lines have `cluster`; warnings do not.
+      // Only the log lines of ticks have a `cluster` field, so this check skips warnings.
       if (cluster !== undefined) onSentence(message);
     }
   });

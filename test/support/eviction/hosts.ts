@@ -9,14 +9,14 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { HostSpec, Hypervisor } from '../../../lab/run/interfaces.ts';
 
-/** 10.77.1.4 in the region is 127.77.1.4 here. */
+/** Maps an address in the emulated VPC to a loopback address: 10.77.1.4 becomes 127.77.1.4. */
 export const loopbackOf = (address: string): string => address.replace(/^10\./, '127.');
 
 export interface Hosts extends Hypervisor {
   /** The members' port, the same on all hosts. */
   readonly port: number;
   readonly withoutAgent: Set<string>;
-  /** SIGSTOP and SIGCONT for the host's member. */
+  /** Freezes (SIGSTOP) or resumes (SIGCONT) the member process on a host. */
   signal: (instanceId: string, signal: 'SIGSTOP' | 'SIGCONT') => void;
   /** Addresses that the members list, oldest first. */
   readonly members: () => readonly string[];
@@ -29,12 +29,14 @@ interface Host {
   readonly member: ChildProcess;
 }
 
-/** All hosts share one kernel: each sees its own listeners only. */
+/**
+ * A wrapper for `ss` that shows only one host's listeners. The wrapper is needed because all test hosts share a kernel.
+ */
 const SS = (address: string): string => `#!/bin/bash
 PATH=${REAL_PATH} ss "$@" | grep -F '${address}:'
 `;
 
-/** Stands in for systemd, which a test must not touch. */
+/** A fake `systemctl` script, because tests must not touch the machine's systemd. */
 const SYSTEMCTL = (pid: number): string => `#!/bin/bash
 case "$*" in
   show*wrong.service*) printf 'LoadState=not-found\\nMainPID=0\\n' ;;
@@ -64,7 +66,10 @@ export const createHosts = async (): Promise<Hosts> => {
   const withoutAgent = new Set<string>();
   let listed: readonly { readonly address: string; readonly uuid: string }[] = [];
 
-  /** As soon as a process ends its peers see the connections break. */
+  /**
+   * Writes the member list that all members report. A member is removed as soon as its process exits, because real
+   * peers notice the closed connections immediately.
+   */
   const list = (members: typeof listed): void => {
     listed = members;
     writeFileSync(`${membersFile}.new`, JSON.stringify(listed));

@@ -39,7 +39,7 @@ export class FakeFleet {
         // Probes take some time, so that invocations overlap as they do in production.
         await clock.sleep(10);
         const { sights, more } = this.scene;
-        // A recheck reports only the members that it asks.
+        // A recheck, recognised here by its deadline, returns results only for the members that it was asked to probe.
         const asked = Object.entries(sights).filter(
           ([n]) => probeDeadlineMs !== RECHECK_DEADLINE_MS || nodes.some(isSame(instance(Number(n)))),
         );

@@ -1,4 +1,6 @@
-/** The session replication row and journal in memory, with the same write conditions as the real row. */
+/**
+ * An in-memory version of the session replication row and journal, with the same conditional writes as the real row.
+ */
 import type {
   ReplicationInstruction,
   ReplicationJournal,

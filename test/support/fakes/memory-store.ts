@@ -28,9 +28,9 @@ export class MemoryStore implements StateStore {
       await Promise.resolve();
     },
   };
-  /** Set to make every call fail as an unreachable store does. */
+  /** While true, every call fails as if the store were unreachable. */
   down = false;
-  /** Called before each write; lets a test write in between. */
+  /** Called before each write, so that a test can simulate a concurrent write. */
   beforeSave: ((write: StateWrite) => void) | null = null;
 
   row(fleet: string): Row {

@@ -1,7 +1,7 @@
 /**
- * A signal that never aborts. In simulated time every response is immediate, so a real-time deadline could only expire
- * because the machine is busy. The controller also sets eight deadlines per tick, which is a third of the cost of a
- * simulated tick.
+ * A signal that never aborts, used in place of `AbortSignal.timeout`. Simulated responses are immediate, so a real
+ * timeout could only expire because the machine is busy. Real timers are also slow: the eight that the controller sets
+ * per tick would take a third of the tick's time.
  */
 const NEVER = new AbortController().signal;
 const inRealTime = AbortSignal.timeout.bind(AbortSignal);

@@ -22,7 +22,7 @@ export class VirtualClock implements Clock {
     await promise;
   }
 
-  /** Lets time pass until `work` has ended. */
+  /** Advances the virtual time until `work` settles. */
   async run<T>(work: Promise<T>): Promise<T> {
     let ended = false;
     const finish = (): void => {
@@ -30,7 +30,7 @@ export class VirtualClock implements Clock {
     };
     work.then(finish, finish);
     for (;;) {
-      // Everything that is not asleep runs first; in-memory parts need a few turns at most.
+      // Let all runnable tasks finish before the clock advances. The in-memory fakes need only a few event loop turns.
       for (let turn = 0; turn < 5; turn += 1) await setImmediate();
       if (ended) return await work;
       const next = this.#sleepers.sort((a, b) => a.atMs - b.atMs).shift();

@@ -17,7 +17,8 @@ const entry = (name: string, value: number | string): Buffer => {
 };
 
 /**
- * @param counters returns the counters for the elapsed time in ms
+ * Keeps the counters file of this process up to date.
+ * @param counters returns the counter values, given the elapsed time in ms
  * @returns a function that stops the updates
  */
 export const countAs = (counters: (ms: number) => Readonly<Record<string, number | string>>): (() => void) => {

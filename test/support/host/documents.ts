@@ -26,7 +26,7 @@ const Document = v.strictObject({
     v.strictObject({
       type: v.literal('String'),
       description: v.string(),
-      /** Set for parameters that older controllers do not send. */
+      /** A parameter has a default if older controller versions do not send it. */
       default: v.exactOptional(v.string()),
       allowedPattern: v.pipe(v.string(), v.startsWith('^'), v.endsWith('$')),
       interpolationType: v.literal('ENV_VAR'),

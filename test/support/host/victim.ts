@@ -10,9 +10,13 @@ import { type DocumentName, scriptOf } from './documents.ts';
 
 export interface Host {
   readonly root: string;
-  /** Runs the document's script; overrides are parameters without their `SSM_`, more are other variables. */
+  /**
+   * Runs the SSM document's script.
+   * @param overrides document parameters, named without the `SSM_` prefix
+   * @param more additional environment variables
+   */
   readonly run: (overrides?: Readonly<Record<string, string>>, more?: Readonly<Record<string, string>>) => Promise<Ran>;
-  /** Loads another document on the same host. */
+  /** Replaces the host's script with the script of another SSM document. */
   readonly load: (document: DocumentName) => Promise<void>;
   /** The calls to systemctl, in order. */
   readonly systemctlCalls: () => Promise<readonly string[]>;
@@ -31,8 +35,9 @@ export interface Ran {
 export const INSTANCE = 'i-0123456789abcdef0';
 
 /**
- * Stands in for systemd, which a test must not touch. The script logs its calls, reports a main process, a control
- * group and `properties`, and runs what a test has put into `on-stop` and `on-kill`.
+ * A fake `systemctl` script, because tests must not touch the machine's systemd. The script logs its calls and reports
+ * a main process, a control group and `properties`. It also runs the `on-stop` and `on-kill` hooks that a test
+ * provides.
  */
 const SYSTEMCTL = `#!/bin/bash
 echo "$*" >>"$QUORATE_ROOT/systemctl.log"
@@ -46,7 +51,10 @@ case "$1" in
 esac
 `;
 
-/** @param around a command that runs the script, which follows as its last arguments. */
+/**
+ * Creates a fake host in a temporary directory.
+ * @param around a wrapper command for the script. The script's command line is appended to it.
+ */
 export const createHost = async (
   port: number,
   document: DocumentName = 'kill-member',
@@ -57,7 +65,7 @@ export const createHost = async (
   await writeFile(join(root, 'script.sh'), scriptOf(document));
   await writeFile(join(root, 'bin/systemctl'), SYSTEMCTL);
   await chmod(join(root, 'bin/systemctl'), 0o755);
-  // A test must not reach a container engine of the machine either.
+  // Stub docker and podman, so that a test cannot reach the machine's real containers.
   for (const engine of ['docker', 'podman']) {
     await writeFile(join(root, 'bin', engine), '#!/bin/bash\nexit 1\n', { mode: 0o755 });
   }
@@ -117,7 +125,10 @@ const runScript = async (
     });
   });
 
-/** Listens on the port in its first argument. If `NAME` is set, it replaces the process's command line. */
+/**
+ * A Node program that listens on the port in its first argument. The `NAME` variable, if set, becomes its process
+ * title.
+ */
 export const LISTENER = `
   if (process.env.NAME) process.title = process.env.NAME;
   const server = require('node:net').createServer((socket) => socket.end());
@@ -129,7 +140,7 @@ export interface Victim {
   readonly process: ChildProcess;
   readonly pid: number;
   readonly port: number;
-  /** Resolves with the signal that ended it. */
+  /** Resolves with the signal that ended the process. */
   readonly ended: Promise<string | null>;
 }
 
@@ -145,7 +156,10 @@ export const createVictim = async (name = '', words: readonly string[] = []): Pr
   return await victimOf(child);
 };
 
-/** A wrapper script that starts a listener and outlives it. `port` is the listener's. */
+/**
+ * Starts a wrapper script that launches a listener and keeps running after the listener exits. The returned `port` is
+ * the listener's port.
+ */
 export const createWrapper = async (): Promise<Victim & { readonly listener: number }> => {
   const script = '"$0" -e "$1" 0 & wait; exec sleep 60';
   const wrapper = await victimOf(
@@ -157,7 +171,7 @@ export const createWrapper = async (): Promise<Victim & { readonly listener: num
   return { ...wrapper, listener: Number(children) };
 };
 
-/** @param child prints the port it listens on as its first line. */
+/** @param child a process whose first line of output is the port on which it listens */
 export const victimOf = async (child: ChildProcess): Promise<Victim> => {
   const ended = once(child, 'exit').then(([, signal]) => (typeof signal === 'string' ? signal : null));
   if (child.stdout === null || child.pid === undefined) throw new Error('the victim did not start');

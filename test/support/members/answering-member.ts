@@ -5,7 +5,7 @@ import type { PeerCheckRequest, Requester, SendResult } from '../../../src/probe
 
 export const REPLY: ReadOutcome = { outcome: 'replied', tookMs: 4 };
 
-/** Responds immediately by default. */
+/** A mock member that responds immediately unless the test holds back its responses. */
 export class Member implements Pick<Requester, 'ask'> {
   readonly asked: PeerCheckRequest[] = [];
   readonly #held: ((outcome: ReadOutcome) => void)[] = [];

@@ -15,7 +15,7 @@ export interface MemberBehavior {
   readonly members: readonly { readonly host: string; readonly uuid: string }[];
   /** The authentication status. 0: authenticated, 1: wrong credentials, 3: not allowed. */
   readonly status?: number;
-  /** 0: ACTIVE, 2: FROZEN. */
+  /** The cluster state. 0: ACTIVE, 2: FROZEN. */
   readonly state?: number;
   /** The number of pending migrations. If absent, the member has no metrics. */
   readonly migrations?: number;
@@ -37,7 +37,10 @@ const intBytes = (...numbers: readonly number[]): Buffer => {
   return bytes;
 };
 
-/** An answer's own fields begin 3 bytes before those of a request. */
+/**
+ * Encodes a response. A response header is 3 bytes shorter than the request header that `encode` writes, so the fields
+ * are moved forward.
+ */
 const answer = (asked: ProtocolMessage, fields: Buffer, values: readonly Value[] = []): Buffer => {
   const bytes = encode({ type: typeOf(asked) + 1, fields, values }, correlationOf(asked));
   const head = bytes.readInt32LE(0);
@@ -49,7 +52,7 @@ const answer = (asked: ProtocolMessage, fields: Buffer, values: readonly Value[]
 
 const event = (type: number, values: readonly Value[]): Buffer => encode({ type, fields: intBytes(1), values }, 0);
 
-/** After the frame's length and flags, and the message's type. */
+/** The byte offset of the correlation ID, which follows the frame length, the frame flags and the message type. */
 const CORRELATION_AT = 10;
 
 const inReplyTo = (asked: ProtocolMessage, message: Buffer): Buffer => {
@@ -94,7 +97,8 @@ const answersTo = (
       return [answer(asked, Buffer.from([0]))];
     case 0x20_01_00: {
       const { migrations } = behavior;
-      // The member responds only when it has a new measurement.
+      // A real member responds only when it has new metrics. This mock has one set, so follow-up requests get no
+      // response.
       if (migrations === undefined || asked[0].readBigInt64LE(33) > 0n) return [];
       const next = Buffer.alloc(8, 1);
       return [answer(asked, next, [[packMetrics({ migrationQueueSize: migrations })], next])];
@@ -105,10 +109,11 @@ const answersTo = (
 };
 
 /**
- * Encodes the member list at once, before any probe has begun. The member runs in the prober's process, and encoding 10,000 entries
- * takes 0.5 s of CPU, which the prober would notice as a stall of its own.
+ * Creates a mock member. The member list is encoded in advance because the mock runs in the prober's process: encoding
+ * 10,000 entries takes 0.5 s of CPU, which would stall the prober during a probe.
  *
- * @returns what serves one connection; `first` has arrived already, with the three bytes that name the protocol
+ * @returns a handler for one connection. `first` holds the bytes already received, starting with the three-byte
+ *   protocol header.
  */
 export const createMember = (behavior: MemberBehavior): ((socket: Socket, first: Buffer) => void) => {
   const views = viewsOf(behavior);

@@ -6,7 +6,7 @@ import { Worker } from 'node:worker_threads';
 import type { Fleet } from '../../../src/config/fleet.ts';
 import { DEFAULT_POLICY } from '../../../src/core/policy.ts';
 
-/** Bytes of a real member (test/fixtures/hazelcast-LINE/README.md). */
+/** Reads a response that was recorded from a real member (test/fixtures/hazelcast-LINE/README.md). */
 export const recorded = (name: string, line: '2.6' | '3.12' | '5.7' = '5.7'): Buffer =>
   readFileSync(new URL(`../../fixtures/hazelcast-${line}/${name}.http`, import.meta.url));
 
@@ -20,7 +20,7 @@ export interface MockMember {
   readonly requests: readonly string[];
   /** The number of connections so far, with or without a request. */
   connections(): number;
-  /** The number of bytes passed to the kernel. */
+  /** The number of response bytes that the member has written to its sockets. */
   bytesSent(): number;
 }
 
@@ -32,7 +32,7 @@ interface ListenAddress {
 /** Placeholders for listeners whose traffic cannot be counted from this thread. */
 const UNSEEN = { requests: [], connections: () => 0, bytesSent: () => 0 };
 
-/** Servers and workers of one test; `stop` ends them and every connection. */
+/** Owns the servers and worker threads of one test. `stop` closes them and all their connections. */
 export class MockMembers {
   readonly #endings: (() => Promise<unknown>)[] = [];
 
@@ -76,8 +76,8 @@ export class MockMembers {
   }
 
   /**
-   * A listener in a blocked thread. The kernel accepts connections until the short backlog is full, then ignores SYN,
-   * like a lost host or a firewall.
+   * Simulates a lost host or a firewall that drops packets. The listener's thread is blocked, so once its short backlog
+   * is full, the kernel ignores further SYN packets.
    */
   async swallowing(): Promise<MockMember> {
     const worker = new Worker(

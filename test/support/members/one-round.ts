@@ -1,4 +1,7 @@
-/** Runs one probe round against a member whose client port is silent, and does not clean up. Argument: the port. */
+/**
+ * Runs one probe round against a member whose client port does not respond, and leaves the connections open. The only
+ * argument is the port.
+ */
 import { probeRound } from '../../../src/prober/round.ts';
 import { NO_EXTRA_PROBES } from './extra-probes.ts';
 import { fleetAt } from './members.ts';

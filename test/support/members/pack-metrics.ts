@@ -7,8 +7,8 @@ const int = (number: number): Buffer => {
 };
 
 /**
- * Encodes partition metrics as a member does. Each metric has all its fields, except the first, which is encoded
- * relative to a preceding metric.
+ * Encodes partition metrics as a member does. A dummy metric with all its fields comes first. Each of `metrics` follows
+ * it and omits the fields that it shares with the preceding metric.
  */
 export const packMetrics = (metrics: Readonly<Record<string, number>>): Buffer => {
   const words = ['members', 'partitions', ...Object.keys(metrics)].sort();
@@ -18,7 +18,7 @@ export const packMetrics = (metrics: Readonly<Record<string, number>>): Buffer =
     return Buffer.concat([int(id), Buffer.from([0, word.length]), text]);
   });
   const named = [Buffer.from([0]), idOf('members'), idOf('partitions'), int(-1), int(-1)];
-  // No unit, no excluded target, one tag; a double.
+  // The dummy metric has no unit, no excluded targets, one tag, and a value of type double.
   const others = [Buffer.from([255, 0, 1]), int(0), int(0), Buffer.from([1]), Buffer.alloc(8, 7)];
   const before = Buffer.concat([...named, ...others]);
   const measured = Object.entries(metrics).map(([name, value]) => {

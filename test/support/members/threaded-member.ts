@@ -1,4 +1,7 @@
-/** A member with partition threads, assigned as Hazelcast does: partition number modulo thread count. It runs on the test's timers. */
+/**
+ * A mock member with partition threads, driven by the test's timers. As in Hazelcast, a partition's thread is the
+ * partition number modulo the thread count.
+ */
 import type {
   ConnectFailure,
   MemberConnection,

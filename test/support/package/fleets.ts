@@ -37,7 +37,7 @@ fleets:
   web: { group: web, networks: [10.77.0.0/16], member: { service: web.service } }
 `;
 
-/** The policy exactly as docs/cost.md shows it. */
+/** The low-cost policy, read from docs/cost.md so that the tests use exactly what the page shows. */
 const [, FRUGAL_POLICY = 'docs/cost.md has no frugal policy'] =
   /<!-- frugal -->\n```yaml\n( {4}policy: .*\n)/.exec(readFileSync('docs/cost.md', 'utf8')) ?? [];
 
@@ -53,7 +53,9 @@ ${FRUGAL_POLICY}`;
 
 export const BOUNDARY = 'arn:aws:iam::123456789012:policy/boundary';
 
-/** Everything that the stack can create. The two fleets share a security group and a port. */
+/**
+ * A fleets file that makes the stack create every optional resource. Its two fleets share a security group and a port.
+ */
 const ALL_RESOURCES = `
 deploy:
   region: eu-central-1
@@ -91,10 +93,10 @@ export interface FleetsFile {
   readonly options?: readonly string[];
 }
 
-/** A dashboard costs money, so it is optional. */
+/** The stack creates a dashboard only on request, because dashboards cost money. */
 const WITH_DASHBOARD = ['--param', 'dashboard=yes'];
 
-/** A machine that runs `quorate watch`. */
+/** The IAM role of a machine that runs `quorate watch`. */
 export const WATCHER = 'arn:aws:iam::123456789012:role/watch-vm';
 
 /** All fleets files that the tests package. */

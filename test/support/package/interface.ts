@@ -29,7 +29,7 @@ interface Schema {
 
 const readJson = (file: string): unknown => JSON.parse(readFileSync(file, 'utf8'));
 
-/** The path of every field, and each allowed value of fields that have a fixed list. */
+/** Lists the path of every field in a schema, and the allowed values of each enum field. */
 const schemaFacts = (path: string, schema: Schema): Facts => [
   path,
   ...(schema.enum ?? [schema.const ?? []].flat()).map((value) => `${path} = ${String(value)}`),
@@ -39,7 +39,10 @@ const schemaFacts = (path: string, schema: Schema): Facts => [
     .flatMap((inner) => schemaFacts(path, inner)),
 ];
 
-/** Fields below the second level mirror the stored row, which has its own compatibility tests. */
+/**
+ * Lists the field paths of a JSON value, two levels deep. Deeper fields mirror the stored state, which has its own
+ * compatibility tests.
+ */
 const valueFacts = (path: string, value: unknown, depth = 2): Facts => {
   if (Array.isArray(value)) return [path, ...value.flatMap((each) => valueFacts(path, each, depth))];
   if (typeof value !== 'object' || value === null || depth === 0) return [path];
@@ -60,7 +63,7 @@ const flagFacts = async (): Promise<Facts> => {
 
 const SHOP = 'fleets:\n  shop: { group: shop-asg, networks: [10.0.0.0/16], member: { service: a.service } }';
 
-/** `audit` calls AWS, so the caller must have started a wire server. */
+/** The caller must first start a mock AWS endpoint, because this function runs `audit`, which calls AWS. */
 const outputFacts = async (): Promise<Facts> => {
   const store = await watched(stateWith(1));
   const runs = [['status'], ['history'], ['check'], ['pause'], ['resume'], ['audit', '--fleets', newFile(SHOP)]];
@@ -83,7 +86,7 @@ const REPLIES = {
   ProbeReport,
 };
 
-/** Most metrics are sent only in trouble, so their names are looked up in the source. */
+/** Reads the metric names from the source code, because most metrics are published only during a failure. */
 const metricFacts = (): Facts => {
   const source = readFileSync('src/aws/telemetry/report-metrics.ts', 'utf8');
   const names = source.matchAll(/MetricName: '(\w+)'|\b([A-Z][a-z]\w+): /g);

@@ -3,7 +3,10 @@ import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from '
 import { join } from 'node:path';
 import { inject } from 'vitest';
 
-/** Long enough for a busy machine, and a minute less than the hook timeout. */
+/**
+ * How long a test file waits for another file's build: enough for a busy machine, and a minute less than the hook
+ * timeout.
+ */
 const DEADLINE_MS = 240_000;
 const POLL_MS = 100;
 
@@ -13,7 +16,7 @@ export interface Made<T> {
   readonly result: T;
 }
 
-/** @param make gets an empty folder; its result must survive JSON */
+/** @param make builds the artifact in the empty folder that it is given. Its result must be JSON-serializable. */
 export const once = <T>(name: string, make: (folder: string) => T): Made<T> => {
   const folder = join(inject('scratch'), name);
   const resultFile = join(folder, 'told.json');

@@ -1,4 +1,4 @@
-/** Packages that several test files use. */
+/** Builds the deployment packages that several test files share. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { FLEETS, type FleetsFile } from './fleets.ts';
@@ -11,13 +11,15 @@ export interface Packaged {
   readonly fleetsFile: string;
 }
 
-/** @throws Error with packaging's output, for every test that waits for this package */
+/**
+ * @throws Error with the packaging output if packaging failed. Every test that requests the package gets this error.
+ */
 export const packaged = (name: keyof typeof FLEETS): Packaged => {
   const { text, file, options = [] }: FleetsFile = FLEETS[name];
   const fleetsIn = (folder: string): string => file ?? join(folder, 'fleets.yml');
   const { folder, result } = once(name, (made) => {
     if (file === undefined) writeFileSync(fleetsIn(made), text);
-    // Tests read the bundles and zips of this package only.
+    // Only the package `one` needs real function code, because no test reads the bundles or zips of the others.
     const make = name === 'one' ? packageInto : templateInto;
     return make(join(made, 'out'), fleetsIn(made), ...options);
   });

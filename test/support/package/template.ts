@@ -1,4 +1,7 @@
-/** Packages as a user would, in a separate folder and, where the kernel allows it, without network access. */
+/**
+ * Runs the packaging command as a user would, in a separate folder and, if the kernel allows it, without network
+ * access.
+ */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -6,8 +9,8 @@ import { inject } from 'vitest';
 import { once } from './once.ts';
 
 /**
- * An empty network namespace proves that packaging works offline. Where none is available, the test packages without
- * it.
+ * Returns a command prefix that runs a process in an empty network namespace, to prove that packaging works offline.
+ * The prefix is empty if the machine cannot create a namespace.
  */
 const noNetwork = (): readonly string[] =>
   spawnSync('unshare', ['-Urn', 'true']).status === 0 ? ['unshare', '-Urn'] : [];
@@ -30,7 +33,10 @@ export const runOffline = (folder: string, ...args: readonly string[]): Ran => {
   return { exit: status, output: `${stdout}${stderr}` };
 };
 
-/** The folder with the built functions: that of the test runner, or else one that is built here once. */
+/**
+ * Returns the folder of the built Lambda functions. If the test runner has not set `BUILT_FUNCTIONS`, they are built
+ * once.
+ */
 export const builtFunctions = (): string => {
   const built = process.env['BUILT_FUNCTIONS'];
   if (built !== undefined) return built;
@@ -41,7 +47,10 @@ export const builtFunctions = (): string => {
   return join(folder, 'dist');
 };
 
-/** Empty handlers. The template does not depend on the code, and zipping the real code takes two thirds of the time. */
+/**
+ * Returns a folder of empty handlers. The template does not depend on the code, and zipping the real code takes two
+ * thirds of the packaging time.
+ */
 const emptyFunctions = (): string => {
   const { folder } = once('empty-functions', (made) => {
     for (const file of readdirSync('handlers').filter((each) => each.endsWith('.ts'))) {
@@ -61,7 +70,7 @@ const packageWith =
     return runOffline(process.cwd(), 'tools/package.ts', ...args);
   };
 
-/** `npm run package`, into a folder. */
+/** Runs the equivalent of `npm run package`, and writes the output to the given folder. */
 export const packageInto = packageWith(builtFunctions);
 
 /** Like `packageInto`, for tests that read only the template. */
@@ -116,7 +125,7 @@ export class Template {
   }
 }
 
-/** Names in a zip, from its central directory (APPNOTE 4.3.12). */
+/** Lists the file names in a zip archive by reading its central directory (APPNOTE 4.3.12). */
 export const zipEntries = (path: string): readonly string[] => {
   const zip = readFileSync(path);
   const names: string[] = [];

@@ -7,7 +7,7 @@ import { createWorld } from '../../../lab/aws/world/world.ts';
 import { packageInto } from '../package/template.ts';
 import { type Bench, startBench } from './region-fixture.ts';
 
-/** @throws Error with what packaging printed. */
+/** @throws Error with the packaging output if packaging fails */
 export const deployFleets = async (
   fleets: string,
 ): Promise<{ readonly bench: Bench; readonly stop: () => Promise<void> }> => {

@@ -5,7 +5,7 @@ export type ProxyMode =
   | 'pass'
   /** The request is executed, but the response is lost. */
   | 'loseReply'
-  /** Nothing arrives and nothing is answered. */
+  /** The request never reaches the server, and the client gets no response. */
   | 'silent';
 
 export interface FaultyProxy {

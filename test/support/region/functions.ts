@@ -1,4 +1,4 @@
-/** Small functions and roles for templates of tests. */
+/** Small Lambda functions and IAM roles for the CloudFormation templates that tests deploy. */
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -21,7 +21,10 @@ export const handler = async (event, context) => {
   };
 };`;
 
-/** @returns the folder that handlers' paths start in; `dist/echo/index.handler` is there. */
+/**
+ * Writes the echo handler to a temporary folder, as `dist/echo/index.handler`.
+ * @returns the folder, to which handler paths are relative
+ */
 export const writeEcho = (): string => {
   const folder = mkdtempSync(join(tmpdir(), 'code-'));
   mkdirSync(join(folder, 'dist/echo'), { recursive: true });
@@ -30,7 +33,7 @@ export const writeEcho = (): string => {
   return folder;
 };
 
-/** A function in the role with the logical id `Role`. */
+/** Builds a Lambda function resource whose execution role has the logical ID `Role`. */
 export const functionOf = (name: string, more: object = {}) => ({
   Type: 'AWS::Lambda::Function',
   Properties: {

@@ -15,7 +15,7 @@ import { packageInto } from '../package/template.ts';
 import { type Bench, clientsOf, startBench, until } from './region-fixture.ts';
 
 export interface Packaged {
-  /** Omits the hypervisor, whose type is unknown when the caller supplies it. */
+  /** The emulated region. Its hypervisor is omitted because the caller may supply a hypervisor of any type. */
   readonly bench: Omit<Bench, 'hypervisor'>;
   readonly aws: ReturnType<typeof clientsOf>;
   readonly world: World;
@@ -24,7 +24,9 @@ export interface Packaged {
    * @throws AwsError, or the function's error
    */
   readonly invoke: (name: string, event: unknown) => Promise<unknown>;
-  /** Queries the fleet, and retries while AWS is too slow for the query, as it may be on a busy machine. */
+  /**
+   * Invokes the query function. Retries if the emulated AWS responds too slowly, which can happen on a busy machine.
+   */
   readonly ask: (question: object) => Promise<unknown>;
   /** Runs the CLI as an operator would. */
   readonly quorate: (...args: readonly string[]) => Promise<CliOutput>;
@@ -59,7 +61,8 @@ export const startPackaged = async (options: PackagedOptions): Promise<Packaged>
     scheduleJitterMs: 0,
     ...options.region,
   });
-  // A keep-alive connection may just have been closed, and these calls are safe to retry.
+  // These clients retry, because the server may close a keep-alive connection just as it is reused. The calls are safe
+  // to repeat.
   const aws = clientsOf(bench, 'tester', 3);
   const world = await createWorld(bench.clients, options.world);
   await bench.deployTemplate(options.adapt?.(template) ?? template, {

@@ -16,9 +16,9 @@ export interface PackagedFleet extends Packaged {
   readonly hosts: Hosts;
   /** An instance of another group in the region. */
   readonly outsider: string;
-  /** Instances with a member, oldest first. */
+  /** The IDs of the instances that run a member, oldest first. */
   readonly members: () => readonly string[];
-  /** Resolves when three members are in service, list each other and are watched as a quorate cluster. */
+  /** Resolves when three members are in service and list each other, and the controller reports quorum. */
   readonly whole: () => Promise<void>;
   /** The stored status, as the query function reports it. */
   readonly status: () => Promise<Status>;
@@ -64,10 +64,10 @@ fleets:
 `;
 
 const OTHERS = 'others';
-/** A group that a deployment may create. Its hosts have members too. */
+/** The name of a group that an application deployment may create. Its hosts also run members. */
 export const NEXT_GROUP = 'api-next';
 
-/** @param change alters the fleets file; it is also given the members' port */
+/** @param change returns a modified fleets file, given the default file and the members' port */
 export const startPackagedFleet = async (
   change: (fleets: string, port: number) => string = (fleets) => fleets,
 ): Promise<PackagedFleet> => {
@@ -108,14 +108,14 @@ export const startPackagedFleet = async (
   };
 };
 
-/** Reads, writes of Quorate's own state, and telemetry. */
+/** API actions that do not change the fleet: reads, writes of Quorate's own state, and telemetry. */
 const HARMLESS =
   /^(Describe\w+|List\w+|Get\w+|Simulate\w+|UpdateItem|PutObject|PutEvents|PutMetricData|Invoke|CreateLogStream|PutLogEvents)$/;
 
 const isChange = ({ who, action, parameters }: JournalEntry): boolean =>
   who.startsWith(PREFIX) && !HARMLESS.test(action) && !/"DocumentName":"[^"]*ask-host"/.test(parameters);
 
-/** Hosts of other groups have no member. */
+/** Wraps the hypervisor so that instances of unrelated groups start without a member process. */
 const withOtherGroups = (hosts: Hosts): Hypervisor => {
   const others = new Set<string>();
   return {
@@ -147,7 +147,7 @@ const launchOutsider = async ({ bench, world }: Packaged): Promise<string> => {
 
 const BEND = new URL('./loopback-hosts.ts', import.meta.url).href;
 
-/** Only the probers connect to hosts. */
+/** Redirects the probers' connections to loopback addresses. The other functions do not connect to hosts. */
 const overLoopback = ({ Resources = {}, ...template }: Template): Template => ({
   ...template,
   Resources: Object.fromEntries(

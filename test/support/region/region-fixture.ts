@@ -20,20 +20,20 @@ import type { Balancer, BalancerSpec, HostSpec, Hypervisor, TargetHealth } from 
 import { forkMoto, isMissing, python } from './warm-moto.ts';
 
 if (isMissing && process.env['CI'] === 'true') throw new Error(`${python} is missing`);
-/** Tests that need moto are skipped without it. */
+/** True if moto is not installed, in which case the tests that need it are skipped. */
 export const skipWithoutMoto = isMissing;
 
 export interface FakeHypervisor extends Hypervisor {
   readonly on: Map<string, HostSpec>;
   readonly powerOffs: { instanceId: string; how: 'graceful' | 'cut' }[];
   readonly withoutAgent: Set<string>;
-  /** How many of the next hosts do not come up. */
+  /** The number of upcoming boots that will fail. */
   failingBoots: number;
   /** The duration of a graceful shutdown. A forced power-off is immediate. */
   shutdownMs: number;
 }
 
-/** Runs scripts with the local bash, in a folder of its own for each host. */
+/** Creates a hypervisor that runs host scripts with the local bash, in a separate folder for each host. */
 export const createFakeHypervisor = (): FakeHypervisor => {
   const on = new Map<string, HostSpec>();
   const powerOffs: FakeHypervisor['powerOffs'] = [];
@@ -79,7 +79,7 @@ export const createFakeHypervisor = (): FakeHypervisor => {
 
 export interface FakeBalancer extends Balancer {
   spec: BalancerSpec;
-  /** Overrides of `healthy`, by instance. */
+  /** Target health by instance ID. An instance without an entry is `healthy`. */
   readonly states: Map<string, Pick<TargetHealth, 'state' | 'reason'>>;
 }
 
@@ -134,7 +134,10 @@ export const startBench = async (options: Partial<RegionOptions> = {}): Promise<
   return { ...region, hypervisor, balancer, logFolder };
 };
 
-/** Creates real SDK clients. By default the caller is not a function, and calls are not retried. */
+/**
+ * Creates real SDK clients for the emulated region. By default, they call as `tester` rather than as a Lambda
+ * function's role, and do not retry.
+ */
 export const clientsOf = (bench: Pick<Bench, 'endpoint'>, accessKeyId = 'tester', maxAttempts = 1) => {
   const credentials = { accessKeyId, secretAccessKey: 'x' };
   const endpoint = { region: 'eu-central-1', endpoint: bench.endpoint };

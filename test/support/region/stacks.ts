@@ -1,4 +1,4 @@
-/** Creates a stack as `aws cloudformation deploy` does: by a change set, over the wire. */
+/** Creates a stack as `aws cloudformation deploy` does: with a change set, through the HTTP API. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { record, records } from '../../../lab/aws/gateway/parameters.ts';
 import { createRawCalls, type RawCalls } from '../../../lab/aws/gateway/raw-calls.ts';

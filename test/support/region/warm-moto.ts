@@ -1,6 +1,6 @@
 /**
- * Gives each test file its own region without the 2 s of CPU that loading moto and its EC2 catalogue takes. One process
- * loads them, and each region is a fork of that process. Vitest calls `setup` before the first file.
+ * Gives each test file its own emulated region. Loading moto and its EC2 catalogue takes 2 s of CPU, so one process
+ * loads them and forks for each region. Vitest calls `setup` before the first file.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -25,8 +25,8 @@ export const isMissing = !existsSync(python);
 const soon = () => ({ signal: AbortSignal.timeout(120_000) });
 
 /**
- * A client connects, sends a log file name, and receives the port of a fork, which exits when the connection closes.
- * Each fork has one thread: see lab/aws/gateway/moto.ts.
+ * The Python program that forks moto. A client connects, sends a log file name, and receives the port of a new fork.
+ * The fork exits when the connection closes. Each fork has one thread: see lab/aws/gateway/moto.ts.
  */
 const PROGRAM = `
 import gc, os, signal, socket, threading
@@ -72,7 +72,7 @@ export const setup = async (project: TestProject): Promise<() => void> => {
   return () => void child.kill('SIGKILL');
 };
 
-/** Called from tests to get a fork. */
+/** Starts a new moto server for a test by forking the preloaded process. */
 export const forkMoto = async (port: number, logFile: string): Promise<Moto> => {
   const life = connect(port, '127.0.0.1');
   life.write(`${logFile}\n`);

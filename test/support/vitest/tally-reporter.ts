@@ -27,7 +27,7 @@ export default class Tally implements Reporter {
       ...modules.filter((m) => !m.ok()).map((m) => m.moduleId),
       ...errors.map(({ VITEST_TEST_PATH: file }) => (typeof file === 'string' ? file : UNKNOWN_FILE)),
     ]);
-    // A failed suite hook fails its file without failing any test.
+    // Count at least one failure per failed file, because a suite hook can fail a file without failing any test.
     failed = Math.max(failed, files.size);
     for (const file of files) process.stdout.write(`\nfailed file: ${file}`);
     process.stdout.write(`\n${passed} passed, ${failed} failed${skipped ? `, ${skipped} skipped` : ''}\n`);

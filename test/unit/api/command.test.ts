@@ -64,7 +64,7 @@ describe('an operator command', () => {
       reason: 'disk is full',
       atMs: T0 + 1_000,
     });
-    // The request only waited: it ran no tick and did not displace the watcher.
+    // The request only waited for the decision. It ran no tick and did not take over from the running controller.
     expect([set.fleet.reports, set.fleet.store.row('api').watcher]).toEqual([[], null]);
   });
 
@@ -90,7 +90,7 @@ describe('an operator command', () => {
         set.decides(recordOf('accepted', 'eviction 8 has begun'), 3_000),
       ]),
     );
-    // The response must not change although the victim is gone by now.
+    // Repeating the request must return the same response, even though the evicted member is gone.
     set.fleet.scene = { sights: {} };
     const later = await set.command(EVICT);
 

@@ -12,7 +12,9 @@ export const setUp = (scene: Scene = HEALTHY_THREE, policy = POLICY) => {
   const clock = new VirtualClock(T0 + 1_000);
   const fleet = new FakeFleet(clock, scene);
   const fleets = [{ name: 'api', policy, sessions: null, deps: fleet.deps() }];
-  /** Writes the row as a watching invocation leaves it: healthy until T0, and leased. */
+  /**
+   * Stores the row that a running controller would have written: the fleet is healthy as of T0, and the lease is held.
+   */
   const watched = (state: Partial<State> = {}, side: Partial<GroupState> = {}): void =>
     fleet.store.put('api', {
       state: { ...withActiveGroup(quorate(), side), ...state },

@@ -120,7 +120,7 @@ describe('the pause function', () => {
     for (const event of [person, script]) await answer(set, event);
     await set.clock.run(set.clock.sleep(720_000));
 
-    // A script may retry.
+    // The script sends `resume` twice, as it would on a retry. Neither request may lift the operator's pause.
     for (const requestId of ['r-1', 'r-2']) {
       const reply = await answer(set, { ...RESUME, own: true, requestId });
       expect(reply).toMatchObject({ lifted: [], pause: { reason: 'replacing the database' } });

@@ -1,4 +1,4 @@
-/** `quorate restart` against the request handlers, from the command line inwards. */
+/** Tests `quorate restart` from the command line through to the real request handlers. */
 import { describe, expect, it } from 'vitest';
 import { RESTART_MEMBER } from '../../../src/core/model/observed/commands.ts';
 import { quorate } from '../../support/cli/cli.ts';

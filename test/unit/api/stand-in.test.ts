@@ -1,6 +1,6 @@
 /**
- * Commands that arrive while no invocation is watching. The command's own invocation runs the ticks, with the real
- * controller and decision code.
+ * Tests operator commands that arrive while no controller is running. The command's own Lambda invocation then runs the
+ * ticks, with the real controller and decision code.
  */
 import { describe, expect, it } from 'vitest';
 import type { Action } from '../../../src/core/model/actions.ts';
@@ -18,7 +18,7 @@ import { EVICT, recordOf, setUp } from './fixture.ts';
 
 const REPLACED = { sights: { 1: works(1, 2, 4), 2: works(1, 2, 4), 4: works(1, 2, 4) } };
 
-/** A fleet that was last watched an hour ago and that applies every action. */
+/** Sets up a fleet that the controller last checked an hour ago, and in which every action takes effect. */
 const unwatched = (policy = POLICY) => {
   const set = setUp(undefined, policy);
   const { fleet } = set;

@@ -1,4 +1,4 @@
-/** Checks that `init` offers those related resources of a group that it can read. */
+/** Tests that `init` suggests the resources related to an Auto Scaling group, as far as it can read them. */
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, inject, it } from 'vitest';

@@ -23,7 +23,10 @@ describe('a session that has expired', () => {
 });
 
 describe('a region without a deployment', () => {
-  /** The excluded commands call AWS or the members without a deployment. An audit still evaluates the settings. */
+  /**
+   * `keep` and `probe --local` are excluded because they need no deployment. `audit` is excluded because it still
+   * evaluates the settings without one.
+   */
   const others = COMMANDS.filter(([, ...args]) => !/^(keep|audit|probe --local)/.test(args.join(' ')));
 
   it.each(others)(
@@ -46,7 +49,10 @@ describe('three fleets and no name', () => {
   const entry = (name: string): string =>
     `  ${name}: { group: ${name}, networks: [10.77.0.0/16], member: { service: ${name}.service } }`;
   const fleets = newFile(['fleets:', ...['api', 'pay', 'web'].map(entry)].join('\n'));
-  /** `status` and `history` report on all fleets, and `keep` uses the instance's fleet. */
+  /**
+   * The commands that require `--fleet`. `status` and `history` report on all fleets, and `keep` uses the instance's
+   * fleet.
+   */
   const others = COMMANDS.filter(([, ...args]) => !/^(status|history|keep)|--all/.test(args.join(' ')));
 
   it.each(others)('%s%s %s names them', async (_, ...args) => {

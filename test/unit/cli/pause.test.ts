@@ -121,7 +121,7 @@ describe('two pauses at once', () => {
       'fleet api is paused for 10m: Quorate only monitors and notifies',
       'it is also paused by ana@desk until resumed: replacing the database',
     ]);
-    // An older version reads these fields and no other.
+    // The first pause must stay in the top-level fields, because older versions read only those fields.
     expect(await pauseIn(store)).toMatchObject(ANA);
   });
 

@@ -1,4 +1,4 @@
-/** Text that one user writes and another user's terminal shows. */
+/** Tests that text entered by one user is safe to print on another user's terminal. */
 import { describe, expect, it } from 'vitest';
 import { run } from '../../../src/cli/program.ts';
 import { readFleetsFile } from '../../../src/config/read-fleets.ts';
@@ -40,7 +40,7 @@ describe('the reason of a pause', () => {
 
     expect(lines.join('\n')).toContain(SHOWN);
     expect(lines.join('\n')).not.toMatch(/\u009b|\u202e|^done:/m);
-    // The green comes from Quorate itself.
+    // Quorate's own green colour code is kept, and the red code injected by the user is not.
     expect(lines.join('')).toContain('\u001b[32mQuorate\u001b[39m');
     expect(lines.join('')).not.toContain('\u001b[31m');
   });

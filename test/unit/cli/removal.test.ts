@@ -1,4 +1,4 @@
-/** `quorate remove` waits only for what will end, and names what it leaves behind. */
+/** Tests that `quorate remove` waits only for operations that can still finish, and reports what it leaves behind. */
 import { expect, it } from 'vitest';
 import { leftovers, reasonToWait } from '../../../src/cli/setup/removal.ts';
 import type { GlobalOptions } from '../../../src/cli/shared/options.ts';

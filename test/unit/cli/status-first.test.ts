@@ -137,7 +137,7 @@ describe('the first three lines show the state, what Quorate is doing, and what 
   it.each(Object.entries(cases))('%s', (_, [scene, ms, policy, [how, now, you]]) => {
     const lines = linesOf(scene, ms, policy);
 
-    // The command fits on the third line. Its explanation may wrap.
+    // The suggested command must fit on the third line, but its explanation may wrap onto further lines.
     const unwrapped = lines
       .join('\n')
       .replaceAll(/\n {11}/g, ' ')

@@ -1,4 +1,4 @@
-/** A command reaches the deployment that was meant, or none. */
+/** Tests that a CLI command reaches the intended deployment or fails, and never reaches another deployment. */
 import { copyFileSync, mkdirSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
@@ -17,7 +17,7 @@ const STAGING = 'region: us-east-1, stage: staging';
 const PINNED = ['--stage', 'staging', '--region', 'us-east-1'] as const;
 const FAILOVER = ['failover', '--planned', '--fleet', 'api', '--reason', 'x', '--yes', '--no-wait'];
 
-/** One reply that both the pause function and the command function may give. */
+/** Mocks a deployment whose reply is valid for both the pause function and the command function. */
 const startDeployment = async () =>
   await startFunctions(() => ({
     returns: { ok: true, answer: 'accepted', requestId: 'r', message: '', pause: null, lifted: [] },

@@ -9,7 +9,9 @@ it('the schema for editors is up to date (node tools/fleets-schema.ts)', () => {
 it('the schema for editors refuses unknown fields in every block', () => {
   const blocks = fleetsJsonSchema().match(/"additionalProperties": (false|\{)/g);
 
-  // The file, deploy, a fleet, ingress, member, application, memory, standby, routing, verify, sessions and policy are closed; `fleets` and `deploy.tags` are maps.
+  // Fifteen blocks reject unknown fields: the file, deploy, a fleet, ingress, member, application, memory, standby,
+  // routing, record, verify, sessions, vault, announce and policy. `fleets` and `deploy.tags` are maps with arbitrary
+  // keys.
   expect(blocks?.filter((found) => found.endsWith('false'))).toHaveLength(15);
   expect(blocks?.filter((found) => found.endsWith('{'))).toHaveLength(2);
 });

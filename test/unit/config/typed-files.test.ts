@@ -1,6 +1,6 @@
 /**
- * Fleets files with the quirks that users, editors and web pages introduce. Each is read as intended or refused in one
- * line.
+ * Tests fleets files with the quirks that users, editors and web pages introduce. Each file is either read as intended
+ * or rejected with a one-line error.
  */
 import { globSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,7 @@
-/** The load balancer's counts in the loop, in simulated time, with one invocation a minute. */
+/**
+ * Tests how the controller loop reads the load balancer's request and error counts. Time is simulated, with one
+ * invocation per minute.
+ */
 import { describe, expect, it } from 'vitest';
 import { countLines } from '../../../src/cli/inspect/count-lines.ts';
 import { runLoop } from '../../../src/controller/loop.ts';
@@ -18,7 +21,7 @@ interface Given {
   readonly readMs?: number | null;
   readonly failsFromMinute?: number;
   readonly policy?: Partial<Policy>;
-  /** The 5xx responses among the 1,200 requests of each minute. */
+  /** Returns how many of the 1,200 requests in the given minute get a 5xx response. */
   readonly errorsIn?: (minute: number) => number;
 }
 

@@ -39,7 +39,10 @@ const operators = Array.from({ length: 30 }, (_, n) => ({
   reason: textOf(REASON_MAX, `reason ${n}`),
 }));
 
-/** As many refused commands as a version without a limit could have stored. */
+/**
+ * One refused command per operator, each with a very long `detail`, as a version without a size limit could have
+ * stored.
+ */
 const refused = operators.map(
   ({ by }, n): OperatorCommandRecord => ({
     id: `${n}`.padEnd(64, 'x'),
@@ -143,7 +146,7 @@ describe('the row of a fleet', () => {
     const all = stateBytes + bytesOf(orders) + bytesOf(pause);
 
     expect(operators.every(({ by, reason }) => v.is(By, by) && v.is(Reason, reason))).toBe(true);
-    // 216,864 bytes.
+    // The measured size is 216,864 bytes, well below DynamoDB's limit of 400 KB.
     expect(all).toBeLessThan(220_000);
     expect(all).toBeGreaterThan(210_000);
   });

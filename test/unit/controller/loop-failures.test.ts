@@ -15,7 +15,7 @@ const { T0, POLICY } = w;
 const HUNG = w.withVictim(w.hung);
 const HUNG_AT_MS = 20_000;
 
-/** A fleet that applies every action, and whose member 3 hangs after 20 s. */
+/** Sets up a fleet in which every action takes effect and member 3 hangs after 20 s. */
 const setUp = () => {
   const clock = new VirtualClock(T0);
   const fleet = new FakeFleet(clock, w.HEALTHY_THREE);
@@ -51,7 +51,7 @@ describe('watch', () => {
   it('acts although every inventory read takes 3 s', async () => {
     const { clock, fleet, start, hangs } = setUp();
     await clock.run(Promise.all([start(withSlowInventory(fleet.deps(), () => 3_000)), hangs()]));
-    // These slow ticks see the kill confirmed so late that the peers are also told to fence the victim.
+    // Slow ticks confirm the kill so late that the controller also fences the member. This test ignores the fencing.
     const lasting = fleet.kinds().filter((kind) => kind !== 'fence' && kind !== 'lift');
     expect(lasting).toEqual(['deregister', 'kill', 'replace']);
   });
@@ -139,7 +139,7 @@ describe('watch', () => {
   it('retries registering a member until AWS confirms it', async () => {
     const { clock, fleet, start, hangs } = setUp();
     const deps = fleet.deps();
-    // The invocation dies between commit and action, and the member recovers meanwhile.
+    // The invocation crashes after it has saved the plan but before it acts. The member then recovers.
     const dying: Deps = {
       ...deps,
       actuator: {

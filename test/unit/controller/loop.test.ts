@@ -28,7 +28,7 @@ const setUp = () => {
   const fleet = new FakeFleet(clock, HEALTHY_THREE);
   const start = (id: string, untilMs: number, deps = fleet.deps()) =>
     runLoop(deps, { fleet: 'api', policy: POLICY, id, untilMs });
-  /** Changes the scene at a time. */
+  /** Calls `change` at `ms` after T0 on the virtual clock. */
   const at = async (ms: number, change: () => void): Promise<void> => {
     await clock.sleep(T0 + ms - clock.nowMs());
     change();
@@ -37,7 +37,8 @@ const setUp = () => {
 };
 
 /**
- * Applies actions to the fake fleet: a killed victim leaves the member lists, and a replaced one gets a replacement.
+ * Applies the controller's actions to the fake fleet: `kill` removes the member from the member lists, and `replace`
+ * adds a new member.
  */
 const applyActions = (fleet: FakeFleet) => (act: Action) => {
   if (act.kind === 'kill') fleet.scene = VICTIM_GONE;
@@ -97,7 +98,8 @@ describe('watch', () => {
       ]),
     );
     const kill = fleet.acts.find(({ act }) => act.kind === 'kill');
-    // The bound is the rest of the current round plus the final check.
+    // After the host responds, the kill waits only for the current probe round and the final check: two probe
+    // deadlines.
     expect((kill?.atMs ?? 0) - T0 - answeredMs).toBeLessThan(2 * POLICY.probeDeadlineMs);
   });
 
@@ -154,7 +156,7 @@ describe('watch', () => {
     const { clock, fleet, start, at } = setUp();
     const pause = { by: 'ops', reason: 'stop', atMs: T0, untilMs: null };
     fleet.store.beforeSave = (write) => {
-      // Just before the plan is committed.
+      // An operator pauses the fleet just before the controller saves its eviction plan.
       if (inFlightOf(write.state) !== null) fleet.store.put('api', { pause });
     };
     await clock.run(

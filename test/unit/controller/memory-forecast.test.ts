@@ -1,4 +1,4 @@
-/** Members' memory trends are stored outside the row, for the next invocation. */
+/** Tests that the members' memory trends are stored separately from the state row, and reach the next invocation. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import { createMemoryTrendStore } from '../../../src/controller/memory-trends.ts';
 import { textOfState } from '../../../src/controller/state-row.ts';

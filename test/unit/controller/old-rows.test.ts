@@ -1,6 +1,6 @@
 /**
- * The first version and the current one must read each other's rows: a deployment runs both, and a rollback continues
- * with the newer rows.
+ * The first version of Quorate and the current version must read each other's state rows. Both run during a deployment,
+ * and after a rollback the older version reads the newer rows.
  */
 
 import { readFileSync } from 'node:fs';
@@ -27,7 +27,7 @@ const read = (state: string) =>
     orders: null,
   }).state!;
 
-/** Written by the first version in simulated stories: an eviction, and failovers in several phases. */
+/** State rows that the first version wrote in simulations: an eviction, and failovers in several phases. */
 const RECORDED = readFileSync(new URL('../../fixtures/rows/recorded.jsonl', import.meta.url), 'utf8')
   .trim()
   .split('\n');

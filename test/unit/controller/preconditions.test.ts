@@ -1,4 +1,7 @@
-/** The preconditions that are read again before failover actions, and the actions that have none. */
+/**
+ * Tests the preconditions that the controller checks again just before each failover action, and the actions that have
+ * none.
+ */
 import { describe, expect, it } from 'vitest';
 import { InventoryCache } from '../../../src/controller/inventory-cache.ts';
 import { type FreshReadings, readAgain, refusalFor } from '../../../src/controller/preconditions.ts';

@@ -1,4 +1,4 @@
-/** The port that commands to a host name, after real rounds of the decision code. */
+/** Tests which member port the controller puts in a host command, using state produced by the real decision code. */
 import { expect, it } from 'vitest';
 import { withReachedPort } from '../../../src/controller/reached-port.ts';
 import type { HostQuery } from '../../../src/core/model/actions.ts';

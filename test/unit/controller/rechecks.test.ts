@@ -1,4 +1,7 @@
-/** A recheck lasts several ticks, so its answer must outlive whatever interrupts the invocation that asked. */
+/**
+ * A recheck (an extra probe of an unresponsive member) spans several ticks. These tests check that its result is kept
+ * when the invocation that started it is interrupted.
+ */
 import { expect, it } from 'vitest';
 import { runLoop } from '../../../src/controller/loop.ts';
 import { RECHECK_DEADLINE_MS } from '../../../src/core/diagnosis/late-responses.ts';
@@ -14,7 +17,10 @@ interface Story {
   readonly arrange?: (fleet: FakeFleet) => void;
 }
 
-/** Member 3 hangs. Backups were never confirmed, so its kill waits for a recheck, which takes its whole deadline. */
+/**
+ * Simulates a hang of member 3. Backups were never confirmed as in sync, so the kill waits for a recheck, which runs
+ * until its deadline.
+ */
 const play = async ({ startsEveryMs = Infinity, arrange }: Story) => {
   const clock = new VirtualClock(T0);
   const fleet = new FakeFleet(clock, withVictim(works(1, 2, 3)));
@@ -43,7 +49,10 @@ const play = async ({ startsEveryMs = Infinity, arrange }: Story) => {
   return { fleet, invocations, killedAfterMs: kills.map(({ atMs }) => atMs - HANGS_AT_MS) };
 };
 
-/** The first failed probe comes at most one tick after the hang, and the kill at most one tick after the tolerance. */
+/**
+ * The longest allowed time from the hang to the kill: one tick to detect the hang, the silence tolerance, and one more
+ * tick to act.
+ */
 const ON_TIME_MS = POLICY.tickEveryMs + POLICY.silenceToleranceMs + POLICY.suspectTickEveryMs;
 
 it.each([1_500, 4_000, 7_000])('kills once and on time while a successor starts every %i ms', async (startsEveryMs) => {
@@ -70,6 +79,7 @@ it('keeps an answer whose write lost against another write', async () => {
     },
   });
 
-  // The first recheck asks both probers.
+  // Each `0` is one prober's unanswered recheck. The retried write must carry the same two results as the rejected
+  // write.
   expect(stored.slice(0, 2)).toEqual(['00', '00']);
 });

@@ -1,4 +1,4 @@
-/** A fleet that is checked once a minute, with the policy of docs/cost.md. */
+/** Tests a fleet that is checked once a minute, with the low-cost policy from docs/cost.md. */
 import { describe, expect, it } from 'vitest';
 import * as w from '../../support/core/world.ts';
 

@@ -84,7 +84,7 @@ describe('a protected member', () => {
 });
 
 describe('an eviction in flight when its victim becomes protected', () => {
-  /** SSM accepted the kill of member 5, but it had no effect. */
+  /** Returns the state after SSM has accepted a kill of member 5 that had no effect. */
   const killing = () => {
     const begun = outcomeAfter(11, [1, scene([5], null)]).at(-1)!;
     const done = { startedAtMs: 0, finishedAtMs: 0, outcome: 'done', detail: '' } as const;

@@ -1,4 +1,4 @@
-/** A rehearsed failure is labelled, and nothing else about it changes. */
+/** Tests that a rehearsed failure is labelled as a rehearsal, but is otherwise handled like a real failure. */
 import { expect, it } from 'vitest';
 import { isRehearsal } from '../../../src/core/alerting/incident.ts';
 import { actionKindsOf, hung, instance, play, quorate, T0, withVictim } from '../../support/core/world.ts';

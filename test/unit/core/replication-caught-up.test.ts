@@ -1,6 +1,6 @@
 /**
- * Whether the new group has caught up. Neither a dead replicator nor a successor that has not reported yet can confirm
- * it.
+ * Tests when session replication to the new group counts as caught up. The report of a dead replicator does not count,
+ * and its successor must report first.
  */
 import { describe, expect, it } from 'vitest';
 import { hasReplicationCaughtUp, withReplicationRequested, withReport } from '../../../src/core/failover/sessions.ts';

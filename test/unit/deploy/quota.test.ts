@@ -1,4 +1,7 @@
-/** Lambda keeps 100 concurrent executions unreserved, and reports a violation only after minutes and a rollback. */
+/**
+ * Tests the concurrency quota check that runs before a deployment. Lambda requires 100 unreserved concurrent
+ * executions, and without this check a violation appears only after several minutes and a rollback.
+ */
 import { createRequire } from 'node:module';
 import { expect, it } from 'vitest';
 

@@ -1,4 +1,7 @@
-/** What the next instance would get, in cases that the lab's AWS cannot produce: overrides, instance profiles and the age of a hook. */
+/**
+ * Tests doctor's check of the settings with which the next instance would launch. The cases are those that the lab's
+ * AWS cannot produce: launch template overrides, instance profiles and the age of a lifecycle hook.
+ */
 import { expect, it } from 'vitest';
 import { readGroupSetup } from '../../../src/doctor/aws/group-setup.ts';
 import type { CheckContext } from '../../../src/doctor/context.ts';

@@ -1,4 +1,7 @@
-/** How checks become a verdict and a notification, and cases that the lab's AWS cannot produce. */
+/**
+ * Tests how doctor turns check results into a verdict and a notification, and covers cases that the lab's AWS cannot
+ * produce.
+ */
 import { describe, expect, it } from 'vitest';
 import type { Advice } from '../../../src/controller/ports.ts';
 import { denialIn } from '../../../src/doctor/aws/simulation.ts';

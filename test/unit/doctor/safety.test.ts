@@ -1,4 +1,4 @@
-/** Which blocks of the safety rules doctor reports, on fleets that the real decision code has watched. */
+/** Tests which blocking safety rules doctor reports, using state produced by the real decision code. */
 import { expect, it } from 'vitest';
 import type { Policy } from '../../../src/core/policy.ts';
 import { safetyChecks } from '../../../src/doctor/safety.ts';
@@ -24,7 +24,7 @@ interface Setup {
   readonly canary?: null;
 }
 
-/** The checks after the fleet has been watched for `seconds`. */
+/** Returns doctor's checks after the controller has monitored the fleet for `seconds`. */
 const checksAfter = (seconds: number, scene: Scene, setup: Setup = {}): readonly string[] => {
   const policy = { ...POLICY, ...setup.policy };
   const nowMs = T0 + seconds * 1_000;

@@ -1,4 +1,7 @@
-/** Without a standby, the probers still need the load balancer: the stack opens it, and doctor checks it. */
+/**
+ * The probers' self-test connects to the load balancer even in a fleet without a standby group. The stack must open the
+ * ports, and doctor must check the connection.
+ */
 import { expect, it } from 'vitest';
 import { readFleets } from '../../../src/config/read-fleets.ts';
 import { describeRule, ingressRules } from '../../../src/deploy/ingress.ts';

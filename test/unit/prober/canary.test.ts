@@ -36,7 +36,8 @@ afterEach(() => {
 });
 
 /**
- * Runs one round, which must end by its deadline. As in src/core, a stalled partition is confirmed in the next round.
+ * Runs one canary round, which must finish by its deadline. If a partition stalls, the next round probes it again, as
+ * src/core would request.
  */
 const round = async (isAnswering = true, target = NODE): Promise<Canary> => {
   const bounds = { deadlineMs: DEADLINE_MS, port: 5701, isAnswering, isSilent: !isAnswering };

@@ -1,4 +1,6 @@
-/** The probe for unserved data on the test's timers. test/e2e/hazelcast/unserved.test.ts runs it against real members. */
+/**
+ * Tests the probe for unserved data with fake timers. test/e2e/hazelcast/unserved.test.ts runs it against real members.
+ */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { UnservedData } from '../../../src/core/model/observed/probes.ts';
 import type { MemberConnection } from '../../../src/prober/client/connection.ts';
@@ -30,7 +32,10 @@ interface Read {
   readonly partition: number;
 }
 
-/** Members whose uuids are their host names, and that own the partitions round-robin. `a` and `b` form the group. */
+/**
+ * Builds a cluster in which partitions are assigned round-robin and each member's uuid is its host name. Only `a` and
+ * `b` are in the Auto Scaling group.
+ */
 const clusterOf = (hosts: readonly string[]) => {
   const owners = new Map(Array.from({ length: PARTITIONS }, (_, n) => [n, hosts[n % hosts.length] ?? '']));
   const cluster = {

@@ -38,7 +38,7 @@ interface Given {
   readonly cli?: CliWriter;
 }
 
-/** The scene has lasted for `afterMs` in shadow mode. */
+/** Returns the manual remediation plan after the scene has lasted for `afterMs` in shadow mode. */
 const manualOf = async (scene: Scene, given: Given = {}): Promise<ManualPlan | null> => {
   const { afterMs = 60_000, cli = NAMES } = given;
   const policy: Policy = { ...POLICY, mode: 'shadow', ...given.policy };
@@ -145,7 +145,10 @@ describe('the pasted script', () => {
   const GROUP = `it's --a "group" $(exit 9)`;
   const ACCOUNT = '123456789012';
 
-  /** Runs a rebuild's script with a function in place of the AWS CLI. @returns each call's arguments */
+  /**
+   * Runs the printed rebuild script in bash, with a shell function in place of the AWS CLI, and records each call's
+   * arguments.
+   */
   const paste = async (world: Readonly<Record<string, string>> = {}) => {
     const clients = createClients();
     clients.retried.autoScaling.config.region = async () => await Promise.resolve('eu-west-1');

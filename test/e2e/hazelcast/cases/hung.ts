@@ -15,7 +15,8 @@ export const hungCases = (stage: ClusterFixture): void => {
     expect(all().map((member) => healthOf(seen, member))).toEqual(['ok', 'silent/answerTimeout', 'ok']);
     expect(memberResponsesOf(seen, second()).tcp.answer).toBe('ok');
     expect(viewOf(seen, first()).toSorted()).toEqual(addresses());
-    // Over REST, a healthy member may have been asked for a key that the hung member owns, which pauses its canary.
+    // Over REST, a healthy member's canary read may ask for a key that the hung member owns. That member's canary is
+    // then paused, so any result other than `silent` is accepted.
     const peerCanaries = [first(), third()].map((member) => canaryOf(seen, member));
     const allowed = hasClient ? ['ok', 'ok'] : peerCanaries.filter((answer) => answer !== 'silent');
     expect(peerCanaries).toEqual(allowed);

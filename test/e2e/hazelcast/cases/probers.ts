@@ -1,6 +1,6 @@
 /**
- * Probers as they run in Lambda: packaged, and frozen between rounds. These cases are the same for every release line,
- * so they run on one.
+ * Tests probers as they run in Lambda: packaged, and frozen between probe rounds. These cases do not depend on the
+ * Hazelcast release line, so they run on only one.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

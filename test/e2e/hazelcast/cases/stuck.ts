@@ -38,7 +38,10 @@ export const stuckByClient = ({ observer, all, addresses, first, third }: Cluste
   });
 };
 
-/** Blocks one partition thread. The prober that finds the stall, and a new one that confirms it, both get replies from other threads. */
+/**
+ * Blocks one partition thread, and expects a partial stall: the prober that finds the stall and a new prober that
+ * confirms it both still get replies from the other threads.
+ */
 export const expectPartialStall = async (release: Release, member: Member): Promise<void> => {
   await member.tell('stick one', 'one thread blocked');
   const [finder, newcomer] = [createClusterProber(release), createClusterProber(release)];

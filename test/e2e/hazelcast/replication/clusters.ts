@@ -61,7 +61,7 @@ export const startClusterPair = async (net: number): Promise<ClusterPair> => {
     oldUsers,
     freshUsers,
     stop: async () => {
-      // A client that is connected to a hung member would wait for it.
+      // Do not await this shutdown, because the client may be connected to a hung member and would wait for it.
       void oldUsers.shutdown().catch(() => {});
       await freshUsers.shutdown();
       await Promise.all([old.stop(), fresh.stop()]);

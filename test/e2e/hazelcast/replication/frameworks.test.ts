@@ -17,9 +17,9 @@ import { type Framework, HAZELCAST_WM, type Shop, SPRING_SESSION, startShop } fr
 const USERS_PER_KIND = 10;
 const SOON_MS = 60_000;
 const SESSION_TIMEOUT_MS = 1_800_000;
-/** Hazelcast stores times in whole seconds. */
+/** The margin for comparing expiry times, which Hazelcast stores in whole seconds. */
 const ROUNDING_MS = 5_000;
-/** The first run also downloads the framework. */
+/** The timeout is long, because the first run also downloads the framework. */
 const TEST_MS = 900_000;
 
 interface SetUp {
@@ -144,7 +144,8 @@ describe.skipIf(isMissing)('a failover keeps carts, logouts and expiry', () => {
       // The first use of the map makes the new cluster load the whole store, if the setup is configured to.
       await entriesOf(freshCluster, map);
       await visitAll(old, 'logout', early);
-      // A write-behind store still has the earlier carts when the copy begins.
+      // Write just before replication begins, so that a write-behind MapStore still holds the earlier carts at that
+      // point.
       await visitAll(old, 'write', [...leaving, ...busy, ...idle], 'first cart');
       const worker = startReplicationWorker(shops, 1, [map]);
       await worker.until('it has caught up', ({ phase }) => phase === 'level');

@@ -45,7 +45,8 @@ class SessionSerializer implements CompactSerializer<Session> {
 }
 
 /**
- * @param release a suffix for the type names, so that a cluster that has only seen other releases does not know them
+ * @param release a suffix for the record type names, so that each application release has types that are new to the
+ *   cluster
  */
 export const applicationOf = async ({ cluster, port, addresses }: ClusterAddresses, release: string): Promise<Client> =>
   await Client.newHazelcastClient({

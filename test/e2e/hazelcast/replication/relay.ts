@@ -6,7 +6,10 @@ import { PORT } from '../releases.ts';
 export interface Relay {
   readonly address: string;
   readonly connections: () => number;
-  /** The connections that are open now deliver no more responses or events, as when their output thread is starved. */
+  /**
+   * Stops delivering responses and events on the connections that are currently open, as if the member's output thread
+   * were starved.
+   */
   readonly stall: () => void;
   readonly stop: () => void;
 }

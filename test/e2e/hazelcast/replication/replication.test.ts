@@ -86,7 +86,8 @@ describe.skipIf(isMissing)('between two real clusters', () => {
   });
 
   it('replication copies the schemas of records, including nested ones', async () => {
-    // The reader has never seen the record's classes, so the cluster must know the schemas.
+    // This client does not have the record's classes, so it can read the record only if the new cluster has the
+    // schemas.
     const records = await clusters.freshUsers.getMap<string, GenericRecord>('records');
     const record = await records.get('record');
     expect(record.getString('user')).toBe('somebody');

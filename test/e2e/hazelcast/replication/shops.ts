@@ -79,7 +79,8 @@ export const startShop = async (
   const java = join(findJdk()?.home ?? '', 'bin/java');
   const classPath = `${project.folder}/member.jar:${project.folder}/lib/*`;
   const own = { ADDRESS: address, CLUSTER_NAME: cluster, RUNNING_INSTANCES: peers };
-  // Hazelcast would refuse a loopback address that no interface lists.
+  // Set the local address explicitly, because Hazelcast would refuse a loopback address that no network interface
+  // lists.
   const local = `-Dhazelcast.local.localAddress=${address}`;
   const child = spawn('setpriv', ['--pdeathsig', 'KILL', java, ...FLAGS, local, '-cp', classPath, mainClass], {
     cwd: folder,

@@ -90,7 +90,8 @@ export const bootRealHost = async (folders: Readonly<Record<string, string>>): P
       });
     },
   };
-  // Only systemd creates init.scope, so no script runs before the host has left the machine's file system.
+  // Wait for init.scope, which only systemd creates, so that no script runs before the test host has switched away from
+  // the real machine's root file system.
   const isUp = async (): Promise<boolean> =>
     existsSync(join(group, 'init.scope')) && (await host.run('systemctl is-active test.target')).exitCode === 0;
   await eventually(BOOT_DEADLINE_MS, 'systemd has booted', isUp).catch(async (error: unknown) => {

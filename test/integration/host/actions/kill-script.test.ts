@@ -165,7 +165,7 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
     const runs = Array.from({ length: 4 }, async () => await host.run());
     const lines = (await Promise.all(runs)).map((ran) => ran.lastLine);
     expect(lines.filter((line) => line.startsWith('killed'))).toHaveLength(1);
-    // The deliveries wait for each other for 5 s at most, which a busy machine may exceed.
+    // Concurrent runs wait at most 5 s for each other, so on a busy machine a run may be refused instead.
     const isHarmless = /^(killed|already gone|refused: another run is busy)/;
     expect(lines.filter((line) => !isHarmless.test(line))).toEqual([]);
   });

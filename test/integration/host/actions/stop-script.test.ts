@@ -32,7 +32,10 @@ describe.skipIf(!canRun)('the stop script (needs Linux, ss and flock)', () => {
     await host.remove();
   });
 
-  /** Sets what the unit does when it is asked to stop. The test process itself ignores SIGTERM. */
+  /**
+   * Sets the script that the unit runs when it is asked to stop. The process that stands in for the member ignores
+   * SIGTERM.
+   */
   const onStop = async (script: string): Promise<void> => {
     await writeFile(join(host.root, 'on-stop'), script);
   };

@@ -45,7 +45,7 @@ describe.skipIf(!canRun)('the hang script (needs Linux, ss, flock and setsid)', 
       lastLine: `held still: pid ${member.pid}, for 5 s at most`,
       stderr: '',
     });
-    // On a busy machine the process has to be scheduled before it stops.
+    // Poll, because the process stops only once it is scheduled, which takes a while on a busy machine.
     await expect.poll(stateOf, { timeout: 3_000 }).toBe('T');
     await expect.poll(stateOf, { timeout: 20_000 }).not.toBe('T');
     expect(await readdir(join(host.root, 'run/quorate'))).toEqual(['rehearsal-lock']);

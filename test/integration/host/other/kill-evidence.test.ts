@@ -95,9 +95,9 @@ describe.skipIf(jdk === null)('the evidence of a kill (needs Linux and a JDK)', 
   });
 
   it("has the frames from the JVM's own output when jcmd gives none", async () => {
-    // The path of the log may not resolve outside the member's mount namespace.
+    // Delete the log file, to simulate a path that does not resolve outside the member's mount namespace.
     rmSync(await startMember());
-    // As on a busy host, reading the log's size takes longer than the JVM needs for its dump.
+    // Slow down `stat` to simulate a busy host, where reading the log's size takes longer than the JVM's thread dump.
     const sized = join(host.root, 'sized');
     const stat = `#!/bin/sh\nPATH=/usr/bin:/bin\ncase "$*" in *%s*/fd/1) sleep 0.5; stat "$@"; touch '${sized}' ;; *) stat "$@" ;; esac\n`;
     writeFileSync(join(host.root, 'bin/stat'), stat, { mode: 0o755 });

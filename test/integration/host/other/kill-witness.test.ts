@@ -1,4 +1,7 @@
-/** The kill with `IfSilentAt`, against a real JVM. The lab's `real-gc` with `--profile fast` does the same to a Hazelcast member. */
+/**
+ * Tests the kill script's `IfSilentAt` parameter, which spares a member that responds, against a real JVM. The lab
+ * scenario `real-gc` with `--profile fast` tests the same on a Hazelcast member.
+ */
 import { execFileSync, spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { readdir, writeFile } from 'node:fs/promises';

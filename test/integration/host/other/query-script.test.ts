@@ -65,7 +65,9 @@ describe('the host query', () => {
   });
 
   describe.skipIf(!hasTool('java'))('about a JVM (needs a JDK)', () => {
-    /** Leaks classes or objects until memory is exhausted and then keeps trying, or leaks nothing. */
+    /**
+     * A Java program that either leaks nothing, or leaks classes or objects and keeps trying after memory is exhausted.
+     */
     const SOURCE = `import java.net.*; import java.util.*;
       class Member { public static void main(String[] what) throws Exception {
         var kept = new ArrayList<Object>();

@@ -19,7 +19,7 @@ describe.skipIf(!hasTool('javac') || !hasTool('ss'))('the read-member script (ne
   afterEach(async () => await cleanUp());
 
   const read = async ({ flags = [], programArguments = [], env = {}, xml = '' }: Member) => {
-    // Nothing listens on this port, so the script reads the file at once.
+    // Nothing listens on port 1, so the script falls back to the configuration file at once.
     const host = await createHost(1, 'read-member');
     await writeFile(join(host.root, 'hazelcast.xml'), `<hazelcast>${xml}</hazelcast>`);
     const program = ['-XX:TieredStopAtLevel=1', '-cp', listeningClass(), ...flags, 'Member'];

@@ -1,11 +1,17 @@
-/** The startup grace is learned from observed boots, and discarded when it has cut a boot short. */
+/**
+ * Tests that the startup grace period is learned from observed boot times, and is discarded if it proves too short for
+ * a boot.
+ */
 import { describe, expect, it } from 'vitest';
 import { activeGroupState, type State } from '../../../../src/core/model/state.ts';
 import * as w from '../../../support/core/world.ts';
 
 const { T0, POLICY } = w;
 const LAUNCHED_MS = T0 + 1_000;
-/** A minute of grace, while the fleets file gives five. */
+/**
+ * Five boots of 20 s each. They give a learned grace period of one minute, while the fleets file configures five
+ * minutes.
+ */
 const QUICK = Array.from({ length: 5 }, () => 20_000);
 
 const LISTS = [1, 2, 3, 4];

@@ -1,4 +1,7 @@
-/** Rechecks tell a starved process from a silent one, and belong to the process that answered them. */
+/**
+ * Tests the rechecks that distinguish a CPU-starved process from an unresponsive one. A late response counts only for
+ * the process that sent it.
+ */
 import { expect, it } from 'vitest';
 import { answersLate } from '../../../../src/core/diagnosis/late-responses.ts';
 import { knownOf } from '../../../../src/core/diagnosis/process.ts';

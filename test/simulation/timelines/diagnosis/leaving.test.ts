@@ -1,4 +1,4 @@
-/** Members that are removed or restarted from outside are not judged. */
+/** Members that somebody else is removing or restarting are not diagnosed as unhealthy. */
 import { expect, it } from 'vitest';
 import { actionKindsOf, hung, instance, play, quorate, T0, works } from '../../../support/core/world.ts';
 

@@ -14,7 +14,7 @@ const SERIES: Record<string, Record<'steady' | 'leak', number[]>> = JSON.parse(
 );
 const T0 = 1_795_000_000_000;
 
-/** @returns the levels at which a shortage is forecast, with one reading a minute */
+/** @returns the memory readings in `series`, taken one minute apart, at which a heap shortage is forecast */
 const forecastsIn = (series: readonly number[], wasForecast: boolean): readonly number[] => {
   let filling = EMPTY_MEMORY_HISTORY;
   return series.filter((g1Old, minute) => {

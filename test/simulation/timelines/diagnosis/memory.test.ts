@@ -89,7 +89,7 @@ describe('Metaspace', () => {
     const growsForS = Math.min(fullAfterS, 3 * HOUR);
     expect(first).toBeDefined();
     const leftS = fullAfterS - (first?.atS ?? 0);
-    // A graceful replacement takes a minute and a half in the lab.
+    // The forecast must leave time for a graceful replacement, which takes 90 s in the lab.
     expect(leftS).toBeGreaterThan(Math.min(growsForS / 5, 8 * HOUR));
     expect(first?.leftS).toBeGreaterThan(leftS / 2);
     expect(first?.leftS).toBeLessThan(leftS * 2);
@@ -103,7 +103,7 @@ describe('Metaspace', () => {
 });
 
 describe('the heap', () => {
-  /** A collection every `everyS` seconds leaves only the live data. Garbage accumulates in between. */
+  /** Models heap usage: garbage accumulates, and a collection every `everyS` seconds leaves only the live data. */
   const sawtooth =
     (kept: Curve, everyS: number) =>
     (s: number): string => {
@@ -130,7 +130,8 @@ describe('the heap', () => {
     ['levels off', settles(0.3, 0.8, 2 * HOUR)],
     ['has no collection yet', (s: number) => s / (100 * HOUR)],
   ] as const)('that %s raises no alarm, however much garbage there is', (_, kept) => {
-    // With 270 s, each query comes half a minute later after a collection than the previous query.
+    // With a collection every 270 s, each 5-minute query falls 30 s later in the collection cycle, so garbage looks
+    // like steady growth.
     for (const everyS of [140, 270, 295, 7 * MINUTE, HOUR, 1000 * HOUR])
       expect(ask(sawtooth(kept, everyS), 48 * HOUR)).toBeNull();
   });

@@ -1,4 +1,6 @@
-/** Whether any canary is connected. Without one, stuck members cannot be identified. */
+/**
+ * Tests how Quorate tracks whether any canary client is connected. Without a canary, it cannot identify stuck members.
+ */
 import { describe, expect, it } from 'vitest';
 import type { Canary, ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
 import * as w from '../../../support/core/world.ts';
@@ -10,7 +12,7 @@ const OK = told({ answer: 'ok', partition: 17, tookMs: 3 });
 const scene = (first: ProbeResponses, second = first, third = first): w.Scene => ({
   sights: { 1: first, 2: second, 3: third },
 });
-/** The stored state after scenes that begin at these seconds. */
+/** Plays each scene from its start time in seconds, and returns the resulting stored state. */
 const mutedAfter = (scenes: readonly (readonly [number, w.Scene])[], untilS: number) =>
   w.activeGroupAfter(
     w

@@ -1,5 +1,6 @@
 /**
- * Members whose lists hold other addresses than EC2 reports are matched by the names that they report for themselves.
+ * When member lists contain addresses that EC2 does not report, members are matched to instances by the names that they
+ * report for themselves.
  */
 import { describe, expect, it } from 'vitest';
 import { HOST_NAMES } from '../../../../src/prober/evaluate/probe-kinds.ts';

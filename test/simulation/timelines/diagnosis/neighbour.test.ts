@@ -7,7 +7,10 @@ import * as w from '../../../support/core/world.ts';
 const { T0 } = w;
 const uuidOf = (n: number): string => `0000000${n}-250e-47a9-b77a-2796a16f53a2`;
 
-/** The response of instance `self`. Members are `[host, port]` by number, and `self` is the first one on its host. */
+/**
+ * Builds the probe responses of instance `self`. Each listed member is `[host number, port]`, and the responding member
+ * is the one on port 5701.
+ */
 const listing = (hostOf: (n: number) => string) => {
   return (self: number, ...members: readonly (readonly [number, number])[]): ProbeResponses => {
     const told = {

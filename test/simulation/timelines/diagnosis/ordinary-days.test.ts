@@ -1,4 +1,7 @@
-/** Ordinary events that coincide: Auto Scaling, operators, an isolated zone. None of them may cost a healthy member. */
+/**
+ * Tests routine events that coincide: Auto Scaling activity, operator actions and an isolated zone. None of them may
+ * cause the eviction of a healthy member.
+ */
 import { describe, expect, it } from 'vitest';
 import type { PeerCheck } from '../../../../src/core/model/observed/probes.ts';
 import { activeGroupState, type State } from '../../../../src/core/model/state.ts';
@@ -152,13 +155,14 @@ describe('a split that one unhealthy member keeps from merging', () => {
       state: w.quorate(),
     });
     const acts = steps.flatMap(({ plan }) => (plan.kind === 'act' ? plan.acts : []));
-    // A host query changes nothing.
+    // Host queries are ignored, because they change nothing.
     return acts.filter(({ kind }) => kind !== 'ask').map(w.instanceOf);
   };
 
   it.each<[string, w.Scene]>([
     ['each part lists itself and that one', split()],
-    // From Hazelcast 3.9 on, the master's successor first asks the unhealthy member.
+    // From Hazelcast 3.9 on, the next master first waits for a reply from the unhealthy member, so it still lists the
+    // old master.
     ['the younger part has not given up the master yet', split({ 2: w.works(1, 2, 3) })],
   ])('ends with the eviction of that member, which all others wait for, when %s', (_, shown) => {
     expect(new Set(victims(shown))).toEqual(new Set(['i-3']));

@@ -1,4 +1,7 @@
-/** Members that work, but not with the others: islands, ghosts, and links that are cut. */
+/**
+ * Tests members that are separated from the cluster: members that run alone (islands), listed members whose instance is
+ * gone (ghosts), and broken links between members.
+ */
 import { describe, expect, it } from 'vitest';
 import { questionsFor } from '../../../../src/core/diagnosis/extra-probes.ts';
 import type { PeerCheck } from '../../../../src/core/model/observed/probes.ts';
@@ -18,7 +21,7 @@ const from = (scenes: readonly [number, w.Scene][], untilS: number) =>
 const node3 = (steps: ReturnType<typeof w.play>) => steps.at(-1)?.nodes.find(({ instanceId }) => instanceId === 'i-3');
 const kindsOf = (steps: ReturnType<typeof w.play>) => steps.flatMap(({ plan }) => w.actionKindsOf(plan));
 
-/** The same member under another name, after its process has restarted. */
+/** Returns the same responses with a new UUID for member 3, as after a restart of its process. */
 const renamed = (sight: ProbeResponses): ProbeResponses => {
   const view = sight.view.answer === 'ok' ? sight.view.value : { members: [] };
   const members: View['members'] = view.members.map((member) =>
@@ -32,7 +35,7 @@ describe('an island', () => {
 
   it('is a member that left the cluster and runs alone, and is evicted after the tolerance for wrong responses', () => {
     const steps = from([[1, alone]], 9);
-    // Two rounds until its list counts, then the tolerance.
+    // The member list must be seen in two rounds before it counts. The fault tolerance starts after that.
     const act = steps.find(({ plan }) => plan.kind === 'act');
     expect(act?.nowMs).toBe(T0 + 2_000 + POLICY.faultToleranceMs);
     expect(node3(steps)).toMatchObject({

@@ -33,7 +33,7 @@ const until = (
   return null;
 };
 
-/** Member 3 with another process UUID. */
+/** The responses of member 3 with a different process UUID. */
 const renamed = (uuid: string, more: Partial<ProbeResponses> = {}): ProbeResponses => {
   const members = [1, 2, 3].map((n) => ({
     address: w.addressOf(n),
@@ -73,7 +73,7 @@ describe('a member that responds every other second', () => {
     const scene = { ...w.HEALTHY_THREE, more: { orders: [order] } };
     const { plan, state } = step(POLICY, before.state, w.observationAt(atS(2), scene));
     expect(w.actionKindsOf(plan)).toEqual(['enterStandby']);
-    // No spare arrives, so the member is returned to service in the end.
+    // No replacement instance arrives, so the member is eventually returned to service.
     const standing = (s: number): w.Scene => ({
       ...fickle(s),
       instances: [w.instance(1), w.instance(2), w.instance(3, { lifecycle: 'Standby' })],
@@ -224,7 +224,7 @@ describe('two probers', () => {
       state = decision.state;
       conditions.push(decision.nodes[2]?.condition);
     }
-    // The prober resets five seconds after the last failure that it saw.
+    // A prober's failure timer resets 5 s after the last failure that this prober saw.
     expect(conditions.slice(12, 17)).toEqual(['Healthy', 'Zombie', 'Zombie', 'Zombie', 'Unreachable']);
     expect(conditions.at(-1)).toBe('Unreachable');
   });

@@ -1,4 +1,4 @@
-/** Slow is not dead: long calls, hot keys and overload cost no member. */
+/** Slow members are not treated as dead: long calls, hot keys and overload cause no eviction. */
 import { describe, expect, it } from 'vitest';
 import { PROFILES } from '../../../../src/core/policy.ts';
 import {
@@ -15,7 +15,7 @@ const ACT = { failover: 'act', confirmMs: 10_000 } as const;
 const slowOnes = ({ last }: ReturnType<typeof play>) =>
   last.nodes.filter(({ slow }) => slow !== undefined).map(({ instanceId }) => instanceId);
 
-/** Each read takes 3 s, so two rounds of three get no reply. */
+/** Simulates a member whose reads take 3 s each, so that two probe rounds out of three get no reply. */
 const crawls =
   (shiftOfB: number, fastestMs = 3_000) =>
   (s: number, observer: string): SimulatedState => {

@@ -1,4 +1,4 @@
-/** Members whose partition threads do no work while they answer everything else. */
+/** Tests members whose partition threads are stuck although they answer all other probes. */
 import { describe, expect, it } from 'vitest';
 import { finalCheckQuestions, questionsFor } from '../../../../src/core/diagnosis/extra-probes.ts';
 import { activeGroupState } from '../../../../src/core/model/state.ts';

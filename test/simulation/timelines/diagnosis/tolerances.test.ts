@@ -27,7 +27,8 @@ describe('tolerances', () => {
 
   it('pause while the member responds intermittently, and then continue', () => {
     expect(firstActS([])).toBe(11);
-    // The time between one bad round and the next does not count.
+    // The interval from the last failed round before the recovery to the next failed round does not count towards the
+    // tolerance.
     expect(firstActS([[9, 10]])).toBe(13);
     expect(
       firstActS([

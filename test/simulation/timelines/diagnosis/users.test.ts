@@ -22,9 +22,7 @@ const unserved = { ...works(1, 2, 3), application: zombie.application };
 const ALL: Scene = { sights: { 1: unserved, 2: unserved, 3: unserved } };
 const ONE: Scene = { sights: { ...HEALTHY_THREE.sights, 3: unserved } };
 
-/**
- * @returns the seconds from the fault to the report; `null` if there is none before the only failing member is replaced
- */
+/** @returns the seconds from the fault until Quorate reports failing requests; `null` if it reports none by `untilS` */
 const reportedAfterS = (scene: Scene, state = quorate(), untilS = 300): number | null => {
   const steps = play([{ fromMs: T0 + 1_000, scene }], T0 + untilS * 1_000, { state });
   expect(steps.filter(({ plan }) => plan.kind === 'act')).toEqual([]);

@@ -14,7 +14,10 @@ interface Shown {
   readonly a: ProbeResponses | null;
   readonly b: ProbeResponses | null;
   readonly targets?: Readonly<Record<number, 'healthy' | 'unhealthy'>>;
-  /** All other members are healthy. With five members, I3 does not block. */
+  /**
+   * Responses of the other members, which are healthy by default. The fleet has five members, so that quorum protection
+   * (I3) does not block an eviction.
+   */
   readonly others?: Readonly<Record<number, ProbeResponses>>;
 }
 
@@ -34,7 +37,7 @@ const sceneOf = ({ a, b, targets = {}, others = {} }: Shown): w.Scene => {
 
 const five = (): State => w.play([{ fromMs: T0 - 20_000, scene: sceneOf({ a: OK, b: OK }) }], T0).at(-1)!.state;
 
-/** One tick a second from T0 + 1 s; each entry lasts until the next. */
+/** Plays one tick a second from T0 + 1 s. Each entry of `story` applies until the next entry begins. */
 const played = (story: Readonly<Record<number, Shown>>, untilS: number) =>
   w.play(
     Object.entries(story).map(([s, shown]) => ({

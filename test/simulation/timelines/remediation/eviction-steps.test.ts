@@ -81,7 +81,7 @@ describe('the eviction sequence', () => {
     expect(inFlightOf(steps.at(-1)!.state)?.evictedAtMs).toBeNull();
   });
 
-  /** Every action from then on, at one tick a second. AWS accepts each action. */
+  /** Plays the scene at one tick a second, and returns every action. AWS accepts each action. */
   const actionsFrom = (state: State, [fromS, toS]: readonly [number, number], scene: w.Scene) => {
     const told: { readonly s: number; readonly kind: string; readonly plan: Plan }[] = [];
     let current = state;
@@ -251,7 +251,7 @@ describe('the eviction sequence', () => {
         T0 + 14_000,
       );
     expect(inFlightOf(answered('done'))).toBeNull();
-    // The registration is not done until AWS has answered.
+    // The registration is repeated until AWS confirms it.
     expect(acts(next(answered('deferred'), T0 + 14_000, w.HEALTHY_THREE).plan)).toEqual(['register']);
     expect(acts(next(state, T0 + 14_000, w.HEALTHY_THREE).plan)).toEqual(['register']);
   });

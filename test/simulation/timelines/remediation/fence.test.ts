@@ -120,7 +120,7 @@ describe('the fence by peers', () => {
       '11 fence i-2',
       '11 fence i-3',
       '16 fence i-3',
-      // The eviction continues meanwhile.
+      // The eviction continues while the fence is being retried.
       '18 replace',
       '21 fence i-3',
     ]);

@@ -1,4 +1,4 @@
-/** Members that fail while the instance of an earlier victim still drains, or at the same time. */
+/** Tests members that fail together, or that fail while the instance of an evicted member is still draining. */
 
 import { describe, expect, it } from 'vitest';
 import type { ActionOutcome } from '../../../../src/core/model/actions.ts';
@@ -13,19 +13,21 @@ import { step } from '../../../support/members/evaluated.ts';
 
 const { T0, POLICY } = w;
 
-/** AWS's default: Auto Scaling terminates an instance only after it has drained. */
+/** AWS's default deregistration delay. Auto Scaling terminates an instance only after it has drained. */
 const DRAIN_S = 300;
 const BOOT_S = 10;
 
 interface Story {
   readonly size: number;
-  /** By member number: the second in which it fails. */
+  /** The second at which each member fails, keyed by member number. */
   readonly sickAtS: Readonly<Record<number, number>>;
   readonly sick?: ProbeResponses;
   readonly untilS: number;
   /** AWS defers replacements until this second. */
   readonly busyUntilS?: number;
-  /** In these seconds the group's list lacks the third instance, which EC2 still runs. */
+  /**
+   * During this interval, Auto Scaling omits the third instance from its list although the instance is still running.
+   */
   readonly missing?: readonly [fromS: number, toS: number];
   readonly policy?: typeof POLICY;
   /** SSM never reports the result of a command. */
@@ -41,8 +43,8 @@ interface Timeline {
 }
 
 /**
- * Plays a fleet in which every action succeeds: a killed member is off every list a second later, and its instance
- * drains before it ends.
+ * Plays a fleet in which every action succeeds. A killed member leaves all member lists a second later, and its
+ * instance drains before it is terminated.
  */
 const play = ({ size, sickAtS, sick = w.hung, untilS, ...more }: Story): Timeline => {
   const { policy = POLICY, unconfirmed = [], busyUntilS = 0, missing = [0, 0] } = more;

@@ -1,6 +1,6 @@
 /**
- * Host reports about a failing member. A JVM that is out of memory does not recover; no other report shortens the
- * tolerance.
+ * Tests how a host's report about a failing member is used. Only an out-of-memory report shortens the tolerance,
+ * because such a JVM does not recover.
  */
 import { describe, expect, it } from 'vitest';
 import type { CommandStatus } from '../../../../src/core/model/observed/commands.ts';
@@ -11,7 +11,7 @@ import * as w from '../../../support/core/world.ts';
 import { step } from '../../../support/members/evaluated.ts';
 
 const { T0, POLICY } = w;
-/** SSM dispatches and reports in 3 s, and the script measures for 1 s. */
+/** The time until a host query is answered: SSM needs 3 s to dispatch and report, and the script measures for 1 s. */
 const ANSWER_S = 4;
 
 /**

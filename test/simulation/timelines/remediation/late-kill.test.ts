@@ -1,4 +1,7 @@
-/** Kills that are late: SSM accepts them only after some tries, or they take effect just as the fence becomes due. */
+/**
+ * Tests delayed kills: SSM accepts the command only after several attempts, or the kill takes effect just as the fence
+ * becomes due.
+ */
 import { describe, expect, it } from 'vitest';
 import type { ActionOutcome, Plan } from '../../../../src/core/model/actions.ts';
 import type { State } from '../../../../src/core/model/state.ts';
@@ -70,7 +73,10 @@ describe('the fence after a kill that was planned at 11 s', () => {
     const { state } = firstActionStep(withVictim(w.hung))!;
     return recordOutcome(POLICY, state, { kind: 'acted', confirmed: true, outcomes }, finishedAtMs);
   };
-  /** The first actions, and their second. Each round begins a second before its tick, as with a silent member. */
+  /**
+   * Returns the second and the kinds of the first planned actions. Each probe round starts a second before its tick, as
+   * it does when a member is unresponsive.
+   */
   const firstActs = (before: State, sceneAt: (s: number) => w.Scene, policy = POLICY): string | null => {
     let state = before;
     for (let s = 14; s <= 20; s += 1) {
@@ -88,7 +94,8 @@ describe('the fence after a kill that was planned at 11 s', () => {
   it.each([
     [11, '15 fence'],
     [12, '16 fence'],
-    // The kill's deadline, after which the instance would be replaced.
+    // Here the kill's deadline comes first. The fence is sent at that deadline, because the instance would otherwise be
+    // replaced.
     [13.5, '17 fence'],
   ])('counts from SendCommand at %d s', (atS, expected) => {
     expect(firstActs(sentAt(atS), () => hangs)).toBe(expected);

@@ -30,8 +30,8 @@ interface Course {
 }
 
 /**
- * The third instance is scheduled for retirement. A spare works from `spareS` on, backups are in sync at `safeS`, and
- * the third member is gone from `outS` on.
+ * Builds the scenes in which the third instance is scheduled for retirement. Its replacement is healthy from `spareS`,
+ * backups are in sync from `safeS`, and the third member is gone from `outS`.
  */
 const retiring =
   ({ standbyS = 2, drainedS = 12, spareS = 5, safeS = 20, outS = 999 }: Course) =>
@@ -59,9 +59,11 @@ describe('an instance that AWS will retire', () => {
     const { words, last } = play(retiring({ outS: 28 }), [1, 32]);
     expect(words).toEqual([
       '1 enterStandby',
-      // The spare takes its slot after 10 s in the cluster. Backups are confirmed in sync twice from 20 s on.
+      // The replacement counts as an expected member after 10 s in the cluster. The stop then waits for two
+      // confirmations that backups are in sync, which they are from 20 s on.
       '23 stop',
-      // Two rounds prove that no member lists it. Instances in standby are not counted, so the desired capacity stays.
+      // Two probe rounds confirm that no member lists the stopped member. The desired capacity is not lowered, because
+      // an instance in Standby does not count towards it.
       '29 replace i-3',
     ]);
     expect(last.state).toMatchObject({ evictions: [{ begunBy: 'retirement', isFinishing: true }] });
@@ -113,7 +115,8 @@ describe('an instance that AWS will retire', () => {
     expect(play(never, [1, 5], { policy, refused: ['enterStandby'] }).words).toEqual(
       [1, 2, 3, 4, 5].map((s) => `${s} enterStandby`),
     );
-    // Nothing follows until the inventory shows the change, whichever members join meanwhile.
+    // Once AWS has accepted the request, no further action follows until the inventory shows the instance in Standby,
+    // even if other members join.
     expect(play(never, [1, 60], { policy }).words).toEqual(['1 enterStandby']);
   });
 

@@ -6,7 +6,7 @@ import * as w from '../../../support/core/world.ts';
 
 const { T0, POLICY } = w;
 
-/** The spare has 100 s, so a replacement that began at 1 s is abandoned at 101 s. */
+/** The replacement instance has a deadline of 100 s, so a replacement that began at 1 s is abandoned at 101 s. */
 const policy = { ...POLICY, spareDeadlineMs: 100_000 };
 const given = (words: readonly string[]) => words.filter((word) => word !== '1 enterStandby');
 
@@ -14,11 +14,12 @@ const RETIREMENT: Impairment = { kind: 'scheduledEvent', code: 'instance-retirem
 
 interface Course {
   /**
-   * When AWS returns the third instance to service, which raises the desired capacity to 4, and when that is 3 again.
+   * At `backS`, AWS returns the third instance to service, which raises the desired capacity to 4. At `restoredS`, the
+   * desired capacity is 3 again.
    */
   readonly backS?: number;
   readonly restoredS?: number;
-  /** A spare was launched; when it works, and when it is being taken out. */
+  /** Set if a replacement instance was launched. It is healthy from `worksS`, and is being removed from `leavesS`. */
   readonly spare?: { readonly worksS?: number; readonly leavesS?: number };
   readonly drainedS?: number;
 }

@@ -11,25 +11,25 @@ import { step } from '../../../support/members/evaluated.ts';
 
 const { T0, POLICY } = w;
 
-/** From joining the cluster until the member answers probes. */
+/** The time from joining the cluster until the member answers probes. */
 const JOINING_S = 3;
 
 interface Story {
   readonly size?: number;
-  /** By member number: when its process ends, and when the next one has joined. */
+  /** When each member's process ends and when its next process has joined, keyed by member number. */
   readonly away: Readonly<Record<number, readonly [fromS: number, toS: number]>>;
-  /** By member number: when it hangs while the others still list it. */
+  /** When each member hangs while its peers still list it, keyed by member number. */
   readonly hangsAtS?: Readonly<Record<number, number>>;
-  /** By member number: when the inventory omits it. */
+  /** The interval in which the inventory omits each member, keyed by member number. */
   readonly missing?: Readonly<Record<number, readonly [fromS: number, toS: number]>>;
   /** When the inventory cannot be read. */
   readonly unread?: readonly [fromS: number, toS: number];
-  /** What hosts report. Absent: they do not answer. */
+  /** The service state that hosts report. If this is absent, the hosts do not answer. */
   readonly service?: string | ((s: number, n: number) => string);
   readonly pausedUntilS?: number;
   /** The outcome of a deregistration. */
   readonly deregistered?: (s: number) => Partial<ActionOutcome>;
-  /** What the next process answers while it joins. */
+  /** The responses of the restarted process while it joins the cluster. */
   readonly joining?: ProbeResponses;
   readonly untilS: number;
   readonly policy?: typeof POLICY;
@@ -288,7 +288,7 @@ describe('two of three members that are down at once', () => {
 describe('a cluster that operators have stopped entirely', () => {
   const away = { 1: [1, 999], 2: [1, 999], 3: [1, 999] } as const;
   const policy = { ...POLICY, failover: 'act' } as const;
-  // The load balancer agrees that they are gone.
+  // The load balancer also reports all three members as unhealthy.
   const instances = [1, 2, 3].map((n) => w.instance(n, { target: 'unhealthy' }));
   const told = (service: string) => play({ away, service, untilS: 60, policy, scene: { instances } });
 

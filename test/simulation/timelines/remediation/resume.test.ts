@@ -74,7 +74,8 @@ describe('an eviction that was committed and perhaps not begun', () => {
     const steps = w.play([{ fromMs: T0 + 12_000, scene: lossy }], T0 + 30_000, {
       state: committed(),
     });
-    // For a while the member may be responding intermittently, which only the final check can show.
+    // Plans that need a final check are skipped: for a few seconds Quorate continues the eviction, because the member
+    // may only be responding intermittently.
     const undone = steps.find(({ plan }) => plan.kind === 'act' && !plan.lastLook);
     expect(undone?.nowMs).toBe(T0 + 17_000);
     expect(acts(undone!.plan)).toEqual(['register']);
@@ -156,7 +157,7 @@ describe('an eviction that was interrupted after the final check', () => {
     const { plan } = next(settled, later + 1_000, w.HEALTHY_THREE);
     expect(acts(plan)).toEqual(['register']);
     const failing = until(settled, [61, 120], withVictim(w.hung));
-    // One good answer is no recovery.
+    // A single good response does not count as a recovery, so the eviction continues at the next tick.
     expect(failing?.nowMs).toBe(later + 1_000);
     expect(failing?.plan).toMatchObject({ lastLook: true });
     expect(acts(failing!.plan)).toEqual(['deregister', 'kill']);

@@ -1,6 +1,6 @@
 /**
- * With health check type ELB, Auto Scaling would replace healthy members while one unhealthy member makes requests fail
- * on all of them.
+ * Tests the suspension of Auto Scaling's health checks. When one unhealthy member makes requests fail on all members, a
+ * group with health check type ELB would otherwise replace the healthy members too.
  */
 import { describe, expect, it } from 'vitest';
 import { withReading } from '../../../../src/core/diagnosis/forecast/memory.ts';
@@ -22,9 +22,9 @@ interface Course {
   readonly failing: (s: number) => readonly number[];
   /** Whether member 3 hangs. */
   readonly isHung?: (s: number) => boolean;
-  /** Health check type. */
+  /** The group's health check type; ELB if absent. */
   readonly type?: 'EC2';
-  /** Processes that others have suspended. */
+  /** The Auto Scaling processes that somebody other than Quorate has suspended. */
   readonly suspended?: readonly string[];
   readonly marked?: readonly number[];
   readonly unhealthy?: (s: number) => readonly number[];
@@ -36,7 +36,7 @@ interface Course {
   readonly missesSchedule?: (s: number) => boolean;
 }
 
-/** Auto Scaling applies every request, and every reading is fresh. */
+/** Plays the scenario. Auto Scaling applies every request, and the inventory is never stale. */
 const play = ({ failing, type, marked = [], unhealthy = () => [], untilS = 60, ...more }: Course) => {
   const { isHung = () => false } = more;
   const sightOf = (n: number, s: number): ProbeResponses =>
@@ -112,7 +112,7 @@ describe("Auto Scaling's health checks", () => {
 
   it('stay suspended over a good round, and the resume schedule is postponed', () => {
     const now = (s: number) => (s % 7 === 0 ? [] : [1, 2]);
-    // Each hang may lead to an eviction.
+    // Member 3 hangs for 6 s every minute, and each hang could lead to an eviction.
     const isHung = (s: number) => s % 60 < 6;
     const { words } = play({ failing: now, isHung, untilS: 700 });
     expect(words).toEqual(['2 suspend', '242 suspend', '482 suspend']);

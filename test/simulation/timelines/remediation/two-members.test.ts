@@ -1,4 +1,7 @@
-/** A fleet of two has no quorum to preserve, and inaction leaves users with a hung member. */
+/**
+ * Tests evictions in a fleet of two members. Such a fleet has no quorum to preserve, and without an eviction users
+ * would keep reaching the hung member.
+ */
 import { describe, expect, it } from 'vitest';
 import type { PeerCheck } from '../../../../src/core/model/observed/probes.ts';
 import type { ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';

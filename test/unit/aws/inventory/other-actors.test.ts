@@ -84,7 +84,7 @@ describe('a deployment announced by a tag', () => {
     '2026-11-23T10:30:00Z',
     '2026-11-23T11:30:00+01:00',
     '2026-11-23T10:00:00.001Z',
-    // As `date +%s` prints it, and in ms.
+    // The next two values are Unix timestamps: in seconds, as `date +%s` prints them, and in milliseconds.
     `${Date.parse('2026-11-23T10:30:00Z') / 1000}`,
     `${Date.parse('2026-11-23T10:30:00Z')}`,
   ])('is active until %s', async (value) => {

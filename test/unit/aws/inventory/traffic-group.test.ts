@@ -1,4 +1,4 @@
-/** Which group the inventory of a fleet describes when the fleet selects it by tag. */
+/** Tests which Auto Scaling group the inventory reads when a fleet selects its group by tag. */
 import { describe, expect, it } from 'vitest';
 import { createInventory } from '../../../../src/aws/inventory/inventory.ts';
 import { BY_TAG } from '../../../../src/config/fleet.ts';
@@ -9,7 +9,7 @@ import { xml } from '../../../support/aws/wire-server.ts';
 
 const { clients, wire } = useWire(goodAnswers);
 
-/** For each group, the state of its only target, or another condition of the group. */
+/** For each group, either the health state of its only target, or `empty` or `deleting` for the group itself. */
 type Scene = Readonly<Partial<Record<'old' | 'new', string>>>;
 
 const INSTANCES = { old: A, new: B };

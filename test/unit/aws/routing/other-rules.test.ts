@@ -1,6 +1,6 @@
 /**
- * Other rules and listeners that forward to the active group. They are switched with the main rule, or the failover
- * does not start.
+ * Tests additional rules and listeners that forward to the active group. A failover either switches them together with
+ * the main rule, or does not start.
  */
 import { describe, expect, it } from 'vitest';
 import { createActuator } from '../../../../src/aws/actions/actuator.ts';

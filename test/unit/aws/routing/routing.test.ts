@@ -121,7 +121,8 @@ describe('the current routing', () => {
     `<member><Type>fixed-response</Type><FixedResponseConfig><StatusCode>${status}</StatusCode></FixedResponseConfig></member>`;
   const REDIRECTS = '<member><Type>redirect</Type></member>';
 
-  // Only a 3xx or 4xx cannot be mistaken for a response of the new group.
+  // An earlier rule may intercept the verification request. A 3xx or 4xx response clearly comes from that rule, but any
+  // other status could be mistaken for a response from the new group.
   it.each([
     ['redirects', [REDIRECTS], 'path', 1],
     ['responds with 403', [responds(403)], 'path', 1],
@@ -239,7 +240,7 @@ describe('with an additional target group for an admin port', () => {
 
   it('a deleted target group that is still attached is ignored', async () => {
     const gone = xmlError('TargetGroupNotFound', 'One or more target groups not found');
-    // Only one candidate remains, so its settings need not match.
+    // Only one candidate target group remains, so it is chosen even though its port differs.
     const unlike = (arn: string) => targetGroupXml(arn, arn === BLUE ? 8080 : 8081);
     expect(await switchedTo((arn) => (arn.includes('admin-') ? gone : unlike(arn)))).toBe(GREEN);
   });

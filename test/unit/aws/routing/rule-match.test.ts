@@ -1,4 +1,4 @@
-/** Whether a listener rule may take the verification request away from the verification rule. */
+/** Tests whether another listener rule could match the verification request before the verification rule does. */
 import type { RuleCondition } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { expect, it } from 'vitest';
 import { mayMatch } from '../../../../src/aws/routing/rule-match.ts';

@@ -1,4 +1,7 @@
-/** The documents around the scripts: parameters, patterns, and how old agents get their values. */
+/**
+ * Tests the SSM documents that wrap the host scripts: their parameters, their allowed patterns, and how older SSM
+ * agents receive parameter values.
+ */
 import { describe, expect, it } from 'vitest';
 import { DOCUMENTS, type DocumentName, readDocument, scriptOf } from '../../../support/host/documents.ts';
 

@@ -1,4 +1,7 @@
-/** Classifies S3 errors for an object as permanent or transient. A contract test covers the rest of the bucket. */
+/**
+ * Tests whether S3 errors for an object are classified as permanent or transient. A contract test covers the rest of
+ * the snapshot bucket.
+ */
 import { createServer, type Server } from 'node:http';
 import { S3Client } from '@aws-sdk/client-s3';
 import { afterEach, expect, it } from 'vitest';

@@ -45,7 +45,7 @@ describe('the metrics of a fleet', () => {
       plan: { kind: 'watch', nextCheckAtMs: ms + 2_500 },
     });
     expect(valuesOf([at(0), at(2_600), at(8_100), at(10_650)])['TickDelayMs']).toEqual([3_000]);
-    // Another invocation's tick came in between: no tick was late.
+    // A long gap does not count as a delay, because another invocation may have run the ticks in between.
     expect(valuesOf([at(0), at(120_000)])['TickDelayMs']).toEqual([0]);
   });
 

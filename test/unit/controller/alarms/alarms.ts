@@ -16,7 +16,7 @@ export interface AlarmParts {
   readonly reasonData?: string;
 }
 
-/** `2026-11-23T10:01:08.431+0000`, as alarms write it. */
+/** Formats a time as CloudWatch alarms do, such as `2026-11-23T10:01:08.431+0000`. */
 const stamp = (ms: number): string => new Date(ms).toISOString().replace('Z', '+0000');
 
 const arnOf = ({ name = 'silence', account = ACCOUNT, region = REGION }: AlarmParts): string =>

@@ -1,4 +1,7 @@
-/** The permit's remaining clauses, each tested on a simulated assessment with one fact changed. */
+/**
+ * Tests the clauses of the safety rules that no other file covers. Each case changes one fact in a simulated
+ * assessment.
+ */
 import { describe, expect, it } from 'vitest';
 import { isAllGone } from '../../../../src/core/failover/verify.ts';
 import type { Assessment } from '../../../../src/core/model/actions.ts';
@@ -23,13 +26,15 @@ import { addressOf, idOf, instance, inventoryOf, result, T0, withActiveGroup } f
 
 type Change = (situation: Assessment) => Assessment;
 
-/** The assessment at second 12 of a story in which kills are disabled. */
+/**
+ * Returns the assessment after 12 simulated seconds. Kills are disabled, so that the faulty member is still present.
+ */
 const assessmentAfter = (nodes: Story['nodes'], more: Partial<Story> = {}): Assessment =>
   play({ nodes, untilS: 12, policy: { fleetKillsMax: 0 }, ...more }).situation;
 const NOW_MS = T0 + 12_000;
 const third = ({ nodes }: Assessment): Diagnosis => nodes[2]!;
 
-/** Applies a rule to the facts of the changed assessment. */
+/** Recomputes the facts of a modified assessment, then evaluates a safety rule for one member. */
 const ask = <T>(
   rule: (situation: Assessment, member: MemberFacts) => T,
   changed: Assessment,

@@ -1,4 +1,7 @@
-/** The permit itself: which actions it checks, whoever planned them, and when an old group may be removed. */
+/**
+ * Tests the safety check that every plan passes through: which actions it checks, regardless of their planner, and when
+ * an old group may be removed.
+ */
 import { describe, expect, it } from 'vitest';
 import { mayRetireGroup } from '../../../../src/core/failover/old-group.ts';
 import { type Action, type Assessment, actionPlan, blocksOf } from '../../../../src/core/model/actions.ts';
@@ -42,7 +45,7 @@ const railsAgainst = (
   return blocksOf(plan).map(({ rail }) => rail);
 };
 
-/** The operations in progress that explain the actions. */
+/** Builds the stored evictions or graceful replacement to which the given actions would belong. */
 const recordsOf = (acts: readonly Action[]): Partial<State> =>
   acts.some((act) => act.kind === 'stop' || (act.kind === 'replace' && act.shrink))
     ? { retirement: { orderId: null } as GracefulReplacement }

@@ -240,7 +240,8 @@ describe('an island', () => {
       untilS: 45,
     };
     expect(play(story).kills.join()).toContain(kill);
-    // After a gap in observation, it may have joined and left unseen.
+    // If the controller missed part of the time, the member may have joined and received data unobserved, so it is not
+    // killed.
     expect(play({ ...story, gap: [0, 15], untilS: 60 }).kills).toEqual([]);
   });
 

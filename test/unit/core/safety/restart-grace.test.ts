@@ -1,4 +1,7 @@
-/** I15: a member whose process is gone is terminated only on a current report of its host, or after its startup grace. */
+/**
+ * I15: an instance whose member process is gone is terminated only after a recent report from its host, or after its
+ * startup grace period.
+ */
 import { describe, expect, it } from 'vitest';
 import { play, STALLED, type Story } from '../../../support/core/cluster.ts';
 

@@ -100,7 +100,7 @@ describe('safety rules', () => {
   });
 
   it('I3: new members do not count towards quorum', () => {
-    // The slots are 1-3. Member 1 is healthy, 2 and 3 hang, and 4 and 5 have just joined.
+    // The expected members are 1 to 3. Member 1 is healthy, 2 and 3 hang, and 4 and 5 have just joined.
     const lists = [1, 2, 3, 4, 5];
     const scene: w.Scene = {
       sights: {

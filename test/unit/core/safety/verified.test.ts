@@ -1,4 +1,7 @@
-/** I10, each clause of `verifyNewGroup`: traffic is switched only to a group that answers, is one healthy cluster, and has the sessions. */
+/**
+ * Tests each clause of `verifyNewGroup` (I10). Traffic is switched only to a group that responds, forms one healthy
+ * cluster, and has the sessions.
+ */
 import { describe, expect, it } from 'vitest';
 import { verifyNewGroup } from '../../../../src/core/failover/verify.ts';
 import type { Preview, ReplicationReport, Routing } from '../../../../src/core/model/observed/failover.ts';
@@ -22,8 +25,8 @@ interface Change {
   readonly failover?: Partial<Failover>;
   readonly policy?: Partial<Policy>;
   /**
-   * The responses of the new group's applications to the second prober. The first prober gets `first`, which defaults
-   * to good responses.
+   * The application responses that the second prober gets from the new group. `first` sets those of the first prober,
+   * which are successful by default.
    */
   readonly second?: readonly Probe<null>[];
   readonly first?: readonly Probe<null>[];

@@ -1,4 +1,7 @@
-/** Evictions that cost nothing, and that no safety rule may block. */
+/**
+ * Tests when the safety rules allow an eviction that loses no data, such as that of an unresponsive member that its
+ * peers have already dropped.
+ */
 import { describe, expect, it } from 'vitest';
 import { PROFILES } from '../../../../src/core/policy.ts';
 import { PARTLY_STALLED, play, STALLED, type Story } from '../../../support/core/cluster.ts';

@@ -14,7 +14,7 @@ import { inSync, play, T0 } from '../../../support/core/world.ts';
 
 const { clients } = useWire(() => ({ PutMetricData: json({}) }));
 
-/** A realistic AWS or Hazelcast id: of fixed length, and unlike any other. */
+/** Returns a unique hexadecimal string of fixed length, like a real AWS or Hazelcast ID. */
 const hexOf = (text: string, length: number): string =>
   createHash('sha256').update(text).digest('hex').slice(0, length);
 const instanceId = (n: number): string => `i-${hexOf(`instance ${n}`, 17)}`;
@@ -33,7 +33,7 @@ const stateOf = (nodes: number): string => {
   const state = play([{ fromMs: T0 - 20_000, scene: { sights } }], T0).at(-1)?.state;
   let times = 0;
   const summary = { ...state?.summary, counts: COUNTS, countsRead: { atMs: T0 - 1_234 } };
-  // The record is full for a fleet whose members pause now and then.
+  // Fill the list of the longest unresponsive periods, as in a fleet whose members pause occasionally.
   const longest = [9_214, 7_530, 5_871, 3_406, 2_093, 1_048].map((lastedMs, at) => ({
     instanceId: `i-${(at % nodes) + 1}`,
     endedAtMs: T0 - 1,

@@ -1,4 +1,4 @@
-/** Advice on the restart and the profile. */
+/** Tests the audit's recommendations for the `restart` setting and the policy profile. */
 import { expect, it } from 'vitest';
 import { DEFAULT_POLICY, FAST, type Policy } from '../../../../src/core/policy.ts';
 import { auditOf } from '../../../../src/doctor/audit/audit.ts';

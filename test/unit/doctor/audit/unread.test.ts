@@ -1,4 +1,4 @@
-/** What the audit could not read is listed, and never passes as fine. */
+/** Tests that the audit lists the settings that it could not read, and never reports them as correct. */
 import { expect, it } from 'vitest';
 import { auditOf } from '../../../../src/doctor/audit/audit.ts';
 import type { AuditFacts } from '../../../../src/doctor/audit/facts.ts';

@@ -1,9 +1,9 @@
-/** The model against what the lab measured: `npm run lab -- SCENARIO --json FILE`. */
+/** Compares the audit's estimated recovery times with lab measurements from `npm run lab -- SCENARIO --json FILE`. */
 import { describe, expect, it } from 'vitest';
 import { ASSUMED_SETTINGS, type RecoverySettings } from '../../../../src/doctor/audit/recovery-settings.ts';
 import { withoutQuorate, worstCase } from '../../../../src/doctor/audit/worst-cases.ts';
 
-/** The lab's settings: the incident's heartbeat, and a load balancer health check every 5 s. */
+/** The lab's settings: a Hazelcast heartbeat timeout of 300 s, and a load balancer health check every 5 s. */
 const LAB: RecoverySettings = {
   ...ASSUMED_SETTINGS,
   heartbeatS: 300,
@@ -12,7 +12,10 @@ const LAB: RecoverySettings = {
 };
 /** Before Hazelcast 4.0, only the load balancer reports that a host is gone. */
 const OLD: RecoverySettings = { ...LAB, asksPeers: false };
-/** Auto Scaling uses an ELB health check of 5 s x 2, with the default deregistration delay of AWS. */
+/**
+ * Settings in which Auto Scaling uses the ELB health check (two failures, 5 s apart), with the default deregistration
+ * delay of 300 s.
+ */
 const ELB: RecoverySettings = { ...LAB, believesBalancer: true, deregistrationS: 300 };
 
 /** Expects the estimate to be within 20% of the measurement. */
@@ -22,7 +25,7 @@ const expectNear = (estimated: number | null, measured: number): void => {
 };
 
 describe('the worst case', () => {
-  // Seconds until requests succeeded again, in the longest run of each scenario.
+  // The last column is the measured seconds until requests succeeded again, in the slowest run of each scenario.
   it.each([
     ['the-incident', 'hangs', OLD, 15.3],
     ['the-incident-host', 'vanishes', OLD, 17.5],
@@ -36,7 +39,8 @@ describe('the worst case', () => {
     expectNear(worstCase(recovery, fault).relievedS, mitigatedS);
   });
 
-  // Seconds until the fleet recovered, and the boot time of the replacement.
+  // The last two columns are the measured seconds until the fleet recovered, and the replacement's boot time in
+  // seconds.
   it.each([
     ['paged-eviction', 'hangs', 46.7, 7],
     ['metaspace-zombie', 'metaspace', 46.9, 14.2],

@@ -52,7 +52,8 @@ describe("a member's metrics", () => {
     await vi.advanceTimersByTimeAsync(3_100);
     expect(await measured()).toEqual({ migrations: 0, ageMs: 100 });
 
-    // An hour later a member joins. The stored measurement may be from before the join.
+    // An hour later, a member joins and the metrics are read again. An immediate response may be up to 5 s old, so it
+    // may predate the join.
     await vi.advanceTimersByTimeAsync(3_600_000);
     waitMs = 0;
     expect(await measured()).toEqual({ migrations: 0, ageMs: 5_000 });

@@ -1,4 +1,4 @@
-/** The memory parsers on what real sources sent (test/fixtures/jvm-memory/README.md). */
+/** Tests the memory parsers with responses recorded from real sources (test/fixtures/jvm-memory/README.md). */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { readJolokia } from '../../../../src/prober/memory/jolokia.ts';

@@ -1,4 +1,7 @@
-/** Session replication reads an entry's times at offsets of its own. Hazelcast's own codec writes them here. */
+/**
+ * Session replication reads an entry's timestamps at hard-coded byte offsets. These tests check the offsets against
+ * entries encoded by Hazelcast's own codec.
+ */
 import { createRequire } from 'node:module';
 import { expect, it } from 'vitest';
 import { decodeEntry, decodeVersionedEntry } from '../../../../src/sessions/hazelcast/entry.ts';

@@ -11,7 +11,7 @@ describe('a lost response', () => {
     const world = createWorld();
     const tally = { moved: 0, expired: 0, conflicts: 0 };
     let isLost = true;
-    /** Performs the work, then loses the response. */
+    /** Wraps a call so that it takes effect but its response is lost. */
     const lost =
       <T extends unknown[], R>(work: (...given: T) => Promise<R>) =>
       async (...given: T): Promise<R | { ok: false; error: string }> => {

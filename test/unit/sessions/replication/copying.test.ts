@@ -97,7 +97,7 @@ const play = async (scheduler: fc.Scheduler, script: readonly Step[]): Promise<v
       Object.assign(truth, { theirs: true, there: null, free: !world.writes.includes(key) });
     } else if (what === 'recover') {
       if (world.isHung(partition)) world.recover(partition);
-      // No operation reaches the old group through a hung member.
+      // Skip operations on a partition whose member hangs, because they could not reach the old group.
     } else if (!world.isHung(partition)) {
       if (what === 'hang') world.hang(partition);
       if (what === 'lose') truth.lost ||= world.old.has(key);
@@ -130,7 +130,8 @@ const play = async (scheduler: fc.Scheduler, script: readonly Step[]): Promise<v
       while (world.told[partition]!.length > 0) engine.hear(partition);
     }
     while (await engine.follow());
-    // Events alone keep the groups in sync, but only if no member hung while the entries were read.
+    // Change events alone keep the groups in sync, unless a member hung while entries were read. After a hang, another
+    // full pass is needed.
     if (script.some(({ what }) => what === 'hang')) await engine.pass();
   };
   await scheduler.waitFor(settle());
@@ -139,7 +140,7 @@ const play = async (scheduler: fc.Scheduler, script: readonly Step[]): Promise<v
 
 const judge = ({ old, fresh }: World, key: string, { theirs, there, lost, free, wasRemoved }: KeyExpectation): void => {
   if (free) return;
-  // The session ended in both groups, so a later put is a new login.
+  // The session was removed in both groups, so a later put is a new login and any final value is valid.
   if (theirs && there === null && wasRemoved) return;
   const text = (entries: typeof old): string | null => entries.get(key)?.value.toString() ?? null;
   const found = text(fresh);

@@ -12,7 +12,7 @@ export interface Bench {
   readonly clock: VirtualClock;
   readonly world: World;
   readonly memory: MemoryRow;
-  /** Starts one invocation now. With `null`, it reaches no member. */
+  /** Starts one replicator invocation. If `there` is `null`, the replicator cannot connect to any member. */
   readonly invoke: (job?: Partial<SessionCopyJob>, there?: World | null) => ReturnType<typeof replicateSessions>;
   /** Calls `what` after `ms`. */
   readonly later: (ms: number, what: () => void) => Promise<void>;

@@ -5,7 +5,7 @@ import { entryOf } from './world.ts';
 
 const HOUR = { ttlMs: 3_600_000, endsInMs: 3_600_000 };
 
-/** Runs one job, during which `meanwhile` happens after the first pass. */
+/** Runs one replication job, and calls `meanwhile` after its first pass. */
 const copy = async (bench: Bench, meanwhile: () => void = () => {}): Promise<void> => {
   const end = (): void => {
     bench.memory.instruction = { endJob: 7 };

@@ -16,7 +16,7 @@ import { createMemoryRow } from '../../../support/fakes/memory-row.ts';
 import { VirtualClock } from '../../../support/fakes/virtual-clock.ts';
 
 const key = (n: number | string): Buffer => Buffer.from(`key ${n}`);
-/** The value that a member returns for "never". */
+/** The time value with which a Hazelcast member reports that an entry never expires. */
 const NEVER = 2 ** 63;
 const NOW_MS = 1_800_000_000_000;
 const lineOf = (of: Digest, written: LedgerEntry): Buffer => {

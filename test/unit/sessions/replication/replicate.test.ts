@@ -54,7 +54,7 @@ describe('one replicator', () => {
     const { clock, world, memory, invoke, later, word } = benchOf();
     const { page } = world.source;
     world.source.page = async (map, partition, place) => {
-      // The promoted partition responds slowly.
+      // Reads of partition 1 take 3 s, as if its backup had just been promoted on another member.
       if (partition === 1) await clock.sleep(3_000);
       return await page(map, partition, place);
     };

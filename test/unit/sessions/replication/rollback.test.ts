@@ -5,8 +5,8 @@ import { type Bench, benchOf, NOW_MS, newGroupValue } from './fixture.ts';
 import { createWorld, entryOf, type World } from './world.ts';
 
 /**
- * Job 7 has copied `a` to `d`. Source and target have since been swapped, so the group that served users is now the
- * source.
+ * Runs job 7, which copies the sessions `a` to `d` during a failover. Returns the two clusters with source and target
+ * swapped, ready for the failback.
  */
 const afterFailover = async (bench: Bench): Promise<World> => {
   const { clock, world, memory, invoke, later } = bench;
@@ -145,7 +145,10 @@ describe('during a failback after several replicators', () => {
 });
 
 describe('during a failback after a snapshot was restored', () => {
-  /** Job 7 restored `a` to `d` from a snapshot into the new group, while the old group kept running. */
+  /**
+   * Runs job 7, which restores the sessions `a` to `d` from a snapshot into the new group while the old group keeps
+   * running.
+   */
   const restored = async (bench: Bench): Promise<World> => {
     const { world, clock, memory, invoke, later } = bench;
     await clock.run(

@@ -65,7 +65,7 @@ describe('two invocations', () => {
     memory.row.claim = async (own, before) => {
       claims += 1;
       const told = memory.standing!;
-      // The older invocation reports between the newer one's read and its claim.
+      // The older invocation writes a report after the newer invocation has read the row, but before it claims the job.
       if (claims === 2) {
         memory.standing = { ...told, word: { ...told.word, beat: told.word.beat + 1 } };
       }
@@ -86,7 +86,7 @@ describe('two invocations', () => {
   });
 });
 
-/** Runs a first replicator that copies everything and dies, leaving only its report and its writes. */
+/** Runs a replicator that copies all sessions and then crashes, leaving only its report and the data that it wrote. */
 const afterDeath = async (bench: Bench): Promise<void> => {
   const { clock, memory, invoke, later } = bench;
   let standing: MemoryRow['standing'] = null;
@@ -110,7 +110,8 @@ describe('a successor after a crash', () => {
     const { world, word } = bench;
     world.put('a', 'second a');
     world.put('e', 'new');
-    // Users in the new group log out and keep working.
+    // In the new group, user `b` logs out and user `c` updates the session. Both also get stale writes in the old
+    // group.
     world.fresh.delete('b');
     world.put('b', 'stale');
     world.fresh.set('c', entryOf('went on'));
@@ -142,7 +143,7 @@ describe('a successor after a crash', () => {
     memory.standing = standing;
     memory.items.clear();
     for (const [name, lines] of items) memory.items.set(name, lines);
-    // The answer is lost.
+    // The old group changes while no replicator is running. `lose` removes an entry without a change event.
     world.old.set('a', entryOf('second a'));
     world.lose('b');
     await runSuccessor(bench);
@@ -154,7 +155,7 @@ describe('a successor after a crash', () => {
     const bench = benchOf();
     await afterDeath(bench);
     const { world } = bench;
-    // The answer is lost.
+    // The old group changes while no replicator is running. `lose` removes an entry without a change event.
     for (const key of ['a', 'b']) world.lose(key);
     world.handOver(partitionOf('b'));
     await runSuccessor(bench);

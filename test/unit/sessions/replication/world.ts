@@ -12,7 +12,7 @@ import type {
 
 export const PARTITIONS = 2;
 
-/** Counts the updates of each entry, as Hazelcast does. */
+/** A map that keeps a version number for each entry and increments it on every update, as Hazelcast does. */
 class VersionedMap extends Map<string, SessionEntry> {
   readonly versions = new Map<string, number>();
 
@@ -23,7 +23,10 @@ class VersionedMap extends Map<string, SessionEntry> {
 }
 
 export interface World {
-  /** `isObjectFormat`: the new group returns other bytes than it was given. `store`: what its MapStore would load. */
+  /**
+   * The map configuration of the new group. With `isObjectFormat`, reads return different bytes than were written.
+   * `store` holds the entries that its MapStore would load.
+   */
   readonly setUp: { isObjectFormat: boolean; readonly store: Map<string, SessionEntry> };
   readonly source: { -readonly [Name in keyof SessionSource]: SessionSource[Name] };
   readonly target: SessionTarget;

@@ -7,7 +7,7 @@ import { type Bench, benchOf, NOW_MS, namesIn } from './fixture.ts';
 
 const MINUTE_MS = 60_000;
 
-/** A bench with one snapshot of two users' sessions. */
+/** Returns a test fixture that holds one snapshot with two users' sessions. */
 const benchWithSnapshot = async (): Promise<Bench> => {
   const bench = benchOf();
   bench.world.put('a', 'first a');

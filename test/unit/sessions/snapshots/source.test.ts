@@ -1,4 +1,4 @@
-/** Restores a snapshot that has more parts than are read at once. */
+/** Tests the restore of a snapshot that has more parts than can be read concurrently. */
 import { expect, it } from 'vitest';
 import { createKeyLocks } from '../../../../src/sessions/replication/key-locks.ts';
 import { type PassContext, runPass } from '../../../../src/sessions/replication/pass.ts';
@@ -11,7 +11,10 @@ import { entryOf } from '../replication/world.ts';
 
 const MAPS = ['sessions', 'carts'];
 const PARTS = 20;
-/** Every third part has three pages, so that one is read while several others come and go. */
+/**
+ * Returns the keys of a snapshot part. Every third part spans three pages, so it is still being read while several
+ * smaller parts are fetched and released.
+ */
 const keysOf = (part: number): readonly string[] =>
   Array.from({ length: part % 3 === 0 ? 450 : 2 }, (_, n) => `${part}-${n}`);
 

@@ -81,7 +81,7 @@ describe('memory', () => {
       return await writer.end();
     })();
     await new Promise((resolve) => setImmediate(resolve));
-    // One part is being filled, and two are waiting for upload.
+    // At most three parts are in memory: one is being filled, and two are waiting for upload.
     expect(added * SIZE).toBeLessThanOrEqual(3 * PART_BYTES);
     const timer = setInterval(() => underWay.shift()?.(), 1);
     expect(await adding).toEqual({ ok: true, value: null });
