@@ -4,7 +4,7 @@ import type { FleetEvaluation } from '../../src/controller/evaluate-once.ts';
 import { INITIAL_STATE, type State } from '../../src/core/model/state.ts';
 import type { Policy } from '../../src/core/policy.ts';
 import { step } from '../../src/core/step.ts';
-import { observationAt, POLICY, quorate, type Scene, T0 } from './core/world.ts';
+import { observationAt, POLICY, quorate, type Scene, T0 } from './core/observations.ts';
 import { judged } from './members/evaluated.ts';
 
 interface SceneOptions {

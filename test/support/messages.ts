@@ -8,7 +8,17 @@ import type { TickReport } from '../../src/controller/ports.ts';
 import type { Message } from '../../src/core/alerting/message.ts';
 import type { Policy } from '../../src/core/policy.ts';
 import { writeMessage } from '../../src/views/message.ts';
-import { HEALTHY_THREE, hung, instance, killed, POLICY, type Scene, T0, withVictim, works } from './core/world.ts';
+import {
+  HEALTHY_THREE,
+  hung,
+  instance,
+  killed,
+  POLICY,
+  type Scene,
+  T0,
+  withVictim,
+  works,
+} from './core/observations.ts';
 import { FakeFleet } from './fakes/fleet.ts';
 import { inSimulatedTime } from './fakes/simulated-time.ts';
 import { VirtualClock } from './fakes/virtual-clock.ts';

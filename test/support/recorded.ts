@@ -11,7 +11,7 @@ import { createRecorder, type RecorderParts } from '../../src/incidents/recordin
 import { systemClock } from '../../src/system/clock.ts';
 import { drive, type Played, type Script } from '../simulation/failover/drive.ts';
 import { MINUTE_MS, strike } from '../simulation/failover/play.ts';
-import { T0 } from './core/world.ts';
+import { T0 } from './core/observations.ts';
 
 export const METASPACE_OUTPUT = `killed pid 7, fence 1
 ${EVIDENCE_MARK}

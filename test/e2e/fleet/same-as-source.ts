@@ -10,7 +10,7 @@ import { awsEnvironment } from '../../support/aws/listen.ts';
 import { useWire } from '../../support/aws/use-wire.ts';
 import { A } from '../../support/aws/wire-fleet.ts';
 import { xml } from '../../support/aws/wire-server.ts';
-import { quorate, T0, withActiveGroup } from '../../support/core/world.ts';
+import { quorate, T0, withActiveGroup } from '../../support/core/observations.ts';
 
 /** The instances are outside of `networks`, so the probers connect to nothing and their reports have no timings. */
 const FLEETS = `fleets:

@@ -13,7 +13,7 @@ import type { Instance } from '../../../src/core/model/observed/inventory.ts';
 import { activeGroupState, INITIAL_STATE } from '../../../src/core/model/state.ts';
 import type { Policy } from '../../../src/core/policy.ts';
 import type { StepResult } from '../../../src/core/step.ts';
-import * as w from '../../support/core/world.ts';
+import * as w from '../../support/core/observations.ts';
 import type { Round } from '../../support/members/evaluated.ts';
 import { step } from '../../support/members/evaluated.ts';
 import type { Member } from './cluster.ts';

@@ -10,7 +10,7 @@ import { auditOf } from '../../../src/doctor/audit/audit.ts';
 import { readFacts } from '../../../src/doctor/audit/read.ts';
 import { GOOD_FACTS, GOOD_HOST } from '../../support/audit/fleet.ts';
 import { awsEnvironment } from '../../support/aws/listen.ts';
-import { quorate, T0, withActiveGroup } from '../../support/core/world.ts';
+import { quorate, T0, withActiveGroup } from '../../support/core/observations.ts';
 import { MemoryStore } from '../../support/fakes/memory-store.ts';
 import {
   type Bench,

@@ -6,7 +6,7 @@ import { attributes, goodAudit, groupWith, outputOf } from '../../support/audit/
 import { GOOD_FACTS, GOOD_HOST } from '../../support/audit/fleet.ts';
 import { useWire } from '../../support/aws/use-wire.ts';
 import { xmlError } from '../../support/aws/wire-server.ts';
-import { quorate, T0 } from '../../support/core/world.ts';
+import { quorate, T0 } from '../../support/core/observations.ts';
 import { MemoryStore } from '../../support/fakes/memory-store.ts';
 
 const { clients, answer } = useWire(goodAudit);

@@ -6,7 +6,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { INITIAL_STATE } from '../../../src/core/model/state.ts';
 import type { StepResult } from '../../../src/core/step.ts';
 import { localProber } from '../../../src/prober/local-prober.ts';
-import { instance, inventoryOf, POLICY, T0 } from '../../support/core/world.ts';
+import { instance, inventoryOf, POLICY, T0 } from '../../support/core/observations.ts';
 import type { Observation } from '../../support/members/evaluated.ts';
 import { step } from '../../support/members/evaluated.ts';
 import { NO_EXTRA_PROBES } from '../../support/members/extra-probes.ts';

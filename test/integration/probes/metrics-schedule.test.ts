@@ -5,7 +5,7 @@ import { InventoryCache, type ObserveContext } from '../../../src/controller/inv
 import { activeGroupState } from '../../../src/core/model/state.ts';
 import type { MemberState } from '../../../src/core/model/stored/group.ts';
 import { localProber } from '../../../src/prober/local-prober.ts';
-import * as w from '../../support/core/world.ts';
+import * as w from '../../support/core/observations.ts';
 import { NO_EXTRA_PROBES } from '../../support/members/extra-probes.ts';
 import { fleetAt, healthy, MockMembers } from '../../support/members/members.ts';
 

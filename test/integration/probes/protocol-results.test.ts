@@ -10,7 +10,7 @@ import { REFUSED, readReply, readRequest } from '../../../src/prober/protocol.ts
 import { packedReply, readEvaluatedReply } from '../../../src/prober/protocol-results.ts';
 import { hasFirstVersion, wireOfFirstVersion } from '../../simulation/failover/first-version.ts';
 import { type LambdaEndpoint, lambdaEndpoint } from '../../support/aws/lambda-endpoint.ts';
-import * as w from '../../support/core/world.ts';
+import * as w from '../../support/core/observations.ts';
 import { NO_EXTRA_PROBES } from '../../support/members/extra-probes.ts';
 import { fleetAt, healthy, MockMembers } from '../../support/members/members.ts';
 

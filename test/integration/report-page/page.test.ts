@@ -8,7 +8,7 @@ import { findBrowser } from '../../../lab/setup/tools.ts';
 import { renderHtmlReport } from '../../../src/cli/incidents/report.ts';
 import { readRecording } from '../../../src/incidents/recording/read.ts';
 import { reportOf } from '../../../src/incidents/report/summary.ts';
-import { T0 } from '../../support/core/world.ts';
+import { T0 } from '../../support/core/observations.ts';
 import { BLOCKED, EVICTION, FAILOVER, linesIn, packed, record, withHostileText } from '../../support/recorded.ts';
 
 const executablePath = findBrowser();

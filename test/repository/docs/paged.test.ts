@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { statusLines } from '../../../src/cli/inspect/status-lines.ts';
 import { statusOf } from '../../../src/views/status.ts';
-import { POLICY, play, quorate, type Scene, T0 } from '../../support/core/world.ts';
+import { POLICY, play, quorate, type Scene, T0 } from '../../support/core/observations.ts';
 import { appliesActions, HUNG, LOST, messagesFor } from '../../support/messages.ts';
 
 const RUNBOOK = 'docs/runbook.md';

@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import type { FailoverPhase } from '../../../src/core/model/stored/failover.ts';
-import { T0 } from '../../support/core/world.ts';
+import { T0 } from '../../support/core/observations.ts';
 import type { Balancer } from './balancer.ts';
 import type { Played, Script } from './drive.ts';
 import { ended } from './messages.ts';

@@ -1,6 +1,6 @@
 /** Alerts for failovers that fail, lose sessions or are reverted from outside. */
 import { expect, it } from 'vitest';
-import { T0 } from '../../support/core/world.ts';
+import { T0 } from '../../support/core/observations.ts';
 import { messagesIn } from '../../support/messages.ts';
 import { drive, type Script } from './drive.ts';
 import { asks, MINUTE_MS, ordered, strike } from './play.ts';

@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import { RETAINED_GROUP } from '../../../src/core/model/observed/commands.ts';
-import { T0 } from '../../support/core/world.ts';
+import { T0 } from '../../support/core/observations.ts';
 import type { MemoryStore } from '../../support/fakes/memory-store.ts';
 import type { Played, Script } from './drive.ts';
 import { asks, FAULT_MS, MINUTE_MS, onceIn, ordered, play, strike } from './play.ts';

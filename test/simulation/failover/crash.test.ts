@@ -6,7 +6,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import type { OperatorCommand } from '../../../src/core/model/observed/commands.ts';
-import { T0 } from '../../support/core/world.ts';
+import { T0 } from '../../support/core/observations.ts';
 import { drive, type Played, type Script } from './drive.ts';
 import { ended } from './messages.ts';
 import { asks, onceIn } from './play.ts';

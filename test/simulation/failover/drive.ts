@@ -8,7 +8,7 @@ import type { Deps, TickReport } from '../../../src/controller/ports.ts';
 import type { ActionResult } from '../../../src/core/model/actions.ts';
 import { inFlightOf } from '../../../src/core/model/evictions.ts';
 import type { State } from '../../../src/core/model/state.ts';
-import { POLICY, T0 } from '../../support/core/world.ts';
+import { POLICY, T0 } from '../../support/core/observations.ts';
 import { MemoryStore } from '../../support/fakes/memory-store.ts';
 import { inSimulatedTime } from '../../support/fakes/simulated-time.ts';
 import { REFUSAL } from './balancer.ts';

@@ -3,7 +3,7 @@
  * groups.
  */
 import { describe, expect, it } from 'vitest';
-import { idOf, POLICY, T0 } from '../../support/core/world.ts';
+import { idOf, POLICY, T0 } from '../../support/core/observations.ts';
 import type { Script } from './drive.ts';
 import { ended, phasesOf } from './messages.ts';
 import { asks, FAULT_MS, MINUTE_MS, play, rollbackReasons, strike } from './play.ts';

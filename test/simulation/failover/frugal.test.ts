@@ -3,7 +3,7 @@
  * controller has observed it, and elapsed time alone must not cause a write.
  */
 import { expect, it } from 'vitest';
-import { T0 } from '../../support/core/world.ts';
+import { T0 } from '../../support/core/observations.ts';
 import type { Script } from './drive.ts';
 import { ended } from './messages.ts';
 import { asks, MINUTE_MS, ordered, play, rollbackReasons } from './play.ts';

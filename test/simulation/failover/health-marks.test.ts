@@ -3,7 +3,7 @@
  * their grace period.
  */
 import { describe, expect, it } from 'vitest';
-import { T0 } from '../../support/core/world.ts';
+import { T0 } from '../../support/core/observations.ts';
 import { ended } from './messages.ts';
 import { asks, FAULT_MS, MINUTE_MS, onceIn, play, strike } from './play.ts';
 import type { Story } from './story.ts';

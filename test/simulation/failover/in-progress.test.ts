@@ -5,7 +5,7 @@
 import { describe, expect, it } from 'vitest';
 import { inFlightOf } from '../../../src/core/model/evictions.ts';
 import type { GracefulReplacement } from '../../../src/core/model/stored/eviction.ts';
-import { addressOf, idOf, T0 } from '../../support/core/world.ts';
+import { addressOf, idOf, T0 } from '../../support/core/observations.ts';
 import type { Script } from './drive.ts';
 import { ended } from './messages.ts';
 import { asks, FAULT_MS, play } from './play.ts';

@@ -3,7 +3,7 @@
  * (ADR 0011).
  */
 import { describe, expect, it } from 'vitest';
-import { T0 } from '../../support/core/world.ts';
+import { T0 } from '../../support/core/observations.ts';
 import type { Script } from './drive.ts';
 import { ended } from './messages.ts';
 import { FAULT_MS, MINUTE_MS, play } from './play.ts';

@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import type { FailoverPhase } from '../../../src/core/model/stored/failover.ts';
-import { T0 } from '../../support/core/world.ts';
+import { T0 } from '../../support/core/observations.ts';
 import type { MemoryStore } from '../../support/fakes/memory-store.ts';
 import { ended } from './messages.ts';
 import { asks, FAULT_MS, MINUTE_MS, onceIn, ordered, play, rollbackReasons } from './play.ts';

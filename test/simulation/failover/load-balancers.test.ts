@@ -5,7 +5,7 @@
 import { describe, expect, it } from 'vitest';
 import { type Action, blocksOf } from '../../../src/core/model/actions.ts';
 import type { VerificationObstacle } from '../../../src/core/model/observed/failover.ts';
-import { idOf, T0 } from '../../support/core/world.ts';
+import { idOf, T0 } from '../../support/core/observations.ts';
 import { messagesIn } from '../../support/messages.ts';
 import { type Balancer, REFUSAL } from './balancer.ts';
 import type { Played, Script } from './drive.ts';

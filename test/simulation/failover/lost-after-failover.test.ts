@@ -1,6 +1,6 @@
 /** The new group loses quorum right after a planned switchover, while the healthy old group is still running. */
 import { describe, expect, it } from 'vitest';
-import { T0 } from '../../support/core/world.ts';
+import { T0 } from '../../support/core/observations.ts';
 import type { Played } from './drive.ts';
 import { ended } from './messages.ts';
 import { asks, MINUTE_MS, onceIn, ordered, play } from './play.ts';

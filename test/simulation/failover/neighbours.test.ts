@@ -5,7 +5,7 @@
 import { beforeAll, describe, expect, inject, it } from 'vitest';
 import { runLoop } from '../../../src/controller/loop.ts';
 import type { State } from '../../../src/core/model/state.ts';
-import { T0 } from '../../support/core/world.ts';
+import { T0 } from '../../support/core/observations.ts';
 import type { Script } from './drive.ts';
 import { hasFirstVersion, watchOfFirstVersion, watchOfPreviousVersion } from './first-version.ts';
 import { ended } from './messages.ts';

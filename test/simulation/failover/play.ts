@@ -2,7 +2,7 @@
 
 import type { OperatorCommand } from '../../../src/core/model/observed/commands.ts';
 import { type FailoverPhase, reasonToUndo } from '../../../src/core/model/stored/failover.ts';
-import { T0 } from '../../support/core/world.ts';
+import { T0 } from '../../support/core/observations.ts';
 import type { MemoryStore } from '../../support/fakes/memory-store.ts';
 import { drive, type Played, type Script } from './drive.ts';
 import type { Member, TwoGroups } from './two-groups.ts';

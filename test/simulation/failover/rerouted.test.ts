@@ -1,7 +1,7 @@
 /** Somebody changes the load balancer during a failover. No group that may have traffic is scaled in, and the failover still ends. */
 import { expect, it } from 'vitest';
 import { RETAINED_GROUP } from '../../../src/core/model/observed/commands.ts';
-import { T0 } from '../../support/core/world.ts';
+import { T0 } from '../../support/core/observations.ts';
 import type { Script } from './drive.ts';
 import { phasesOf } from './messages.ts';
 import { MINUTE_MS, onceIn, ordered, play, rollbackReasons, strike } from './play.ts';

@@ -1,7 +1,7 @@
 /** A second fault during a failover: the standby discovers the wrong members, or the replication worker dies. */
 import { expect, it } from 'vitest';
 import { activeGroupState, withGroupState } from '../../../src/core/model/state.ts';
-import { idOf, POLICY, T0 } from '../../support/core/world.ts';
+import { idOf, POLICY, T0 } from '../../support/core/observations.ts';
 import { ended } from './messages.ts';
 import { asks, FAULT_MS, MINUTE_MS, onceIn, play, rollbackReasons, strike } from './play.ts';
 import { COPIES_MS } from './two-groups.ts';

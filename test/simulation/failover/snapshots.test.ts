@@ -5,7 +5,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Action } from '../../../src/core/model/actions.ts';
 import { DEFAULT_POLICY } from '../../../src/core/policy.ts';
-import { POLICY, T0 } from '../../support/core/world.ts';
+import { POLICY, T0 } from '../../support/core/observations.ts';
 import { drive, type Played, type Script } from './drive.ts';
 import { ended, phasesOf } from './messages.ts';
 import { asks } from './play.ts';

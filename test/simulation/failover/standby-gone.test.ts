@@ -1,7 +1,7 @@
 /** The standby group is deleted or unreadable during an emergency failover. Service must still be restored. */
 import { describe, expect, it } from 'vitest';
 import type { FailoverPhase } from '../../../src/core/model/stored/failover.ts';
-import { T0 } from '../../support/core/world.ts';
+import { T0 } from '../../support/core/observations.ts';
 import type { Played, Script } from './drive.ts';
 import { ended, phasesOf } from './messages.ts';
 import { asks, FAULT_MS, MINUTE_MS, onceIn, ordered, play, rollbackReasons, strike } from './play.ts';

@@ -9,7 +9,7 @@ import type { Fallible } from '../../../src/core/model/observed/fallible.ts';
 import type { GroupColor } from '../../../src/core/model/observed/identity.ts';
 import type { Instance, Inventory } from '../../../src/core/model/observed/inventory.ts';
 import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
-import * as w from '../../support/core/world.ts';
+import * as w from '../../support/core/observations.ts';
 import type { Round } from '../../support/members/evaluated.ts';
 import { Balancer } from './balancer.ts';
 import { type ReplicationWorker, workerReportOf } from './replication.ts';

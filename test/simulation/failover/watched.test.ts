@@ -1,7 +1,7 @@
 /** Members of the group that receives traffic fail during a failover, before and after the switch. */
 import { describe, expect, it } from 'vitest';
 import type { FailoverPhase } from '../../../src/core/model/stored/failover.ts';
-import { idOf, POLICY } from '../../support/core/world.ts';
+import { idOf, POLICY } from '../../support/core/observations.ts';
 import type { Script } from './drive.ts';
 import { ended, phasesOf } from './messages.ts';
 import { FAULT_MS, MINUTE_MS, onceIn, onceSwitched, ordered, play, rollbackReasons, strike } from './play.ts';

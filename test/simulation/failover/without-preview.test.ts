@@ -1,7 +1,7 @@
 /** Failover behind routing that cannot send single requests to the new group, or that switches traffic in two steps. */
 import { describe, expect, it } from 'vitest';
 import type { OperatorCommand } from '../../../src/core/model/observed/commands.ts';
-import { T0 } from '../../support/core/world.ts';
+import { T0 } from '../../support/core/observations.ts';
 import { drive, type Played, type Script } from './drive.ts';
 import { ended } from './messages.ts';
 import { rollbackReasons } from './play.ts';

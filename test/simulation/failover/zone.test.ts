@@ -5,7 +5,7 @@
 import { expect, it } from 'vitest';
 import type { Fallible } from '../../../src/core/model/observed/fallible.ts';
 import type { Inventory } from '../../../src/core/model/observed/inventory.ts';
-import * as w from '../../support/core/world.ts';
+import * as w from '../../support/core/observations.ts';
 import type { Round } from '../../support/members/evaluated.ts';
 import { FAULT_MS, MINUTE_MS, play } from './play.ts';
 import type { TwoGroups } from './two-groups.ts';

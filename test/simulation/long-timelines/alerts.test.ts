@@ -19,7 +19,7 @@ import {
   T0,
   withVictim,
   works,
-} from '../../support/core/world.ts';
+} from '../../support/core/observations.ts';
 import type { FakeFleet } from '../../support/fakes/fleet.ts';
 import {
   appliesActions,

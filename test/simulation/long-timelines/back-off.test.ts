@@ -8,7 +8,7 @@ import type { Deps } from '../../../src/controller/ports.ts';
 import { NEWER_PROCESS } from '../../../src/core/diagnosis/host-reports.ts';
 import { RECHECK_DEADLINE_MS } from '../../../src/core/diagnosis/late-responses.ts';
 import type { Action } from '../../../src/core/model/actions.ts';
-import * as w from '../../support/core/world.ts';
+import * as w from '../../support/core/observations.ts';
 import { FakeFleet } from '../../support/fakes/fleet.ts';
 import { inSimulatedTime } from '../../support/fakes/simulated-time.ts';
 import { VirtualClock } from '../../support/fakes/virtual-clock.ts';

@@ -5,7 +5,7 @@ import type { PlanOutcome } from '../../../src/core/model/actions.ts';
 import { inFlightOf } from '../../../src/core/model/evictions.ts';
 import { activeGroupState } from '../../../src/core/model/state.ts';
 import { recordOutcome } from '../../../src/core/record-outcome.ts';
-import * as w from '../../support/core/world.ts';
+import * as w from '../../support/core/observations.ts';
 import type { Round } from '../../support/members/evaluated.ts';
 import { lastLook, step } from '../../support/members/evaluated.ts';
 

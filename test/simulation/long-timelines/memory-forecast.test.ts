@@ -4,7 +4,7 @@ import { tellPeople } from '../../../src/core/alerting/notifications.ts';
 import { activeGroupState } from '../../../src/core/model/state.ts';
 import type { Policy } from '../../../src/core/policy.ts';
 import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
-import * as w from '../../support/core/world.ts';
+import * as w from '../../support/core/observations.ts';
 
 const { T0, POLICY } = w;
 const MINUTE_MS = 60_000;

@@ -1,7 +1,7 @@
 /** Tests members that listen on the next higher port, because their usual port was still in use when they started. */
 import { describe, expect, it } from 'vitest';
 import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
-import * as w from '../../support/core/world.ts';
+import * as w from '../../support/core/observations.ts';
 
 const { T0 } = w;
 const SERVES = { answer: 'ok', value: null, tookMs: 2 } as const;

@@ -14,7 +14,7 @@ import {
   withVictim,
   works,
   zombie,
-} from '../../support/core/world.ts';
+} from '../../support/core/observations.ts';
 import type { FakeFleet } from '../../support/fakes/fleet.ts';
 import {
   appliesActions,

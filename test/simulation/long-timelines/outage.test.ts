@@ -16,7 +16,7 @@ import {
   round,
   type Scene,
   works,
-} from '../../support/core/world.ts';
+} from '../../support/core/observations.ts';
 import type { FakeFleet } from '../../support/fakes/fleet.ts';
 import { type appliesActions, HUNG, heals, messagesFor, messagesIn, reportsOf } from '../../support/messages.ts';
 

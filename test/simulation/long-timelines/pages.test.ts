@@ -8,7 +8,17 @@ import type { OperatorCommand } from '../../../src/core/model/observed/commands.
 import { activeGroupState } from '../../../src/core/model/state.ts';
 import { advisoryOf } from '../../../src/views/advisory.ts';
 import { writeMessage } from '../../../src/views/message.ts';
-import { hung, inSync, instance, killed, NO_ANSWER, POLICY, type Scene, T0, works } from '../../support/core/world.ts';
+import {
+  hung,
+  inSync,
+  instance,
+  killed,
+  NO_ANSWER,
+  POLICY,
+  type Scene,
+  T0,
+  works,
+} from '../../support/core/observations.ts';
 import type { FakeFleet } from '../../support/fakes/fleet.ts';
 import { appliesActions, HUNG, LOST, messagesFor, messagesIn, reportsOf, type Script } from '../../support/messages.ts';
 

@@ -6,7 +6,7 @@ import type { Clock } from '../../../src/controller/ports.ts';
 import type { RecordedTick } from '../../../src/incidents/recording/format.ts';
 import { segmentName, segmentsIn } from '../../../src/incidents/recording/segments.ts';
 import { createRecordingFolder } from '../../../src/system/recording-folder.ts';
-import { T0 } from '../../support/core/world.ts';
+import { T0 } from '../../support/core/observations.ts';
 import { EVICTION, linesIn, METASPACE_OUTPUT, record } from '../../support/recorded.ts';
 import { MINUTE_MS } from '../failover/play.ts';
 

@@ -10,7 +10,7 @@ import { isoSecond } from '../../../src/incidents/report/units.ts';
 import { createFileStore } from '../../../src/system/file-store.ts';
 import { createRecordingFolder } from '../../../src/system/recording-folder.ts';
 import { FLEETS, newFile } from '../../support/cli/cli.ts';
-import { T0 } from '../../support/core/world.ts';
+import { T0 } from '../../support/core/observations.ts';
 import { EVICTION, linesIn, packed, type Recorded, record } from '../../support/recorded.ts';
 
 let recorded: Recorded;

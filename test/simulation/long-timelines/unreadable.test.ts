@@ -9,7 +9,7 @@ import { INITIAL_STATE, type State } from '../../../src/core/model/state.ts';
 import type { Policy } from '../../../src/core/policy.ts';
 import { evaluateHealth } from '../../../src/prober/evaluate/health.ts';
 import type { ProbeResponses, View } from '../../../src/prober/evaluate/responses.ts';
-import * as w from '../../support/core/world.ts';
+import * as w from '../../support/core/observations.ts';
 
 const { T0 } = w;
 const FAILOVER_POLICY: Policy = { ...w.POLICY, failover: 'act' };

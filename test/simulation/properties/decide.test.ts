@@ -10,7 +10,7 @@ import { activeGroupState, evictionsOf, INITIAL_STATE, type State } from '../../
 import { recordOutcome } from '../../../src/core/record-outcome.ts';
 import type { StepResult } from '../../../src/core/step.ts';
 import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
-import * as w from '../../support/core/world.ts';
+import * as w from '../../support/core/observations.ts';
 import type { Observation, Round } from '../../support/members/evaluated.ts';
 import { step } from '../../support/members/evaluated.ts';
 

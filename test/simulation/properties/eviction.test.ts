@@ -4,7 +4,7 @@
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { cured, futile, healed, playCured, playHealed, playTempted, tempted } from '../world/stories.ts';
+import { cured, futile, healed, playCured, playHealed, playTempted, tempted } from '../world/random-stories.ts';
 
 describe('the controller, whatever happens', () => {
   it('harms no serving member and no quorum, acts one at a time, and is idle once the fleet is healthy', async () => {

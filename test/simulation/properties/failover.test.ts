@@ -4,7 +4,7 @@
  */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { T0 } from '../../support/core/world.ts';
+import { T0 } from '../../support/core/observations.ts';
 import { drive, type Script } from '../failover/drive.ts';
 import { ended } from '../failover/messages.ts';
 import { asks } from '../failover/play.ts';

@@ -1,8 +1,9 @@
 /** Tests that the invariant checks detect violations. The actions are scripted, and no controller runs. */
 import { describe, expect, it } from 'vitest';
 import type { Action } from '../../../src/core/model/actions.ts';
-import { addressOf, idOf, T0 } from '../../support/core/world.ts';
-import { HEALTHY_FLEET, STALL, type Trouble } from '../world/faults.ts';
+import { addressOf, idOf, T0 } from '../../support/core/observations.ts';
+import { STALL, type Trouble } from '../world/faults.ts';
+import { HEALTHY_FLEET } from '../world/fleet.ts';
 import { Guarantee } from '../world/guarantee.ts';
 import { Truth } from '../world/world.ts';
 

@@ -7,7 +7,16 @@ import { describe, expect, it } from 'vitest';
 import { runLoop } from '../../../src/controller/loop.ts';
 import type { Deps } from '../../../src/controller/ports.ts';
 import type { Action } from '../../../src/core/model/actions.ts';
-import { HEALTHY_THREE, hung, instanceOf, killed, POLICY, T0, withVictim, works } from '../../support/core/world.ts';
+import {
+  HEALTHY_THREE,
+  hung,
+  instanceOf,
+  killed,
+  POLICY,
+  T0,
+  withVictim,
+  works,
+} from '../../support/core/observations.ts';
 import { FakeFleet } from '../../support/fakes/fleet.ts';
 import { VirtualClock } from '../../support/fakes/virtual-clock.ts';
 

@@ -8,7 +8,7 @@
 import { parseArgs } from 'node:util';
 import fc from 'fast-check';
 import { FAST } from '../../../src/core/policy.ts';
-import { cured, futile, healed, playCured, playHealed, playTempted, tempted } from '../world/stories.ts';
+import { cured, futile, healed, playCured, playHealed, playTempted, tempted } from '../world/random-stories.ts';
 
 const { values } = parseArgs({
   options: {

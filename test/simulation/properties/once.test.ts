@@ -1,8 +1,8 @@
 /** Regression stories from long.ts, in which the controller did harm or failed to act. */
 import { expect, it } from 'vitest';
-import { T0 } from '../../support/core/world.ts';
-import { HEALTHY_FLEET as FLEET } from '../world/faults.ts';
-import { playCured, playHealed, playTempted } from '../world/stories.ts';
+import { T0 } from '../../support/core/observations.ts';
+import { HEALTHY_FLEET as FLEET } from '../world/fleet.ts';
+import { playCured, playHealed, playTempted } from '../world/random-stories.ts';
 
 it('a member starts again before the next invocation takes over its eviction', async () => {
   const { flaws } = await playHealed([

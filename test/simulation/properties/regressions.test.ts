@@ -1,9 +1,9 @@
 /** Stories that long runs have found, each with the invariant that it broke. */
 import { expect, it } from 'vitest';
-import { T0 } from '../../support/core/world.ts';
-import { HEALTHY_FLEET } from '../world/faults.ts';
+import { T0 } from '../../support/core/observations.ts';
+import { HEALTHY_FLEET } from '../world/fleet.ts';
 import { NEVER } from '../world/node.ts';
-import { playHealed, playTempted } from '../world/stories.ts';
+import { playHealed, playTempted } from '../world/random-stories.ts';
 
 const at = (seconds: number): number => T0 + seconds * 1_000 + 137;
 const STRAIN = { what: 'strain', node: 1, isPartial: false, staggerMs: 0, lastsMs: NEVER } as const;

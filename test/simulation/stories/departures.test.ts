@@ -3,7 +3,7 @@
  * not depend on exact times.
  */
 import { describe, expect, it } from 'vitest';
-import { T0 } from '../../support/core/world.ts';
+import { T0 } from '../../support/core/observations.ts';
 import { drive, type Played, type Script } from '../world/drive.ts';
 import { at } from './faults.ts';
 import { NAMED } from './named.ts';

@@ -2,7 +2,7 @@
  * The named faults that grid.ts combines into stories. Members are numbered from 1 in launch order, so member 1 is the
  * Hazelcast master.
  */
-import { T0 } from '../../support/core/world.ts';
+import { T0 } from '../../support/core/observations.ts';
 import { type Fault, type Restart, STALL, type Strain, type Trouble } from '../world/faults.ts';
 
 /** @param atS seconds after the start of the story */

@@ -3,10 +3,11 @@
  * 11 minutes.
  */
 
-import { T0 } from '../../support/core/world.ts';
-import { type Fleet, HEALTHY_FLEET, type Trouble } from '../world/faults.ts';
+import { T0 } from '../../support/core/observations.ts';
+import type { Trouble } from '../world/faults.ts';
+import { type Fleet, HEALTHY_FLEET } from '../world/fleet.ts';
 import { NEVER } from '../world/node.ts';
-import { temptedScript } from '../world/stories.ts';
+import { temptedScript } from '../world/random-stories.ts';
 import { at } from './faults.ts';
 import type { Story } from './story.ts';
 

@@ -1,5 +1,5 @@
 /** The complete grid of faults: every combination is included, with no sampling or selection. */
-import { PRODUCTION } from '../world/faults.ts';
+import { PRODUCTION } from '../world/fleet.ts';
 import { FAULTS } from './faults.ts';
 import { type Story, story } from './story.ts';
 

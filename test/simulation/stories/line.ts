@@ -1,7 +1,7 @@
 /** Formats the result of a story as one line of a golden file. */
 import { knownFailureOf } from '../../../lab/user-judge/known-failures.ts';
 import { type Action, blocksOf } from '../../../src/core/model/actions.ts';
-import { T0 } from '../../support/core/world.ts';
+import { T0 } from '../../support/core/observations.ts';
 import { failuresOf, type Played } from '../world/drive.ts';
 import { NEVER } from '../world/node.ts';
 

@@ -3,8 +3,9 @@
  * from public reports.
  */
 import { FAST } from '../../../src/core/policy.ts';
-import { T0 } from '../../support/core/world.ts';
-import { type Fleet, PRODUCTION, type Trouble } from '../world/faults.ts';
+import { T0 } from '../../support/core/observations.ts';
+import type { Trouble } from '../world/faults.ts';
+import { type Fleet, PRODUCTION } from '../world/fleet.ts';
 import { at, command, FAULTS, processFault, serviceFault, terminating, threadFault } from './faults.ts';
 import { type Story, story } from './story.ts';
 

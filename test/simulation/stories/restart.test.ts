@@ -3,7 +3,7 @@
  * pinned/, these assertions do not depend on exact times.
  */
 import { describe, expect, it } from 'vitest';
-import { T0 } from '../../support/core/world.ts';
+import { T0 } from '../../support/core/observations.ts';
 import { drive, failuresOf, type Played, type Script } from '../world/drive.ts';
 import { NAMED } from './named.ts';
 

@@ -1,6 +1,7 @@
-import { T0 } from '../../support/core/world.ts';
+import { T0 } from '../../support/core/observations.ts';
 import type { Script } from '../world/drive.ts';
-import { type Fleet, HEALTHY_FLEET, type Trouble } from '../world/faults.ts';
+import type { Trouble } from '../world/faults.ts';
+import { type Fleet, HEALTHY_FLEET } from '../world/fleet.ts';
 
 export interface Story {
   /** Must be unique, and must not contain `|`. */

@@ -3,7 +3,7 @@ import type { GroupAction } from '../../../src/core/model/actions.ts';
 import type { Fallible } from '../../../src/core/model/observed/fallible.ts';
 import type { GroupColor } from '../../../src/core/model/observed/identity.ts';
 import type { Instance, Inventory, TargetState } from '../../../src/core/model/observed/inventory.ts';
-import * as w from '../../support/core/world.ts';
+import * as w from '../../support/core/observations.ts';
 import { delaysOf } from './canaries.ts';
 import type { Trouble } from './faults.ts';
 import { applicationMs, hasAddress, isBooted, LAUNCH_MS, NEVER, type Node, OUTSIDE } from './node.ts';

@@ -4,7 +4,7 @@ import { MIN_MEMBERS_FOR_QUORUM, quorumOf } from '../../../src/core/model/diagno
 import { isUnfinished } from '../../../src/core/model/restarts.ts';
 import { activeGroupState, evictionsOf, type State } from '../../../src/core/model/state.ts';
 import type { Policy } from '../../../src/core/policy.ts';
-import { instanceOf, POLICY } from '../../support/core/world.ts';
+import { instanceOf, POLICY } from '../../support/core/observations.ts';
 import type { Strain } from './faults.ts';
 import { UNSEEN_MS } from './guarantee.ts';
 import { isHarmful, isStall, isWorking, NEVER, type Node } from './node.ts';

@@ -4,9 +4,10 @@
  */
 import type { MemberAction } from '../../../src/core/model/actions.ts';
 import type { GroupColor } from '../../../src/core/model/observed/identity.ts';
-import * as w from '../../support/core/world.ts';
+import * as w from '../../support/core/observations.ts';
 import { Data } from './data.ts';
-import type { Fault, Restart, Size, Strain } from './faults.ts';
+import type { Fault, Restart, Strain } from './faults.ts';
+import type { Size } from './fleet.ts';
 import { Lists } from './lists.ts';
 import {
   hasAddress,

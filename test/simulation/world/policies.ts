@@ -1,7 +1,7 @@
 /** The policy that the controller has in a story. */
 import { DEREGISTER_AFTER_MS, type Policy } from '../../../src/core/policy.ts';
-import { EVICTIONS_ONLY, POLICY } from '../../support/core/world.ts';
-import type { Fleet } from './faults.ts';
+import { EVICTIONS_ONLY, POLICY } from '../../support/core/observations.ts';
+import type { Fleet } from './fleet.ts';
 
 const POLICIES: Readonly<Record<Fleet['failover'], Policy>> = {
   never: EVICTIONS_ONLY,

@@ -1,6 +1,6 @@
 /** Checks that no action repeats without end: an action that does not help must back off. */
 import type { Action } from '../../../src/core/model/actions.ts';
-import { instanceOf, T0 } from '../../support/core/world.ts';
+import { instanceOf, T0 } from '../../support/core/observations.ts';
 import type { Done } from './drive.ts';
 
 const WINDOW_MS = 600_000;

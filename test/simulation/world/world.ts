@@ -11,13 +11,14 @@ import { type GroupColor, oppositeGroup } from '../../../src/core/model/observed
 import type { ExtraProbes, PeerCheck, UnservedData } from '../../../src/core/model/observed/probes.ts';
 import type { Policy } from '../../../src/core/policy.ts';
 import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
-import * as w from '../../support/core/world.ts';
+import * as w from '../../support/core/observations.ts';
 import type { Round } from '../../support/members/evaluated.ts';
 import { Balancer } from '../failover/balancer.ts';
 import { type ReplicationWorker, workerReportOf } from '../failover/replication.ts';
 import { Aws, CHECK_TIMEOUT_MS } from './aws.ts';
 import { Canaries, delaysOf } from './canaries.ts';
-import type { Fleet, Trouble } from './faults.ts';
+import type { Trouble } from './faults.ts';
+import type { Fleet } from './fleet.ts';
 import { Hosts, isForHosts } from './hosts.ts';
 import {
   applicationMs,

@@ -14,7 +14,7 @@ import type { StepResult } from '../../../src/core/step.ts';
 import type { Canary, ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import { judged, step } from '../members/evaluated.ts';
 import { ANSWER_S, hostsThat } from './hosts.ts';
-import * as w from './world.ts';
+import * as w from './observations.ts';
 
 export const STALLED: Canary = { answer: 'silent', partition: 17, forMs: 500 };
 export const PARTLY_STALLED: Canary = { ...STALLED, fastestMs: 2 };

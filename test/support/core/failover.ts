@@ -1,5 +1,5 @@
 import { type Failover, toForwardPhase } from '../../../src/core/model/stored/failover.ts';
-import { T0 } from './world.ts';
+import { T0 } from './observations.ts';
 
 /** Builds an automatic failover of three members from blue to green that is about to verify the new group. */
 export const failoverTo = (change: Partial<Failover> = {}): Failover =>

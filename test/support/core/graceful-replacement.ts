@@ -4,7 +4,7 @@ import type { State } from '../../../src/core/model/state.ts';
 import type { Policy } from '../../../src/core/policy.ts';
 import { recordOutcome } from '../../../src/core/record-outcome.ts';
 import { step } from '../members/evaluated.ts';
-import * as w from './world.ts';
+import * as w from './observations.ts';
 
 const { T0, POLICY } = w;
 

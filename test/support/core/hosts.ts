@@ -4,7 +4,7 @@ import type { CommandResult } from '../../../src/core/model/observed/commands.ts
 import type { State } from '../../../src/core/model/state.ts';
 import { withQueryCommandIds } from '../../../src/core/remediation/host-queries.ts';
 import type { StepResult } from '../../../src/core/step.ts';
-import { result } from './world.ts';
+import { result } from './observations.ts';
 
 /** The seconds that the simulated SSM takes to run a host query and report its result. */
 export const ANSWER_S = 3;

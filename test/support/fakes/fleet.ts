@@ -7,7 +7,7 @@ import { RECHECK_DEADLINE_MS } from '../../../src/core/diagnosis/late-responses.
 import type { Action, ActionOutcome } from '../../../src/core/model/actions.ts';
 import type { CommandStatus } from '../../../src/core/model/observed/commands.ts';
 import { isSame } from '../../../src/core/model/observed/identity.ts';
-import { instance, inventoryOf, round, type Scene } from '../core/world.ts';
+import { instance, inventoryOf, round, type Scene } from '../core/observations.ts';
 import { MemoryStore } from './memory-store.ts';
 
 export class FakeFleet {

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { handleCommand } from '../../../src/api/command.ts';
 import { QuorateError, StateUnreadable } from '../../../src/controller/errors.ts';
 import type { Reporter } from '../../../src/controller/ports.ts';
-import { T0 } from '../../support/core/world.ts';
+import { T0 } from '../../support/core/observations.ts';
 import { EVICT, recordOf, setUp } from './fixture.ts';
 
 const ordersIn = ({ fleet }: ReturnType<typeof setUp>): readonly unknown[] =>

@@ -5,7 +5,7 @@ import type { Fallible } from '../../../src/core/model/observed/fallible.ts';
 import type { ReplicationCheck } from '../../../src/core/model/replication-check.ts';
 import type { Failover } from '../../../src/core/model/stored/failover.ts';
 import type { FailoverReport } from '../../../src/views/failover.ts';
-import { POLICY, T0 } from '../../support/core/world.ts';
+import { POLICY, T0 } from '../../support/core/observations.ts';
 import { recordOf, setUp } from './fixture.ts';
 
 const TWO_SIDES = { ...POLICY, standby: true, sessions: true };

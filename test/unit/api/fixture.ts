@@ -4,7 +4,7 @@ import { handleCommand } from '../../../src/api/command.ts';
 import { answerQuery } from '../../../src/api/query.ts';
 import { INITIAL_STATE, type OperatorCommandRecord, type State } from '../../../src/core/model/state.ts';
 import type { GroupState } from '../../../src/core/model/stored/group.ts';
-import { HEALTHY_THREE, POLICY, quorate, type Scene, T0, withActiveGroup } from '../../support/core/world.ts';
+import { HEALTHY_THREE, POLICY, quorate, type Scene, T0, withActiveGroup } from '../../support/core/observations.ts';
 import { FakeFleet } from '../../support/fakes/fleet.ts';
 import { VirtualClock } from '../../support/fakes/virtual-clock.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { handlePauseRequest } from '../../../src/api/pauses.ts';
-import { T0 } from '../../support/core/world.ts';
+import { T0 } from '../../support/core/observations.ts';
 import { EVICT, setUp } from './fixture.ts';
 
 const PAUSE = {

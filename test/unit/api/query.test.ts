@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { StateUnreadable } from '../../../src/controller/errors.ts';
-import { HEALTHY_THREE, hung, POLICY, T0, withVictim } from '../../support/core/world.ts';
+import { HEALTHY_THREE, hung, POLICY, T0, withVictim } from '../../support/core/observations.ts';
 import { setUp } from './fixture.ts';
 
 const KINDS = ['status', 'orders', 'plan', 'explain', 'probe'] as const;

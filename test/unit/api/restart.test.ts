@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { RESTART_MEMBER } from '../../../src/core/model/observed/commands.ts';
 import { quorate } from '../../support/cli/cli.ts';
 import { startFunctions } from '../../support/cli/functions.ts';
-import { HEALTHY_THREE, POLICY } from '../../support/core/world.ts';
+import { HEALTHY_THREE, POLICY } from '../../support/core/observations.ts';
 import { EVICT, recordOf, setUp } from './fixture.ts';
 
 const RESTART = { ...EVICT, kind: 'restart' } as const;

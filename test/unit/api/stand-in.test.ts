@@ -13,7 +13,7 @@ import {
   withActiveGroup,
   withVictim,
   works,
-} from '../../support/core/world.ts';
+} from '../../support/core/observations.ts';
 import { EVICT, recordOf, setUp } from './fixture.ts';
 
 const REPLACED = { sights: { 1: works(1, 2, 4), 2: works(1, 2, 4), 4: works(1, 2, 4) } };

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import type { Inventory } from '../../../src/core/model/observed/inventory.ts';
 import { newFile, quorate, watched } from '../../support/cli/cli.ts';
-import { HEALTHY_THREE, play, T0 } from '../../support/core/world.ts';
+import { HEALTHY_THREE, play, T0 } from '../../support/core/observations.ts';
 
 const FLEETS = newFile(
   'fleets:\n  api: { group: shop-blue, networks: [10.0.0.0/16], member: { service: api.service } }\n',

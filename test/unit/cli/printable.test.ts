@@ -6,7 +6,7 @@ import { createFileStore } from '../../../src/system/file-store.ts';
 import { planOf } from '../../../src/views/plan.ts';
 import { FLEETS, NOW_MS, newFile, quorate, watched } from '../../support/cli/cli.ts';
 import { startFunctions } from '../../support/cli/functions.ts';
-import { HEALTHY_THREE } from '../../support/core/world.ts';
+import { HEALTHY_THREE } from '../../support/core/observations.ts';
 import { evaluateScene } from '../../support/evaluation.ts';
 
 const FORGED = 'Überlast \u001b[31m\u009b2J\u202e\ndone: eviction 8 is over';

@@ -14,7 +14,7 @@ import {
   play,
   T0,
   withVictim,
-} from '../../support/core/world.ts';
+} from '../../support/core/observations.ts';
 import { evaluateScene } from '../../support/evaluation.ts';
 
 const hanging = withVictim(hung);

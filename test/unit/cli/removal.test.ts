@@ -6,7 +6,7 @@ import type { FleetStatus } from '../../../src/views/status.ts';
 import { FLEET } from '../../support/aws/wire-fleet.ts';
 import { quorate as typed } from '../../support/cli/cli.ts';
 import { startFunctions } from '../../support/cli/functions.ts';
-import { firstActionStep, hung, play, quorate, T0, withVictim } from '../../support/core/world.ts';
+import { firstActionStep, hung, play, quorate, T0, withVictim } from '../../support/core/observations.ts';
 
 const OPTIONS = { stage: 'prod', given: {}, fleets: 'fleets.yml' } as GlobalOptions;
 const { state, nowMs } = firstActionStep(withVictim(hung))!;

@@ -15,7 +15,7 @@ import {
   T0,
   withVictim,
   works,
-} from '../../support/core/world.ts';
+} from '../../support/core/observations.ts';
 
 const TERMINAL = { out: () => {}, error: () => {}, colours: false, nowMs: () => 0, ask: null };
 const SHADOW: Policy = { ...POLICY, mode: 'shadow' };

@@ -7,7 +7,7 @@ import { countLines } from '../../../src/cli/inspect/count-lines.ts';
 import { runLoop } from '../../../src/controller/loop.ts';
 import type { BalancerMetrics } from '../../../src/controller/ports.ts';
 import type { Policy } from '../../../src/core/policy.ts';
-import { HEALTHY_THREE, POLICY, T0 } from '../../support/core/world.ts';
+import { HEALTHY_THREE, POLICY, T0 } from '../../support/core/observations.ts';
 import { FakeFleet } from '../../support/fakes/fleet.ts';
 import { inSimulatedTime } from '../../support/fakes/simulated-time.ts';
 import { VirtualClock } from '../../support/fakes/virtual-clock.ts';

@@ -4,7 +4,7 @@ import { refusalFor } from '../../../src/controller/preconditions.ts';
 import type { Instance } from '../../../src/core/model/observed/inventory.ts';
 import type { State } from '../../../src/core/model/state.ts';
 import { play } from '../../support/core/graceful-replacement.ts';
-import * as w from '../../support/core/world.ts';
+import * as w from '../../support/core/observations.ts';
 
 const third = (more: Partial<Instance>) => [w.instance(1), w.instance(2), w.instance(3, more)];
 const order = { id: 'o', kind: 'replace', instanceId: 'i-3', by: 'a', reason: 'b' } as const;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { deploymentLocationOf, isStale, watchUntilMs } from '../../../src/controller/invocation.ts';
-import { T0 } from '../../support/core/world.ts';
+import { T0 } from '../../support/core/observations.ts';
 
 describe('an invocation', () => {
   it('parses its ARN, with or without an alias', () => {

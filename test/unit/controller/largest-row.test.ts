@@ -19,7 +19,7 @@ import {
   type State,
   withGroupState,
 } from '../../../src/core/model/state.ts';
-import { T0 } from '../../support/core/world.ts';
+import { T0 } from '../../support/core/observations.ts';
 import { stateWith } from '../../support/region/states.ts';
 
 /** Random Chinese characters, which deflate cannot compress. */

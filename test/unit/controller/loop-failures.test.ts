@@ -7,7 +7,7 @@ import type { Deps } from '../../../src/controller/ports.ts';
 import type { Action } from '../../../src/core/model/actions.ts';
 import { inFlightOf } from '../../../src/core/model/evictions.ts';
 import { activeGroupState } from '../../../src/core/model/state.ts';
-import * as w from '../../support/core/world.ts';
+import * as w from '../../support/core/observations.ts';
 import { FakeFleet } from '../../support/fakes/fleet.ts';
 import { VirtualClock } from '../../support/fakes/virtual-clock.ts';
 

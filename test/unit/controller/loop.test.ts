@@ -14,7 +14,7 @@ import {
   T0,
   withVictim,
   works,
-} from '../../support/core/world.ts';
+} from '../../support/core/observations.ts';
 import { FakeFleet } from '../../support/fakes/fleet.ts';
 import { VirtualClock } from '../../support/fakes/virtual-clock.ts';
 

@@ -4,7 +4,7 @@ import { createMemoryTrendStore } from '../../../src/controller/memory-trends.ts
 import { textOfState } from '../../../src/controller/state-row.ts';
 import { activeGroupState, type State } from '../../../src/core/model/state.ts';
 import type { MemberState, MemoryTrend } from '../../../src/core/model/stored/group.ts';
-import * as w from '../../support/core/world.ts';
+import * as w from '../../support/core/observations.ts';
 import { MemoryStore } from '../../support/fakes/memory-store.ts';
 
 const reading = (full: number, atS = w.T0 / 1_000): MemoryTrend => ({

@@ -12,7 +12,7 @@ import { FAILOVER_PHASES } from '../../../src/core/model/stored/failover.ts';
 import { FirstSchema } from '../../fixtures/rows/first-schema.ts';
 import type { Script } from '../../simulation/failover/drive.ts';
 import { asks, MINUTE_MS, onceIn, ordered, play, strike } from '../../simulation/failover/play.ts';
-import { T0 } from '../../support/core/world.ts';
+import { T0 } from '../../support/core/observations.ts';
 import { stateWith } from '../../support/region/states.ts';
 
 const read = (state: string) =>

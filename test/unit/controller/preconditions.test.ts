@@ -10,7 +10,7 @@ import type { Fallible } from '../../../src/core/model/observed/fallible.ts';
 import type { GroupColor, InstanceRef } from '../../../src/core/model/observed/identity.ts';
 import type { Inventory } from '../../../src/core/model/observed/inventory.ts';
 import { INITIAL_STATE } from '../../../src/core/model/state.ts';
-import { addressOf, idOf, instance, inventoryOf, POLICY, quorate } from '../../support/core/world.ts';
+import { addressOf, idOf, instance, inventoryOf, POLICY, quorate } from '../../support/core/observations.ts';
 import { FakeFleet } from '../../support/fakes/fleet.ts';
 import { VirtualClock } from '../../support/fakes/virtual-clock.ts';
 

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { withReachedPort } from '../../../src/controller/reached-port.ts';
 import type { HostQuery } from '../../../src/core/model/actions.ts';
 import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
-import * as w from '../../support/core/world.ts';
+import * as w from '../../support/core/observations.ts';
 
 const target = { instanceId: w.idOf(3), address: w.addressOf(3), uuid: '' };
 const ASK: HostQuery = { kind: 'ask', target };

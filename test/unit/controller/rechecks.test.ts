@@ -5,7 +5,7 @@
 import { expect, it } from 'vitest';
 import { runLoop } from '../../../src/controller/loop.ts';
 import { RECHECK_DEADLINE_MS } from '../../../src/core/diagnosis/late-responses.ts';
-import { hung, POLICY, T0, withVictim, works } from '../../support/core/world.ts';
+import { hung, POLICY, T0, withVictim, works } from '../../support/core/observations.ts';
 import { FakeFleet } from '../../support/fakes/fleet.ts';
 import { VirtualClock } from '../../support/fakes/virtual-clock.ts';
 

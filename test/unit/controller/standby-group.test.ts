@@ -9,7 +9,7 @@ import type { Deps } from '../../../src/controller/ports.ts';
 import type { RequiredFailoverReads } from '../../../src/core/diagnosis/extra-probes.ts';
 import type { GroupColor } from '../../../src/core/model/observed/identity.ts';
 import { INITIAL_STATE, type State, withGroupState } from '../../../src/core/model/state.ts';
-import { instance, inventoryOf, POLICY, round, T0 } from '../../support/core/world.ts';
+import { instance, inventoryOf, POLICY, round, T0 } from '../../support/core/observations.ts';
 import { stateWith } from '../../support/region/states.ts';
 
 const ROUTING = { ok: true, value: { side: 'blue', preview: 'green' } } as const;

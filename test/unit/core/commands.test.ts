@@ -4,7 +4,7 @@ import type { OperatorCommand } from '../../../src/core/model/observed/commands.
 import type { State } from '../../../src/core/model/state.ts';
 import type { Policy } from '../../../src/core/policy.ts';
 import { play } from '../../support/core/graceful-replacement.ts';
-import * as w from '../../support/core/world.ts';
+import * as w from '../../support/core/observations.ts';
 import { step } from '../../support/members/evaluated.ts';
 
 const { T0, POLICY } = w;

@@ -2,7 +2,7 @@ import { LifecycleState } from '@aws-sdk/client-auto-scaling';
 import { InstanceStateName } from '@aws-sdk/client-ec2';
 import { describe, expect, it } from 'vitest';
 import { standingOf } from '../../../src/core/model/observed/lifecycle.ts';
-import * as w from '../../support/core/world.ts';
+import * as w from '../../support/core/observations.ts';
 
 describe('the standing of an instance', () => {
   it("is known for every state in the SDK's enums", () => {

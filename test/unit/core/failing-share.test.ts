@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { instance, play, quorate, T0, vanished, works } from '../../support/core/world.ts';
+import { instance, play, quorate, T0, vanished, works } from '../../support/core/observations.ts';
 
 it('counts the failing applications of the others once they have dropped an unreachable member', () => {
   const application = { answer: 'wrong', cause: 'status', detail: 'HTTP 500', tookMs: 10 } as const;

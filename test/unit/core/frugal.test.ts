@@ -1,6 +1,6 @@
 /** Tests a fleet that is checked once a minute, with the low-cost policy from docs/cost.md. */
 import { describe, expect, it } from 'vitest';
-import * as w from '../../support/core/world.ts';
+import * as w from '../../support/core/observations.ts';
 
 const { T0 } = w;
 const MINUTE_MS = 60_000;

@@ -25,7 +25,7 @@ import {
   type Scene,
   T0,
   withVictim,
-} from '../../support/core/world.ts';
+} from '../../support/core/observations.ts';
 
 const OLD: Fallible<string> = { ok: true, value: 'old' };
 const NEW: Fallible<string> = { ok: true, value: 'new' };

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { INITIAL_STATE } from '../../../src/core/model/state.ts';
 import type { Incident } from '../../../src/core/model/stored/history.ts';
 import { DEFAULT_POLICY, type Policy } from '../../../src/core/policy.ts';
-import * as w from '../../support/core/world.ts';
+import * as w from '../../support/core/observations.ts';
 
 const { T0, POLICY } = w;
 const SHADOW: Policy = { ...DEFAULT_POLICY, mode: 'shadow' };

@@ -9,7 +9,7 @@ import type { KeepProtection } from '../../../src/core/model/observed/inventory.
 import { recordOutcome } from '../../../src/core/record-outcome.ts';
 
 import { describeProtectedInstances } from '../../../src/views/caveats.ts';
-import * as w from '../../support/core/world.ts';
+import * as w from '../../support/core/observations.ts';
 import type { Observation } from '../../support/members/evaluated.ts';
 import { step } from '../../support/members/evaluated.ts';
 

@@ -4,7 +4,7 @@ import { diagnose } from '../../../src/core/diagnosis/diagnose.ts';
 import { chooseRecoveryPath } from '../../../src/core/failover/begin.ts';
 import type { Routing } from '../../../src/core/model/observed/failover.ts';
 import { withFacts } from '../../../src/core/safety/facts/compute.ts';
-import * as w from '../../support/core/world.ts';
+import * as w from '../../support/core/observations.ts';
 import { judged } from '../../support/members/evaluated.ts';
 
 const { T0 } = w;

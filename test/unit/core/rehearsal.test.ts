@@ -1,7 +1,7 @@
 /** Tests that a rehearsed failure is labelled as a rehearsal, but is otherwise handled like a real failure. */
 import { expect, it } from 'vitest';
 import { isRehearsal } from '../../../src/core/alerting/incident.ts';
-import { actionKindsOf, hung, instance, play, quorate, T0, withVictim } from '../../support/core/world.ts';
+import { actionKindsOf, hung, instance, play, quorate, T0, withVictim } from '../../support/core/observations.ts';
 
 const played = (rehearsed: number) => {
   const instances = [1, 2, 3].map((n) => instance(n, n === rehearsed ? { isRehearsed: true } : {}));

@@ -5,7 +5,7 @@
 import { describe, expect, it } from 'vitest';
 import { hasReplicationCaughtUp, withReplicationRequested, withReport } from '../../../src/core/failover/sessions.ts';
 import type { ReplicationReport } from '../../../src/core/model/observed/failover.ts';
-import * as w from '../../support/core/world.ts';
+import * as w from '../../support/core/observations.ts';
 import { judged } from '../../support/members/evaluated.ts';
 import { stateWith } from '../../support/region/states.ts';
 

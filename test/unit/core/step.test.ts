@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { activeGroupState } from '../../../src/core/model/state.ts';
-import * as w from '../../support/core/world.ts';
+import * as w from '../../support/core/observations.ts';
 import { lastLook } from '../../support/members/evaluated.ts';
 
 const { T0, withVictim } = w;

@@ -11,7 +11,7 @@ import { capabilityOf } from '../../../src/doctor/report.ts';
 import { useWire } from '../../support/aws/use-wire.ts';
 import { FLEET, SETTINGS } from '../../support/aws/wire-fleet.ts';
 import { ec2Xml, type WireAnswer, xml } from '../../support/aws/wire-server.ts';
-import { instance, T0 } from '../../support/core/world.ts';
+import { instance, T0 } from '../../support/core/observations.ts';
 
 const templateOf = (name: string): string =>
   `<LaunchTemplateSpecification><LaunchTemplateName>${name}</LaunchTemplateName><Version>1</Version></LaunchTemplateSpecification>`;

@@ -20,7 +20,7 @@ import {
   verdictOf,
 } from '../../../src/doctor/report.ts';
 import { FLEET } from '../../support/aws/wire-fleet.ts';
-import { quorate, T0, withActiveGroup } from '../../support/core/world.ts';
+import { quorate, T0, withActiveGroup } from '../../support/core/observations.ts';
 
 const [OK, BROKEN, OPEN] = [passed('a', ''), failed('b', 'broken', 'fix it'), notChecked('c', '')];
 

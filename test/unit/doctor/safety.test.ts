@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { Policy } from '../../../src/core/policy.ts';
 import { safetyChecks } from '../../../src/doctor/safety.ts';
 import { FLEET } from '../../support/aws/wire-fleet.ts';
-import { inSync, instance, POLICY, play, type Scene, T0, works } from '../../support/core/world.ts';
+import { inSync, instance, POLICY, play, type Scene, T0, works } from '../../support/core/observations.ts';
 import { evaluateScene } from '../../support/evaluation.ts';
 
 const sceneOf = (size: number, sight: typeof works): Scene => {

@@ -8,7 +8,7 @@ import type { Service } from '../../../src/prober/client/messages.ts';
 import { createPool } from '../../../src/prober/client/pool.ts';
 import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import { createUnserved, type ProbedGroup } from '../../../src/prober/unserved/unserved.ts';
-import * as w from '../../support/core/world.ts';
+import * as w from '../../support/core/observations.ts';
 import { fleetAt } from '../../support/members/members.ts';
 import { ThreadedMember } from '../../support/members/threaded-member.ts';
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { describeTick } from '../../../src/text/tick.ts';
-import * as w from '../../support/core/world.ts';
+import * as w from '../../support/core/observations.ts';
 
 it('counts no tolerance down for a newcomer that boots', () => {
   const scene: w.Scene = {

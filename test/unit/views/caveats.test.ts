@@ -6,7 +6,7 @@ import type { MemoryTrend } from '../../../src/core/model/stored/group.ts';
 import { memoryCaveats } from '../../../src/views/caveats.ts';
 import { statusOf, withMemoryCaveats } from '../../../src/views/status.ts';
 import { statusReport } from '../../../src/views/status-report.ts';
-import * as w from '../../support/core/world.ts';
+import * as w from '../../support/core/observations.ts';
 import { MemoryStore } from '../../support/fakes/memory-store.ts';
 
 const MINUTE_MS = 60_000;

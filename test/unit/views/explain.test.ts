@@ -20,7 +20,7 @@ import {
   withVictim,
   works,
   zombie,
-} from '../../support/core/world.ts';
+} from '../../support/core/observations.ts';
 import { evaluateScene } from '../../support/evaluation.ts';
 
 const hungFor = (ms: number, scene: Scene = withVictim(hung)): State =>

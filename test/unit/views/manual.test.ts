@@ -20,7 +20,7 @@ import {
   type Scene,
   T0,
   withVictim,
-} from '../../support/core/world.ts';
+} from '../../support/core/observations.ts';
 import { evaluateScene } from '../../support/evaluation.ts';
 import { HUNG, LOST } from '../../support/messages.ts';
 

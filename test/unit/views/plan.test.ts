@@ -11,7 +11,7 @@ import {
   withActiveGroup,
   withVictim,
   works,
-} from '../../support/core/world.ts';
+} from '../../support/core/observations.ts';
 import { evaluateScene } from '../../support/evaluation.ts';
 
 /** The state after member 3 has hung for `ms`. */

@@ -22,7 +22,8 @@ import { statusOf } from '../../../src/views/status.ts';
 import { command, FAULTS, processFault } from '../../simulation/stories/faults.ts';
 import { story } from '../../simulation/stories/story.ts';
 import { drive } from '../../simulation/world/drive.ts';
-import type { Fleet, Trouble } from '../../simulation/world/faults.ts';
+import type { Trouble } from '../../simulation/world/faults.ts';
+import type { Fleet } from '../../simulation/world/fleet.ts';
 import { packed } from '../../support/recorded.ts';
 
 type Ticks = readonly TickRecord[];

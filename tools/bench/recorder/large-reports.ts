@@ -10,7 +10,7 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { median } from '../../../lab/measure/measure.ts';
 import { mustRun } from '../../../lab/sandbox/command.ts';
 import { HOME } from '../../../src/deploy/home.ts';
-import { T0 } from '../../../test/support/core/world.ts';
+import { T0 } from '../../../test/support/core/observations.ts';
 import { BLOCKED, record } from '../../../test/support/recorded.ts';
 
 export interface LargeReport {

@@ -12,7 +12,7 @@ import { packedReply } from '../../../src/prober/protocol-results.ts';
 import { listen } from '../../../test/support/aws/listen.ts';
 import { goodAnswers } from '../../../test/support/aws/wire-fleet.ts';
 import { json, startWireServer } from '../../../test/support/aws/wire-server.ts';
-import { works } from '../../../test/support/core/world.ts';
+import { works } from '../../../test/support/core/observations.ts';
 
 const MIB = 1024 ** 2;
 const upTo = (max: number): number => Math.random() * max;

@@ -4,7 +4,7 @@ import type { Probe } from '../../../../src/core/model/observed/probes.ts';
 import type { State } from '../../../../src/core/model/state.ts';
 import type { Policy } from '../../../../src/core/policy.ts';
 import type { ClientResponses, ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
-import * as w from '../../../support/core/world.ts';
+import * as w from '../../../support/core/observations.ts';
 
 const { T0 } = w;
 const ACTS: Policy = { ...w.POLICY, failover: 'act' };

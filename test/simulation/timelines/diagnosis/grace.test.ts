@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import { activeGroupState, type State } from '../../../../src/core/model/state.ts';
-import * as w from '../../../support/core/world.ts';
+import * as w from '../../../support/core/observations.ts';
 
 const { T0, POLICY } = w;
 const LAUNCHED_MS = T0 + 1_000;

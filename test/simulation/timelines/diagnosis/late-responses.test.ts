@@ -17,7 +17,7 @@ import {
   T0,
   withVictim,
   works,
-} from '../../../support/core/world.ts';
+} from '../../../support/core/observations.ts';
 
 const answer = toEvaluatedRound(round('probe-a', { 3: works(1, 2, 3) }), knownOf({ nodes: {} }, T0));
 const late = { ...withVictim(hung), more: { rechecks: [answer] } };

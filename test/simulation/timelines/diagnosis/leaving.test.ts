@@ -1,6 +1,6 @@
 /** Members that somebody else is removing or restarting are not diagnosed as unhealthy. */
 import { expect, it } from 'vitest';
-import { actionKindsOf, hung, instance, play, quorate, T0, works } from '../../../support/core/world.ts';
+import { actionKindsOf, hung, instance, play, quorate, T0, works } from '../../../support/core/observations.ts';
 
 it.each(['EnteringStandby', 'Detaching', 'ReplacingRootVolume', 'ReplacingRootVolume:Wait'])(
   'a silent member is left alone while it is %s',

@@ -1,7 +1,7 @@
 /** When quorum returns only briefly, the time for which it was lost is remembered (ADR 0011). */
 import { describe, expect, it } from 'vitest';
 import type { ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
-import * as w from '../../../support/core/world.ts';
+import * as w from '../../../support/core/observations.ts';
 
 const { T0, POLICY } = w;
 const atS = (s: number): number => T0 + s * 1_000;

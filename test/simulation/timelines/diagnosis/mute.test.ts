@@ -3,7 +3,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import type { Canary, ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
-import * as w from '../../../support/core/world.ts';
+import * as w from '../../../support/core/observations.ts';
 
 const { T0 } = w;
 const told = (canary: Canary): ProbeResponses => ({ ...w.works(1, 2, 3), canary });

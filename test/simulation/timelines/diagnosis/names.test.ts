@@ -5,7 +5,7 @@
 import { describe, expect, it } from 'vitest';
 import { HOST_NAMES } from '../../../../src/prober/evaluate/probe-kinds.ts';
 import type { ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
-import * as w from '../../../support/core/world.ts';
+import * as w from '../../../support/core/observations.ts';
 
 const { T0 } = w;
 const nameOf = (n: number): string => `0000000${n}-250e-47a9-b77a-2796a16f53a2`;

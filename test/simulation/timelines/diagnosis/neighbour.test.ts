@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
 import { readNames, readView } from '../../../../src/prober/view.ts';
-import * as w from '../../../support/core/world.ts';
+import * as w from '../../../support/core/observations.ts';
 
 const { T0 } = w;
 const uuidOf = (n: number): string => `0000000${n}-250e-47a9-b77a-2796a16f53a2`;

@@ -7,7 +7,7 @@ import type { PeerCheck } from '../../../../src/core/model/observed/probes.ts';
 import { activeGroupState, type State } from '../../../../src/core/model/state.ts';
 import type { ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
 import { play as playOrderly } from '../../../support/core/graceful-replacement.ts';
-import * as w from '../../../support/core/world.ts';
+import * as w from '../../../support/core/observations.ts';
 import type { Round } from '../../../support/members/evaluated.ts';
 
 const { T0, POLICY } = w;

@@ -9,7 +9,7 @@ import type { PeerCheck } from '../../../../src/core/model/observed/probes.ts';
 import type { State } from '../../../../src/core/model/state.ts';
 import type { StepResult } from '../../../../src/core/step.ts';
 import type { ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
-import * as w from '../../../support/core/world.ts';
+import * as w from '../../../support/core/observations.ts';
 import type { Round } from '../../../support/members/evaluated.ts';
 import { step } from '../../../support/members/evaluated.ts';
 

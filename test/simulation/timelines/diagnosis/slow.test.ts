@@ -9,7 +9,7 @@ import {
   type Story,
   takes,
 } from '../../../support/core/cluster.ts';
-import { crossing, firstActionStep, round, works } from '../../../support/core/world.ts';
+import { crossing, firstActionStep, round, works } from '../../../support/core/observations.ts';
 
 const ACT = { failover: 'act', confirmMs: 10_000 } as const;
 const slowOnes = ({ last }: ReturnType<typeof play>) =>

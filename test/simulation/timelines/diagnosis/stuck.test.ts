@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { finalCheckQuestions, questionsFor } from '../../../../src/core/diagnosis/extra-probes.ts';
 import { activeGroupState } from '../../../../src/core/model/state.ts';
 import type { Canary, ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
-import * as w from '../../../support/core/world.ts';
+import * as w from '../../../support/core/observations.ts';
 
 const { T0, POLICY } = w;
 const works = w.works(1, 2, 3);

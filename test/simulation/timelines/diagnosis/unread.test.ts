@@ -13,7 +13,7 @@ import {
   type Scene,
   T0,
   works,
-} from '../../../support/core/world.ts';
+} from '../../../support/core/observations.ts';
 
 const UNTIL_MS = T0 + 60_000;
 const lacking = (scene: Scene): Scene => ({

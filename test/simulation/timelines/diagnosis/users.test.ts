@@ -16,7 +16,7 @@ import {
   withVictim,
   works,
   zombie,
-} from '../../../support/core/world.ts';
+} from '../../../support/core/observations.ts';
 
 const unserved = { ...works(1, 2, 3), application: zombie.application };
 const ALL: Scene = { sights: { 1: unserved, 2: unserved, 3: unserved } };

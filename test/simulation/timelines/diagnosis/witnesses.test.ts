@@ -3,7 +3,7 @@ import { questionsFor } from '../../../../src/core/diagnosis/extra-probes.ts';
 import { activeGroupState, type State } from '../../../../src/core/model/state.ts';
 import type { StepResult } from '../../../../src/core/step.ts';
 import type { ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
-import * as w from '../../../support/core/world.ts';
+import * as w from '../../../support/core/observations.ts';
 import type { Round } from '../../../support/members/evaluated.ts';
 import { step } from '../../../support/members/evaluated.ts';
 

@@ -5,7 +5,7 @@ import { evictionsOf, type State } from '../../../../src/core/model/state.ts';
 import { recordOutcome } from '../../../../src/core/record-outcome.ts';
 import type { StepResult } from '../../../../src/core/step.ts';
 import { describeTick } from '../../../../src/text/tick.ts';
-import * as w from '../../../support/core/world.ts';
+import * as w from '../../../support/core/observations.ts';
 import { step } from '../../../support/members/evaluated.ts';
 
 const { T0, POLICY, actionKindsOf: acts, firstActionStep, withVictim } = w;

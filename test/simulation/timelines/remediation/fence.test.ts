@@ -10,7 +10,7 @@ import type { FencedHost } from '../../../../src/core/model/stored/eviction.ts';
 import { recordOutcome } from '../../../../src/core/record-outcome.ts';
 import { commandBatchesOf } from '../../../../src/core/remediation/fence.ts';
 import type { ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
-import * as w from '../../../support/core/world.ts';
+import * as w from '../../../support/core/observations.ts';
 import { step } from '../../../support/members/evaluated.ts';
 
 const { T0, POLICY } = w;

@@ -8,7 +8,7 @@ import type { State } from '../../../../src/core/model/state.ts';
 import { recordOutcome } from '../../../../src/core/record-outcome.ts';
 import type { ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
 import { hostsThat } from '../../../support/core/hosts.ts';
-import * as w from '../../../support/core/world.ts';
+import * as w from '../../../support/core/observations.ts';
 import { step } from '../../../support/members/evaluated.ts';
 
 const { T0, POLICY } = w;

@@ -7,7 +7,7 @@ import type { CommandStatus } from '../../../../src/core/model/observed/commands
 import { activeGroupState } from '../../../../src/core/model/state.ts';
 import { withQueryCommandIds } from '../../../../src/core/remediation/host-queries.ts';
 import type { ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
-import * as w from '../../../support/core/world.ts';
+import * as w from '../../../support/core/observations.ts';
 import { step } from '../../../support/members/evaluated.ts';
 
 const { T0, POLICY } = w;

@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 import type { ActionOutcome, Plan } from '../../../../src/core/model/actions.ts';
 import type { State } from '../../../../src/core/model/state.ts';
 import { recordOutcome } from '../../../../src/core/record-outcome.ts';
-import * as w from '../../../support/core/world.ts';
+import * as w from '../../../support/core/observations.ts';
 import { step } from '../../../support/members/evaluated.ts';
 
 const { T0, POLICY, firstActionStep, withVictim } = w;

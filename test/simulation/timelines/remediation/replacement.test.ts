@@ -6,7 +6,7 @@ import type { Impairment } from '../../../../src/core/model/observed/inventory.t
 import { activeGroupState } from '../../../../src/core/model/state.ts';
 import type { ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
 import { play } from '../../../support/core/graceful-replacement.ts';
-import * as w from '../../../support/core/world.ts';
+import * as w from '../../../support/core/observations.ts';
 import { step } from '../../../support/members/evaluated.ts';
 
 const { T0, POLICY } = w;

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Impairment } from '../../../../src/core/model/observed/inventory.ts';
 import { play } from '../../../support/core/graceful-replacement.ts';
-import * as w from '../../../support/core/world.ts';
+import * as w from '../../../support/core/observations.ts';
 
 const { T0, POLICY } = w;
 

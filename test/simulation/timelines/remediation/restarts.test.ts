@@ -6,7 +6,7 @@ import { activeGroupState, type State } from '../../../../src/core/model/state.t
 import { recordOutcome } from '../../../../src/core/record-outcome.ts';
 import type { ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
 import { ANSWER_S, hostsThat } from '../../../support/core/hosts.ts';
-import * as w from '../../../support/core/world.ts';
+import * as w from '../../../support/core/observations.ts';
 import { step } from '../../../support/members/evaluated.ts';
 
 const { T0, POLICY } = w;

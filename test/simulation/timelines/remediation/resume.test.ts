@@ -6,7 +6,7 @@ import { inFlightOf } from '../../../../src/core/model/evictions.ts';
 import { activeGroupState, evictionsOf, type State } from '../../../../src/core/model/state.ts';
 import { recordOutcome } from '../../../../src/core/record-outcome.ts';
 import { hostsThat } from '../../../support/core/hosts.ts';
-import * as w from '../../../support/core/world.ts';
+import * as w from '../../../support/core/observations.ts';
 import { step } from '../../../support/members/evaluated.ts';
 
 const { T0, POLICY, actionKindsOf: acts, firstActionStep, withVictim } = w;

@@ -9,7 +9,7 @@ import { activeGroupState, type State } from '../../../../src/core/model/state.t
 import type { MemorySample } from '../../../../src/core/model/stored/group.ts';
 import { recordOutcome } from '../../../../src/core/record-outcome.ts';
 import type { ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
-import * as w from '../../../support/core/world.ts';
+import * as w from '../../../support/core/observations.ts';
 
 const { T0 } = w;
 const atS = (s: number): number => T0 + s * 1_000;

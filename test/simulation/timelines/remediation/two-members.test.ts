@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 import type { PeerCheck } from '../../../../src/core/model/observed/probes.ts';
 import type { ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
 import { play } from '../../../support/core/graceful-replacement.ts';
-import * as w from '../../../support/core/world.ts';
+import * as w from '../../../support/core/observations.ts';
 
 const { T0 } = w;
 const BOTH = [1, 2];

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { wake } from '../../../../src/controller/alarms/trigger.ts';
-import { HEALTHY_THREE, POLICY, T0 } from '../../../support/core/world.ts';
+import { HEALTHY_THREE, POLICY, T0 } from '../../../support/core/observations.ts';
 import { FakeFleet } from '../../../support/fakes/fleet.ts';
 import { VirtualClock } from '../../../support/fakes/virtual-clock.ts';
 import { ACCOUNT, direct, message, notice, REGION, throughBus, throughTopic } from './alarms.ts';

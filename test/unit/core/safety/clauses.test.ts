@@ -22,7 +22,15 @@ import { blocksDuringRestart } from '../../../../src/core/safety/restart-grace.t
 import { blocksUntilRechecked } from '../../../../src/core/safety/silent-member.ts';
 import { blocksDroppedMember } from '../../../../src/core/safety/stale-member.ts';
 import { PARTLY_STALLED, play, STALLED, type Story } from '../../../support/core/cluster.ts';
-import { addressOf, idOf, instance, inventoryOf, result, T0, withActiveGroup } from '../../../support/core/world.ts';
+import {
+  addressOf,
+  idOf,
+  instance,
+  inventoryOf,
+  result,
+  T0,
+  withActiveGroup,
+} from '../../../support/core/observations.ts';
 
 type Change = (situation: Assessment) => Assessment;
 

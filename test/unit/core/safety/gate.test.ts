@@ -13,7 +13,7 @@ import { tickOf } from '../../../../src/core/plan.ts';
 import { withPermit } from '../../../../src/core/safety/permit.ts';
 import { play, STALLED, type Story } from '../../../support/core/cluster.ts';
 import { failoverTo } from '../../../support/core/failover.ts';
-import { addressOf, idOf, T0 } from '../../../support/core/world.ts';
+import { addressOf, idOf, T0 } from '../../../support/core/observations.ts';
 
 const situationOf = (story: Story): Assessment => acting(play({ ...story, policy: { mode: 'shadow' } }).situation);
 const acting = (situation: Assessment): Assessment => ({

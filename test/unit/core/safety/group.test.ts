@@ -4,7 +4,7 @@ import type { Assessment } from '../../../../src/core/model/actions.ts';
 import { INITIAL_STATE } from '../../../../src/core/model/state.ts';
 import type { GroupDestruction } from '../../../../src/core/safety/destruction.ts';
 import { blocksGroupWithTraffic } from '../../../../src/core/safety/group.ts';
-import { HEALTHY_THREE, observationAt, T0 } from '../../../support/core/world.ts';
+import { HEALTHY_THREE, observationAt, T0 } from '../../../support/core/observations.ts';
 
 /** The rules that block scaling in a group after a failover to green. */
 const blockedBy = (side: string, routing: object): readonly string[] => {

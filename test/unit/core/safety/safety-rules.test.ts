@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { State } from '../../../../src/core/model/state.ts';
 import { DEFAULT_POLICY, type Policy } from '../../../../src/core/policy.ts';
-import * as w from '../../../support/core/world.ts';
+import * as w from '../../../support/core/observations.ts';
 import { step } from '../../../support/members/evaluated.ts';
 
 const { T0, POLICY, firstActionStep, withVictim } = w;

@@ -13,7 +13,7 @@ import { tickOf } from '../../../../src/core/plan.ts';
 import type { Policy } from '../../../../src/core/policy.ts';
 import { PARTLY_STALLED, play, type Story } from '../../../support/core/cluster.ts';
 import { failoverTo } from '../../../support/core/failover.ts';
-import * as w from '../../../support/core/world.ts';
+import * as w from '../../../support/core/observations.ts';
 import { judged } from '../../../support/members/evaluated.ts';
 
 interface Change {

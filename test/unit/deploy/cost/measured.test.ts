@@ -10,7 +10,7 @@ import { QUIET } from '../../../support/aws/reports.ts';
 import { useWire } from '../../../support/aws/use-wire.ts';
 import { FLEET, SETTINGS } from '../../../support/aws/wire-fleet.ts';
 import { json } from '../../../support/aws/wire-server.ts';
-import { inSync, play, T0 } from '../../../support/core/world.ts';
+import { inSync, play, T0 } from '../../../support/core/observations.ts';
 
 const { clients } = useWire(() => ({ PutMetricData: json({}) }));
 

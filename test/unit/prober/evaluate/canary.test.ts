@@ -3,7 +3,7 @@ import * as v from 'valibot';
 import { describe, expect, it } from 'vitest';
 import { type Canary, ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
 import { probeResultsOf } from '../../../../src/prober/evaluate/results.ts';
-import { works } from '../../../support/core/world.ts';
+import { works } from '../../../support/core/observations.ts';
 
 const findingOf = (more: Partial<ProbeResponses>) =>
   probeResultsOf({ 'i-1': { ...works(1, 2, 3), ...more } }, {})['i-1']!;

@@ -2,20 +2,12 @@
 import fc from 'fast-check';
 import { knownFailureOf } from '../../../lab/user-judge/known-failures.ts';
 import { describeBreach } from '../../../lab/user-judge/view.ts';
-import { T0 } from '../../support/core/world.ts';
+import { T0 } from '../../support/core/observations.ts';
 import { drive, type Played, type Script } from './drive.ts';
-import {
-  anyFleet,
-  type Fleet,
-  fleet,
-  futility,
-  lastingTrouble,
-  ownTrouble,
-  type Trouble,
-  temptation,
-  trouble,
-} from './faults.ts';
+import type { Trouble } from './faults.ts';
+import type { Fleet } from './fleet.ts';
 import { NEVER } from './node.ts';
+import { anyFleet, fleet, futility, lastingTrouble, ownTrouble, temptation, trouble } from './random-faults.ts';
 
 const MINUTE_MS = 60_000;
 /** By this time every generated fault is over, except the permanent ones. */
