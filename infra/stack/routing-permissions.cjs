@@ -87,7 +87,7 @@ const seeRouting = (fleets) => {
 
 /**
  * Permissions to change Application Load Balancer routing. The fleets' listeners and rules are matched by ARN.
- * Quorate's preview rule, which sends test requests to the standby group, is matched by the tag of a fleet in act mode.
+ * Quorate's verification rule, which sends test requests to the standby group, is matched by the tag of a fleet in act mode.
  * @param {readonly RoutedFleet<'application'>[]} fleets
  */
 const changeApplication = (fleets) => {
@@ -96,9 +96,9 @@ const changeApplication = (fleets) => {
   const listenerArns = arns.filter((arn) => listenerOf(arn) === arn);
   const ruleArns = arns.filter((arn) => listenerOf(arn) !== arn);
   return [
-    // Used by `preview` in routing-actions.ts, which creates the preview rule on the listener.
+    // Used by `preview` in routing-actions.ts, which creates the verification rule on the listener.
     allow('Preview', ['elasticloadbalancing:CreateRule'], listeners),
-    // The preview rule admits only the probers' subnets, which prober-source.ts looks up. The resource is `*` where an
+    // The verification rule admits only the probers' subnets, which prober-source.ts looks up. The resource is `*` where an
     // action does not support resource-level permissions.
     allow(
       'SeeProbers',
@@ -106,7 +106,7 @@ const changeApplication = (fleets) => {
       ['a', 'b'].map((zone) => ({ 'Fn::GetAtt': [`ProbeDash${zone}LambdaFunction`, 'Arn'] })),
     ),
     allow('SeeSubnets', ['ec2:DescribeSubnets'], '*'),
-    // The preview rule gets the fleet's tag when it is created.
+    // The verification rule gets the fleet's tag when it is created.
     allow('TagPreview', ['elasticloadbalancing:AddTags'], listeners.map(rulesOf), {
       StringEquals: {
         'elasticloadbalancing:CreateAction': 'CreateRule',

@@ -24,7 +24,7 @@ export interface MetricsTally {
   readonly tickMs: readonly number[];
   /**
    * The longest delay from the time a tick was due until it observed the fleet. Delays of `GAP_MS` or more are ignored,
-   * and the value is 0 if there was no other.
+   * so the value is 0 if all delays were that long.
    */
   readonly delayMs: number;
   /** When the next tick is due. Not reset when metrics are sent. */

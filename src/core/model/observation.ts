@@ -34,7 +34,7 @@ export interface Observation extends GroupObservation {
   readonly dueAtMs: number;
   /** The time before the first probe was sent. Failures in this round are dated with it. */
   readonly startedAtMs: number;
-  /** The time after the last response, which is the time of the decision. */
+  /** The time of the decision: the clock is read once all of this tick's probes and AWS calls have returned. */
   readonly nowMs: number;
   /**
    * The rechecks that have just ended: background probes of silent members with a long deadline

@@ -76,8 +76,8 @@ export const isOutsideCluster = (tick: PlanContext, node: Member): boolean => {
 
 /**
  * Whether the safety gate protects an unresponsive member that is still within its startup grace period. That wait is
- * normal, so it is not reported as a blocked eviction. The exception is a stopped member once quorum is lost, for which
- * this returns false.
+ * normal, so it is not reported as a blocked eviction. Once the cluster cannot serve, only the restart grace rule
+ * (I15) counts as such a wait: any other block then needs an operator, and is reported.
  */
 export const isInStartupGrace = (tick: PlanContext, node: Member): boolean => {
   const [block] = node.isResponsive === true ? [] : blocksDestruction(tick, node.instanceId);

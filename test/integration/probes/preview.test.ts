@@ -1,5 +1,5 @@
 /**
- * Tests the verification request that goes through the load balancer's preview rule to the standby group. The prober
+ * Tests the verification request that goes through the load balancer's verification rule to the standby group. The prober
  * sends the request both when called directly and when invoked through Lambda.
  */
 import { createServer } from 'node:https';
