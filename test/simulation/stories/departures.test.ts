@@ -5,7 +5,7 @@
 import { describe, expect, it } from 'vitest';
 import { T0 } from '../../support/core/observations.ts';
 import { drive, type Played, type Script } from '../world/drive.ts';
-import { at } from './faults.ts';
+import { at } from '../world/faults.ts';
 import { NAMED } from './named.ts';
 
 const scriptOf = (name: string): Script => NAMED.find((each) => each.name === name)!.script;

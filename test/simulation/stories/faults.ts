@@ -1,15 +1,15 @@
 /**
- * The named faults that grid.ts combines into stories. Members are numbered from 1 in launch order, so member 1 is the
+ * The faults and operator commands from which stories are built. Members are numbered from 1 in launch order, so member 1 is the
  * Hazelcast master.
  */
+import type { Action } from '../../../src/core/model/actions.ts';
+import type { FailoverPhase } from '../../../src/core/model/stored/failover.ts';
 import { T0 } from '../../support/core/observations.ts';
-import { type Fault, type Restart, STALL, type Strain, type Trouble } from '../world/faults.ts';
+import { type Answer, at, type Fault, type Restart, STALL, type Strain, type Trouble } from '../world/faults.ts';
+import type { Stage } from '../world/stage.ts';
 
 /** @param atS seconds after the start of the story */
 export type FaultInjector = (member: number, atS?: number) => Trouble;
-
-/** A timestamp slightly after the whole second, so that no fault coincides with a tick. */
-export const at = (seconds = 0): number => T0 + seconds * 1_000 + 137;
 
 export const processFault =
   (fault: Fault): FaultInjector =>
@@ -45,6 +45,38 @@ export const command =
     kind,
     ...(member !== undefined && { node: member - 1 }),
   });
+
+/** Every call of this kind of action gets this answer, from the start of the story. */
+export const failingAction = (act: Action['kind'], as: Answer = 'failed', times = Infinity): Trouble => ({
+  at: T0,
+  what: 'answer',
+  act,
+  as,
+  times,
+});
+
+export const paused = (fromS: number, forS: number): Trouble => ({
+  at: at(fromS),
+  what: 'pause',
+  lastsMs: forS * 1_000,
+});
+
+/** Runs code of the story, for a change that no fault describes. */
+export const event = (atS: number, happen: (stage: Stage) => void): Trouble => ({ at: at(atS), what: 'event', happen });
+
+/** Injects the faults as soon as the condition holds. Their times count from that moment. */
+export const once = (isDue: (stage: Stage) => boolean, ...troubles: readonly Trouble[]): Trouble => ({
+  at: T0,
+  what: 'event',
+  isDue,
+  happen: (stage) => stage.inject(...troubles),
+});
+
+export const inPhase = (phase: FailoverPhase, ...troubles: readonly Trouble[]): Trouble =>
+  once(({ state }) => state?.failover?.phase === phase, ...troubles);
+
+export const afterAction = (kind: Action['kind'], ...troubles: readonly Trouble[]): Trouble =>
+  once(({ acts }) => acts.some(({ act }) => act.kind === kind), ...troubles);
 
 const BY_NAME = {
   hang: processFault({ kind: 'hang' }),

@@ -5,10 +5,10 @@
 
 import { T0 } from '../../support/core/observations.ts';
 import type { Trouble } from '../world/faults.ts';
+import { at } from '../world/faults.ts';
 import { type Fleet, HEALTHY_FLEET } from '../world/fleet.ts';
 import { NEVER } from '../world/node.ts';
 import { temptedScript } from '../world/random-stories.ts';
-import { at } from './faults.ts';
 import type { Story } from './story.ts';
 
 const STRAIN = { what: 'strain', node: 1, isPartial: false, staggerMs: 0, lastsMs: NEVER } as const;

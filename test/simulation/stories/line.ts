@@ -7,7 +7,7 @@ import { NEVER } from '../world/node.ts';
 
 const secondsOf = (atMs: number): string => ((atMs - T0) / 1_000).toFixed(1);
 
-const nameOf = (act: Action): string => {
+export const nameOf = (act: Action): string => {
   if ('target' in act) return `${act.kind} ${act.target.instanceId}`;
   if ('node' in act) return `${act.kind} ${act.node.instanceId}`;
   return `${act.kind} ${act.side}${act.kind === 'scale' ? ` to ${act.desired}` : ''}`;

@@ -5,8 +5,18 @@
 import { FAST } from '../../../src/core/policy.ts';
 import { T0 } from '../../support/core/observations.ts';
 import type { Trouble } from '../world/faults.ts';
+import { at } from '../world/faults.ts';
 import { type Fleet, PRODUCTION } from '../world/fleet.ts';
-import { at, command, FAULTS, processFault, serviceFault, terminating, threadFault } from './faults.ts';
+import {
+  command,
+  FAULTS,
+  failingAction,
+  paused,
+  processFault,
+  serviceFault,
+  terminating,
+  threadFault,
+} from './faults.ts';
 import { type Story, story } from './story.ts';
 
 const { hang, crash, stall, poison, 'host-gone': hostGone, 'all-starved': starved } = FAULTS;
@@ -17,13 +27,6 @@ const switchover = command('move');
 const abort = command('abort');
 const retire = command('retire');
 
-const failingAction = (act: Extract<Trouble, { what: 'answer' }>['act'], as: 'failed' | 'useless') =>
-  ({ at: T0, what: 'answer', act, as, times: Infinity }) as const;
-const paused = (fromS: number, forS: number): Trouble => ({
-  at: at(fromS),
-  what: 'pause',
-  lastsMs: forS * 1_000,
-});
 const SOON_STALLED = { policy: { stallFailoverMs: 30_000 } };
 
 const COMMANDS: readonly Story[] = [

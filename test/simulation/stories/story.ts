@@ -1,7 +1,7 @@
 import { T0 } from '../../support/core/observations.ts';
 import type { Script } from '../world/drive.ts';
-import type { Trouble } from '../world/faults.ts';
-import { type Fleet, HEALTHY_FLEET } from '../world/fleet.ts';
+import { endOf, type Trouble } from '../world/faults.ts';
+import { HEALTHY_FLEET } from '../world/fleet.ts';
 
 export interface Story {
   /** Must be unique, and must not contain `|`. */
@@ -19,22 +19,21 @@ const WATCHED_FOR_MS = 30_000;
  * operator intervenes. A story ends after `minutes`, or earlier once all its faults have occurred and 20 s have passed
  * without a failed request or an operation in progress.
  */
-export const story = (name: string, minutes: number, fleet: Partial<Fleet>, troubles: readonly Trouble[]): Story => {
+export const story = (name: string, minutes: number, fleet: Partial<Script>, troubles: readonly Trouble[]): Story => {
   const untilMs = T0 + minutes * 60_000;
-  const ends = troubles.map((each) =>
-    'lastsMs' in each && each.lastsMs !== Infinity ? each.at + each.lastsMs : each.at,
-  );
   const script: Script = {
     ...HEALTHY_FLEET,
     failover: 'standby',
     resyncMs: 12_000,
     startAtMs: T0 - WATCHED_FOR_MS,
-    ...fleet,
-    troubles,
     namesInstances: true,
     untilMs,
-    quietFromMs: troubles.some(({ what }) => what === 'spot' || what === 'refresh') ? untilMs : Math.max(...ends),
+    quietFromMs: troubles.some(({ what }) => what === 'spot' || what === 'refresh')
+      ? untilMs
+      : Math.max(T0, ...troubles.map(endOf)),
     calmMs: 20_000,
+    ...fleet,
+    troubles,
   };
   return { name, script };
 };

@@ -6,7 +6,7 @@ import type { Instance, Inventory, TargetState } from '../../../src/core/model/o
 import * as w from '../../support/core/observations.ts';
 import { delaysOf } from './canaries.ts';
 import type { Trouble } from './faults.ts';
-import { applicationMs, hasAddress, isBooted, LAUNCH_MS, NEVER, type Node, OUTSIDE } from './node.ts';
+import { applicationMs, hasAddress, LAUNCH_MS, NEVER, type Node, OUTSIDE } from './node.ts';
 import { DRAIN_MS } from './nodes.ts';
 import type { Truth } from './world.ts';
 
@@ -32,6 +32,9 @@ const GROUP_MAX = 18;
 const SIDES = ['blue', 'green'] as const;
 const idsOf = (nodes: readonly Node[]) => nodes.map(({ instanceId }) => instanceId);
 
+/** A member that is stalled on only some of its partitions still passes the health check. */
+const isPartlyStalled = (node: Node): boolean => node.process === 'up' && delaysOf(node).fastestMs <= CHECK_TIMEOUT_MS;
+
 export class Aws {
   readonly #truth: Truth;
   #stale: Readonly<Record<GroupColor, readonly Instance[]>> = { blue: [], green: [] };
@@ -46,14 +49,23 @@ export class Aws {
 
   constructor(truth: Truth) {
     this.#truth = truth;
+    for (const node of truth.nodes) truth.balancer.addHealthy(node, truth.nowMs + node.n * 1_000);
   }
 
   strike(trouble: Trouble, struck: readonly Node[]): void {
     const truth = this.#truth;
     const { nowMs } = truth;
     if (trouble.what === 'stale') this.#stale = { blue: this.#instances('blue'), green: this.#instances('green') };
-    if (trouble.what === 'badRelease') truth.groups[truth.active].hasBadRelease = true;
-    if (trouble.what === 'listener') truth.balancer.lead({ side: trouble.side }, nowMs);
+    if (trouble.what === 'badRelease') truth.groups[trouble.side ?? truth.active].hasBadRelease = true;
+    if (trouble.what === 'listener')
+      truth.balancer.route({ side: trouble.side, ...(trouble.isHalf && { isHalf: true }) });
+    if (trouble.what === 'discovery' || trouble.what === 'noCapacity') {
+      const untilMs = nowMs + trouble.lastsMs;
+      for (const side of trouble.side === undefined ? SIDES : [trouble.side]) {
+        if (trouble.what === 'discovery') truth.groups[side].undiscoveredUntilMs = untilMs;
+        else truth.groups[side].shortage = { launches: trouble.launches ?? 0, untilMs };
+      }
+    }
     if (trouble.what === 'scaleOut') truth.groups[truth.active].scale(0, trouble.size, nowMs);
     if (trouble.what === 'refresh')
       this.#refresh = {
@@ -101,8 +113,37 @@ export class Aws {
     }
     for (const node of nodes) {
       if (nowMs >= node.reclaimedAtMs && hasAddress(node, nowMs)) this.#end(node, 0);
+      this.#checkTarget(node);
       if (node.lifecycle === 'InService') this.#check(node);
     }
+  }
+
+  #checkTarget(node: Node): void {
+    const { nowMs, groups, balancer } = this.#truth;
+    const { healthCheck, balancerLagMs = 0 } = groups[node.side].size;
+    if (healthCheck === undefined) return;
+    const isRegistered = nowMs >= node.launchedAtMs + LAUNCH_MS && nowMs < node.deregisteredAtMs + balancerLagMs;
+    if (isRegistered && balancer.forwardsTo(node.side)) balancer.check(node, healthCheck, this.#passes(node), nowMs);
+    else balancer.forget(node);
+  }
+
+  /** Whether the application's health page would answer the load balancer in time now. */
+  #passes(node: Node): boolean {
+    const isAnswering = node.badSinceMs === null || node.isAlone || isPartlyStalled(node);
+    return isAnswering && this.#truth.isPortOpen(node) && !this.#isPageFailing(node) && !this.#showsSymptoms(node);
+  }
+
+  #isPageFailing(node: Node): boolean {
+    return (
+      applicationMs(node) > CHECK_TIMEOUT_MS ||
+      this.#truth.failsApplication(node, 'balancer') ||
+      this.#truth.lastingOn(node.side, 'targetsBlocked').length > 0
+    );
+  }
+
+  #showsSymptoms(node: Node): boolean {
+    const truth = this.#truth;
+    return truth.wasStruck('symptoms', node) && truth.staying().some(({ badSinceMs }) => badSinceMs !== null);
   }
 
   /**
@@ -120,7 +161,9 @@ export class Aws {
     node.unhealthySinceMs = isFailing ? Math.min(node.unhealthySinceMs, nowMs) : NEVER;
     const isFound = nowMs >= (node.noticedFromMs ?? NEVER) || nowMs >= node.unhealthySinceMs + MARK_MS;
     node.isMarkedUnhealthy ||= isFound && !group.suspended.includes('HealthCheck');
-    if (node.isMarkedUnhealthy && !group.suspended.includes('ReplaceUnhealthy')) group.terminate(node, nowMs);
+    if (!node.isMarkedUnhealthy || group.suspended.includes('ReplaceUnhealthy')) return;
+    if (this.#truth.isGood(node)) node.replacedWhileHealthyAtMs = nowMs;
+    group.terminate(node, nowMs);
   }
 
   obey(act: Extract<GroupAction, { kind: 'suspend' | 'unsuspend' | 'markHealthy' }>): void {
@@ -146,7 +189,9 @@ export class Aws {
   inventory(side: GroupColor): Fallible<Inventory> {
     const truth = this.#truth;
     const { nowMs } = truth;
-    if (truth.lasting('inventoryError').length > 0) return { ok: false, error: 'Throttling' };
+    const has = (what: Trouble['what']): boolean => truth.lastingOn(side, what).length > 0;
+    if (has('inventoryError') || has('groupUnreadable')) return { ok: false, error: 'Throttling' };
+    if (has('groupDeleted')) return { ok: false, error: 'there is no such group', isGone: true };
     const instances = truth.lasting('stale').length > 0 ? this.#stale[side] : this.#instances(side);
     const { desired, min, suspended, all, size } = truth.groups[side];
     const own = all.filter(({ lifecycle }) => lifecycle !== OUTSIDE);
@@ -158,6 +203,7 @@ export class Aws {
     } as const;
     const more: Partial<Inventory> = {
       readAtMs: nowMs,
+      groupTagged: !has('groupUntagged'),
       desired,
       min: Math.min(min, desired),
       max: GROUP_MAX,
@@ -184,14 +230,16 @@ export class Aws {
     return { ok: true, value: w.inventoryOf(shown, more) };
   }
 
-  #isListed({ lifecycle, terminatedAtMs, noticedFromMs, noticedAtMs }: Node): boolean {
+  #isListed({ side, lifecycle, terminatedAtMs, noticedFromMs, noticedAtMs }: Node): boolean {
     if (lifecycle === OUTSIDE) return false;
+    if (this.#truth.groups[side].size.hasEndlessHook) return true;
     const untilMs = Math.max(terminatedAtMs, noticedAtMs) + (lifecycle === 'Detached' ? 0 : LISTED_MS);
     return noticedFromMs !== null || this.#truth.nowMs < untilMs;
   }
 
   #instances(side: GroupColor): readonly Instance[] {
-    const { nowMs, groups } = this.#truth;
+    const truth = this.#truth;
+    const { nowMs, groups } = truth;
     const notice = { kind: 'spotNotice', code: 'marked-for-termination' } as const;
     return groups[side].all
       .filter((node) => node.launchedAtMs <= nowMs && this.#isListed(node))
@@ -200,7 +248,13 @@ export class Aws {
           address: hasAddress(node, nowMs) ? node.address : '',
           zone: node.zone,
           ec2State: this.#ec2State(node),
-          lifecycle: node.lifecycle,
+          lifecycle:
+            groups[side].size.hasEndlessHook && node.lifecycle === 'Terminating' && !hasAddress(node, nowMs)
+              ? 'Terminating:Wait'
+              : node.lifecycle,
+          tagged: !truth.afflicts('untagged', node),
+          ...(truth.afflicts('kept', node) && { kept: { reason: 'a heap dump', untilMs: null } }),
+          agentOnline: !truth.lasting('agentDown').some((each) => each.isReported && truth.hit(each, node)),
           launchedAtMs: node.launchedAtMs,
           target: groups[side].size.lacksTargetHealth ? 'unknown' : this.targetOf(node),
           ...(node.isMarkedUnhealthy && { isMarkedUnhealthy: true }),
@@ -217,26 +271,23 @@ export class Aws {
 
   targetOf(node: Node): TargetState {
     const { nowMs, balancer } = this.#truth;
-    const { side, preview } = balancer.routing;
     if (node.deregisteredAtMs !== NEVER) return nowMs - node.deregisteredAtMs < DRAINING_MS ? 'draining' : 'unknown';
-    const isUsed = node.side === side || node.side === preview;
-    return isUsed && hasAddress(node, nowMs) ? this.#healthOf(node) : 'unused';
+    return balancer.forwardsTo(node.side) && hasAddress(node, nowMs) ? this.#healthOf(node) : 'unused';
   }
 
   #healthOf(node: Node): TargetState {
     const truth = this.#truth;
     const { nowMs } = truth;
-    const lagMs = truth.groups[node.side].size.balancerLagMs ?? 0;
-    if (nowMs < node.registeredAtMs + lagMs) return 'initial';
-    const isPartial = node.process === 'up' && delaysOf(node).fastestMs <= CHECK_TIMEOUT_MS;
-    if (node.badSinceMs !== null && !isPartial) {
+    const { healthCheck, balancerLagMs = 0 } = truth.groups[node.side].size;
+    if (healthCheck !== undefined) return truth.balancer.stateOf(node);
+    if (nowMs < node.registeredAtMs + balancerLagMs) return 'initial';
+    if (node.badSinceMs !== null && !node.isAlone && !isPartlyStalled(node)) {
       const hasNeverPassed = node.goodSinceMs > node.badSinceMs;
       return hasNeverPassed || nowMs - node.badSinceMs > CHECK_MS ? 'unhealthy' : 'healthy';
     }
-    if (applicationMs(node) > CHECK_TIMEOUT_MS) return 'unhealthy';
-    if (!isBooted(node, nowMs)) return 'initial';
-    const suffers = truth.wasStruck('symptoms', node) && truth.staying().some(({ badSinceMs }) => badSinceMs !== null);
-    return suffers ? 'unhealthy' : 'healthy';
+    if (this.#isPageFailing(node)) return 'unhealthy';
+    if (!truth.isPortOpen(node)) return 'initial';
+    return this.#showsSymptoms(node) ? 'unhealthy' : 'healthy';
   }
 
   /** The targets that get requests. When none is healthy, the load balancer fails open and uses all that are registered. */

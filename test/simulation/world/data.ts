@@ -1,6 +1,6 @@
 /**
- * Partition placement: an owner and one synchronous backup, re-replicated some time after each change of the member
- * list.
+ * Partition placement: an owner and its synchronous backups. After each change of the member list, the partitions
+ * migrate one after the other. A member that has just joined therefore holds nothing at first.
  */
 import { isWorking, NEVER, type Node } from './node.ts';
 
@@ -34,11 +34,15 @@ export class Data {
   /** Called when a partition has lost its last copy. */
   onLoss: ((partition: Partition) => void) | null = null;
   readonly #resyncMs: number;
+  readonly #backupCount: number;
+  /** The number of partitions that have migrated since the member list last changed. */
+  #migrated = 0;
   /** The remaining re-replication time, in ms; `null` when backups are in sync. */
   #leftMs: number | null = 0;
   #nowMs = -NEVER;
 
-  constructor(resyncMs: number) {
+  constructor(resyncMs: number, backupCount: number) {
+    this.#backupCount = backupCount;
     this.#resyncMs = resyncMs;
   }
 
@@ -49,27 +53,44 @@ export class Data {
     const isSame = members.length === this.members.length && members.every((x) => this.members.includes(x));
     this.#nowMs = nowMs;
     this.members = members;
-    if (!isSame && !isFirst) this.#leftMs = this.#resyncMs;
+    if (!isSame && !isFirst) this.#startOver();
     else if (this.#leftMs !== null && members.length > 0 && members.every(isWorking)) {
       this.#leftMs -= passedMs;
-      if (this.#leftMs <= 0) this.#replicate();
+      this.#migrate(this.#leftMs);
     }
   }
 
-  #replicate(): void {
-    const { members } = this;
-    const { length } = members;
-    this.#leftMs = null;
-    this.syncedWith = members;
-    for (const partition of this.partitions) {
+  #startOver(): void {
+    this.#leftMs = this.#resyncMs;
+    this.#migrated = 0;
+  }
+
+  #migrate(leftMs: number): void {
+    const due = leftMs <= 0 ? PARTITIONS : Math.floor(PARTITIONS * (1 - leftMs / this.#resyncMs));
+    for (const partition of this.partitions.slice(this.#migrated, due)) {
       // A partition whose copies are all on dropped members is not reassigned: the data stays there, and the cluster
       // continues without it.
       if (this.isStranded(partition)) continue;
-      const { id, holders } = partition;
-      if (holders.length === 0) partition.createdAtMs = this.#nowMs;
-      const step = length > 1 ? 1 + (Math.floor(id / length) % (length - 1)) : 0;
-      partition.holders = [...new Set([members[id % length]!, members[(id + step) % length]!])];
+      if (partition.holders.length === 0) partition.createdAtMs = this.#nowMs;
+      partition.holders = this.#placementOf(partition.id);
     }
+    this.#migrated = due;
+    if (leftMs > 0) return;
+    this.#leftMs = null;
+    this.syncedWith = this.members;
+  }
+
+  /** Spreads the copies so that every combination of members shares some partitions. */
+  #placementOf(id: number): readonly Node[] {
+    const holders: Node[] = [];
+    let [rest, digits] = [this.members, id];
+    while (holders.length <= this.#backupCount && rest.length > 0) {
+      const index = digits % rest.length;
+      digits = Math.floor(digits / rest.length);
+      holders.push(rest[index]!);
+      rest = [...rest.slice(index + 1), ...rest.slice(0, index)];
+    }
+    return holders;
   }
 
   /** Whether all copies of the partition are on processes that the cluster does not list. */
@@ -90,7 +111,7 @@ export class Data {
 
   /** Removes the partition copies that a process held, because the process has ended. */
   lose(node: Node, nowMs: number): void {
-    if (this.members.includes(node)) this.#leftMs = this.#resyncMs;
+    if (this.members.includes(node)) this.#startOver();
     for (const partition of this.partitions) {
       if (!partition.holders.includes(node)) continue;
       partition.holders = partition.holders.filter((each) => each !== node);

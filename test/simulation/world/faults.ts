@@ -4,7 +4,9 @@
  */
 import type { Action } from '../../../src/core/model/actions.ts';
 import type { OperatorCommand } from '../../../src/core/model/observed/commands.ts';
+import type { GroupColor } from '../../../src/core/model/observed/identity.ts';
 import { T0 } from '../../support/core/observations.ts';
+import type { Stage } from './stage.ts';
 
 export type Fault =
   /** The process is unresponsive for a while and then recovers, as in a full garbage collection. */
@@ -47,13 +49,26 @@ export interface Strain {
 
 export interface Restart {
   /**
-   * With `stop`, an operator stops the service and starts it later. With `reboot`, the whole host is unreachable until
-   * it is back.
+   * With `stop`, an operator stops the service and starts it later. A `forcedStop` ends in `kill -9`, so that systemd
+   * shows the unit as failed. With `reboot`, the whole host is unreachable until it is back.
    */
-  readonly how: 'restart' | 'stop' | 'reboot';
+  readonly how: 'restart' | 'stop' | 'forcedStop' | 'reboot';
   /** How long a stop or a reboot lasts. */
   readonly downMs: number;
   readonly bootMs: number;
+}
+
+interface OnGroup {
+  readonly at: number;
+  readonly lastsMs: number;
+  /** Both groups if absent. */
+  readonly side?: GroupColor;
+}
+
+interface OnMembers {
+  readonly at: number;
+  readonly lastsMs: number;
+  readonly nodes: readonly number[];
 }
 
 export type Trouble =
@@ -79,10 +94,35 @@ export type Trouble =
     }
   /** An instance refresh replaces the members one by one, whether or not their successors join. */
   | { readonly at: number; readonly what: 'refresh'; readonly everyMs: number }
-  /** From now on the service of every new instance fails. */
-  | { readonly at: number; readonly what: 'badRelease' }
-  /** Somebody points the listener at a group. */
-  | { readonly at: number; readonly what: 'listener'; readonly side: 'blue' | 'green' }
+  /** From now on the service of every new instance fails; by default in the group that receives traffic. */
+  | { readonly at: number; readonly what: 'badRelease'; readonly side?: GroupColor }
+  /** Somebody points the listener at a group; with `isHalf`, only one of several listeners. */
+  | { readonly at: number; readonly what: 'listener'; readonly side: GroupColor; readonly isHalf?: true }
+  /** Members that start meanwhile discover no peer: each forms a cluster of its own, and passes the health check. */
+  | (OnGroup & { readonly what: 'discovery' })
+  /** EC2 has capacity for only `launches` more instances. */
+  | (OnGroup & { readonly what: 'noCapacity'; readonly launches?: number })
+  | (OnGroup & { readonly what: 'groupUntagged' | 'groupDeleted' | 'groupUnreadable' })
+  /** A security group keeps the load balancer's requests and health checks from the targets. */
+  | (OnGroup & { readonly what: 'targetsBlocked' })
+  /**
+   * The application fails while the members are healthy. With `everyone`, its health page fails too, as when its
+   * database is down. With `users`, its health page stays green. With `probers`, only Quorate's requests fail.
+   */
+  | (OnGroup & { readonly what: 'application'; readonly seenBy: 'everyone' | 'users' | 'probers' })
+  /** The members reach no peer, but the probers reach them. After the heartbeat timeout each runs alone. */
+  | (OnMembers & { readonly what: 'severed' })
+  /** The instances lack the opt-in tag, or have the `keep` tag. */
+  | (OnMembers & { readonly what: 'untagged' | 'kept' })
+  /** The hosts' SSM agents take no commands. SSM reports them as offline only with `isReported`. */
+  | (OnMembers & { readonly what: 'agentDown'; readonly isReported?: true })
+  /** Runs code of the story as soon as `isDue` holds, at `at` or later. A story fails if that never happens. */
+  | {
+      readonly at: number;
+      readonly what: 'event';
+      readonly isDue?: (stage: Stage) => boolean;
+      readonly happen: (stage: Stage) => void;
+    }
   /** The group, which was empty, is scaled to this size. */
   | { readonly at: number; readonly what: 'scaleOut'; readonly size: number }
   /** The member outside the group (`Fleet.outsider`) fails. */
@@ -103,6 +143,7 @@ export type Trouble =
       readonly what: 'command';
       readonly kind: OperatorCommand['kind'] | 'retire' | 'restart';
       readonly node?: number;
+      readonly more?: Partial<OperatorCommand>;
     }
   /** A network partition isolates a zone in both directions. */
   | { readonly at: number; readonly what: 'cut'; readonly zone: string; readonly lastsMs: number }
@@ -122,7 +163,7 @@ export type Trouble =
       readonly observer: string;
       readonly lastsMs: number;
     }
-  | { readonly at: number; readonly what: 'inventoryError' | 'stale'; readonly lastsMs: number }
+  | { readonly at: number; readonly what: 'inventoryError' | 'routingError' | 'stale'; readonly lastsMs: number }
   | {
       readonly at: number;
       readonly what: 'leftOut';
@@ -137,12 +178,15 @@ export type Trouble =
       readonly act: Action['kind'];
       readonly as: Answer;
       readonly times: number;
+      /** The error message. */
+      readonly detail?: string;
     }
   | { readonly at: number; readonly what: 'die'; readonly when: 'commit' | 'act' | 'settle' }
   | { readonly at: number; readonly what: 'slow'; readonly lastsMs: number }
-  | { readonly at: number; readonly what: 'pause'; readonly lastsMs: number };
+  /** An operator pauses Quorate, and resumes it later. A timed pause is never lifted, but expires. */
+  | { readonly at: number; readonly what: 'pause'; readonly lastsMs: number; readonly isTimed?: true };
 
-/** The injected outcome of a mutating call. `useless`: a fence is applied but has no effect. */
+/** The injected outcome of a mutating call. `useless`: AWS or the host reports success, but nothing changes. */
 export type Answer = 'deferred' | 'lost' | 'failed' | 'useless';
 
 /** The first member stalls on all its partitions for good. */
@@ -156,3 +200,10 @@ export const STALL: Strain = {
   staggerMs: 0,
   lastsMs: Infinity,
 };
+
+/** The time of a fault in a story. It is slightly after the whole second, so that no fault coincides with a tick. */
+export const at = (seconds = 0): number => T0 + seconds * 1_000 + 137;
+
+/** When a fault is over; for a permanent fault, when it begins. */
+export const endOf = (trouble: Trouble): number =>
+  'lastsMs' in trouble && trouble.lastsMs !== Infinity ? trouble.at + trouble.lastsMs : trouble.at;

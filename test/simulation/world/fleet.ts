@@ -1,16 +1,44 @@
 /** The settings of a simulated fleet: its size, its times and its policy. */
 import type { Policy } from '../../../src/core/policy.ts';
 import { T0 } from '../../support/core/observations.ts';
+import type { ReplicationOptions } from './sessions.ts';
 
 /** Hazelcast's default heartbeat timeout up to version 3.8, which was also in effect in the original incident. */
 export const HEARTBEAT_MS = 300_000;
 
+/** A target group's health check settings. */
+export interface HealthCheck {
+  readonly intervalMs: number;
+  readonly healthyCount: number;
+  readonly unhealthyCount: number;
+}
+
+/** The defaults of an Application Load Balancer's target group. */
+export const DEFAULT_CHECK: HealthCheck = { intervalMs: 30_000, healthyCount: 5, unhealthyCount: 2 };
+/** The fastest settings that AWS allows. */
+export const FASTEST_CHECK: HealthCheck = { intervalMs: 5_000, healthyCount: 2, unhealthyCount: 2 };
+
+/** The settings of one Auto Scaling group and its members. */
 export interface Size {
   readonly nodes: number;
   readonly bootMs: number;
   readonly heartbeatMs: number;
-  /** How long re-replication takes after a change of the member list. */
+  /** How long the migration of all partitions takes after a change of the member list. */
   readonly resyncMs: number;
+  /** The synchronous backups of each partition; default 1. */
+  readonly backupCount?: 0 | 1 | 2;
+  /** The range of times in which SSM delivers a command, drawn for each command and host; default exactly 2 s. */
+  readonly ssmMs?: readonly [min: number, max: number];
+  /** How long a killed JVM keeps its sockets open, which grows with its heap; default 0. */
+  readonly dyingMs?: number;
+  /** The time from a member's join until its application opens its port; default 0. */
+  readonly applicationLagMs?: number;
+  /** Without this, a target is unhealthy 5 s after its fault, and healthy as soon as it recovers. */
+  readonly healthCheck?: HealthCheck;
+  /** All instances are protected from scale-in, so lowering the desired capacity terminates none of them. */
+  readonly isProtected?: boolean;
+  /** A termination lifecycle hook is never completed, so even terminated instances stay listed in the group. */
+  readonly hasEndlessHook?: boolean;
   /** The time from Auto Scaling's decision to terminate an instance until EC2 terminates it; default 8 s. */
   readonly drainMs?: number;
   /**
@@ -40,6 +68,16 @@ export interface Fleet extends Size {
   /** The controller ticks once a minute. */
   readonly ticksRarely: boolean;
   readonly policy?: Partial<Policy>;
+  /** The settings in which the standby group differs from the active group. */
+  readonly standby?: Partial<Size> & {
+    /** A mistake in discovery makes the standby's members join the active group's cluster. */
+    readonly joinsActive?: boolean;
+  };
+  readonly replication?: ReplicationOptions;
+  /** A switch detaches one group and then attaches the other, so requests fail in between. Needs `verifyBy: 'nodes'`. */
+  readonly switchesInTwo?: boolean;
+  /** Quorate reads the load balancer's request and error counts from CloudWatch. */
+  readonly readsMetrics?: boolean;
 }
 
 /** The default fleet for scripted stories, as opposed to randomly generated ones. */
@@ -60,4 +98,13 @@ export const PRODUCTION = {
   bootMs: 105_000,
   drainMs: 300_000,
   balancerLagMs: 5_000,
+} as const satisfies Partial<Fleet>;
+
+/** Production with uneven SSM, a 4 GB heap, a slow application and the load balancer's default thresholds. */
+export const UNTIDY = {
+  ...PRODUCTION,
+  ssmMs: [500, 8_000],
+  dyingMs: 1_200,
+  applicationLagMs: 20_000,
+  healthCheck: DEFAULT_CHECK,
 } as const satisfies Partial<Fleet>;

@@ -7,7 +7,7 @@
  */
 import type { Action } from '../../../src/core/model/actions.ts';
 import type { Partition } from './data.ts';
-import { hasAddress, isAnswering, isHarmful, NEVER, type Node, SSM_MS } from './node.ts';
+import { hasAddress, isAnswering, isHarmful, NEVER, type Node } from './node.ts';
 import type { Truth } from './world.ts';
 
 /**
@@ -49,8 +49,10 @@ export class Guarantee {
     const isRetired = (node: Node): boolean => node.side !== this.#truth.active;
     // A host refuses to kill a process that started after the fault. Such a kill does no harm, so the restart grace
     // applies only to the actions that follow it.
-    const isRefused = ({ spawnedAtMs }: Node): boolean =>
-      act.kind === 'kill' && act.startedBeforeMs < spawnedAtMs && spawnedAtMs < this.#truth.nowMs + SSM_MS;
+    const isRefused = (node: Node): boolean =>
+      act.kind === 'kill' &&
+      act.startedBeforeMs < node.spawnedAtMs &&
+      node.spawnedAtMs < this.#truth.nowMs + this.#truth.hosts.slowestDeliveryMs(node);
     const broken = [
       ...responsive.map((node) => this.#lastCopy(node, doomed)),
       // A group that no longer receives traffic is retired as a whole, so only its data is checked.
@@ -144,7 +146,7 @@ export class Guarantee {
       node.lifecycle !== 'InService' ||
       nowMs - node.failedAtMs < REPORT_AGE_MS + truth.policy.suspectTickEveryMs ||
       // The eviction of the previous process was under way, and no host has reported the new one.
-      (orderedAtMs + SSM_MS >= node.goodSinceMs && !isRefused) ||
+      (orderedAtMs + truth.hosts.slowestDeliveryMs(node) >= node.goodSinceMs && !isRefused) ||
       this.#wasUnhealthy(node) ||
       // Peers beyond a network partition still wait for the previous process.
       (truth.isListed(node) && truth.lasted('cut', node.returnsFromMs - UNSEEN_MS));

@@ -4,11 +4,12 @@ import { MIN_MEMBERS_FOR_QUORUM, quorumOf } from '../../../src/core/model/diagno
 import { isUnfinished } from '../../../src/core/model/restarts.ts';
 import { activeGroupState, evictionsOf, type State } from '../../../src/core/model/state.ts';
 import type { Policy } from '../../../src/core/policy.ts';
-import { instanceOf, POLICY } from '../../support/core/observations.ts';
+import { instanceOf, POLICY, T0 } from '../../support/core/observations.ts';
 import type { Strain } from './faults.ts';
 import { UNSEEN_MS } from './guarantee.ts';
-import { isHarmful, isStall, isWorking, NEVER, type Node } from './node.ts';
+import { isHarmful, isStall, isStopped, isWorking, NEVER, type Node } from './node.ts';
 import { MERGE_MS } from './nodes.ts';
+import type { Done } from './stage.ts';
 import type { Truth } from './world.ts';
 
 /** The time from the final check's responses to the action. The controller cannot know what happens in between. */
@@ -40,6 +41,8 @@ export const harmOf = (truth: Truth, act: Action, record: State | null): string 
       ({ fence, startedAtMs }) => fence === act.fence && truth.began('detach', startedAtMs),
     );
   if (target.lifecycle === 'Detached' && !isJustOut && !isRenewal) return 'is no member of the group any more';
+  const overruled = overruledOperator(truth, act, target, record);
+  if (overruled !== null) return overruled;
   const isAside = record?.aside.some(({ instanceId }) => instanceId === target.instanceId);
   // A deregistration is excused if the member or its zone has only just recovered, because the next round registers the
   // member again. After a network partition, either side may be the majority until the two have merged.
@@ -83,6 +86,24 @@ export const harmOf = (truth: Truth, act: Action, record: State | null): string 
     ? `has served for ${servesFor(truth, target)} ms`
     : null;
 };
+
+/** Checks that the action respects an operator's tags, and a stop that the operator meant. */
+const overruledOperator = (truth: Truth, act: Action, target: Node, record: State | null): string | null => {
+  if (!['kill', 'stop', 'start', 'replace', 'terminate'].includes(act.kind)) return null;
+  if (truth.afflicts('untagged', target, TICK_MS)) return 'has no opt-in tag';
+  if (truth.wasCommanded(target, 'evict', 'replace', 'failover') || act.kind === 'stop') return null;
+  if (truth.afflicts('kept', target, TICK_MS) && act.kind !== 'start') return 'has the keep tag';
+  // A member that was already unhealthy when it was stopped may be evicted for that fault, and a failover replaces all.
+  const wasHealthy = target.badSinceMs === target.stoppedAtMs || isStartOf(record, target);
+  const isLeftToOperator = isStopped(target, truth.nowMs) && wasHealthy && record?.failover == null;
+  return isLeftToOperator && act.kind !== 'kill' && target.lifecycle === 'InService'
+    ? 'was stopped by an operator'
+    : null;
+};
+
+/** Whether the operator stopped a process that Quorate had just started. */
+const isStartOf = (record: State | null, { instanceId, stoppedAtMs }: Node): boolean =>
+  (record?.restarts ?? []).some((each) => each.instanceId === instanceId && each.startedAtMs < stoppedAtMs);
 
 /**
  * Checks the rule of one incident at a time (I1): an eviction must not begin while the target of another eviction is
@@ -192,3 +213,12 @@ const minority = (truth: Truth, victim: Node, record: State | null): string | nu
   const needed = seats < MIN_MEMBERS_FOR_QUORUM || isPair ? 1 : quorumOf(seats);
   return left.length < needed ? `leaves ${left.length} of ${seats} seats (I3)` : null;
 };
+
+/** Finds the members that Quorate started, and then left to Auto Scaling's health check before they could pass it. */
+export const abandonedStarts = (truth: Truth, acts: readonly Done[]): readonly string[] =>
+  acts.flatMap(({ atMs, act }) => {
+    const replacedAtMs = (act.kind === 'start' && truth.find(act.target.instanceId)?.replacedWhileHealthyAtMs) || NEVER;
+    return replacedAtMs > atMs && replacedAtMs < atMs + truth.policy.startupGraceMs
+      ? [`${(replacedAtMs - T0) / 1_000} s: Auto Scaling replaces ${instanceOf(act)}, which Quorate has just started`]
+      : [];
+  });

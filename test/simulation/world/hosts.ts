@@ -1,9 +1,12 @@
 /** SSM and the hosts behind it, which behave as infra/host/ask-host.sh, kill-member.sh and stop-member.sh do. */
 import type { Action, HostQuery, MemberAction } from '../../../src/core/model/actions.ts';
 import type { CommandStatus } from '../../../src/core/model/observed/commands.ts';
-import { isHostUp, isWorking, NEVER, type Node, SSM_MS } from './node.ts';
-import type { Nodes } from './nodes.ts';
+import { seededDraw } from './draw.ts';
+import { isHostUp, isWorking, NEVER, type Node } from './node.ts';
+import type { Truth } from './world.ts';
 
+/** The default range of times from sending an SSM command until the host runs it. */
+const SSM_MS = [2_000, 2_000] as const;
 /** The time from the end of an SSM document's run until SSM reports its result. */
 const REPORT_MS = 1_500;
 /** SSM abandons a command that it could not deliver for this long. */
@@ -25,6 +28,10 @@ interface Command {
   /** When the host runs the command: on arrival, or at the end of the wait of a conditional kill. */
   readonly dueAtMs: number;
   readonly sentAtMs: number;
+  /** The command succeeds, but changes nothing. */
+  readonly isUseless: boolean;
+  /** The host has sent SIGKILL, and waits until `dueAtMs` for the process to end. */
+  readonly isDying?: true;
 }
 
 const succeeded = (detail: string): CommandStatus => ({ status: 'succeeded', detail });
@@ -42,23 +49,25 @@ export class Hosts {
   readonly #results = new Map<string, { readonly atMs: number; readonly status: CommandStatus }>();
   /** When the controller first learned that a host had refused to kill a newer process. */
   readonly refusals = new Map<Node, number>();
-  readonly #groupOf: (node: Node) => Nodes;
+  readonly #truth: Truth;
+  readonly #draw: (below: number) => number;
 
-  constructor(groupOf: (node: Node) => Nodes) {
-    this.#groupOf = groupOf;
+  constructor(truth: Truth, seed: number) {
+    this.#truth = truth;
+    this.#draw = seededDraw(seed);
   }
 
-  send(commandId: string, node: Node, act: HostAct, nowMs: number): void {
-    this.#waiting = [
-      ...this.#waiting,
-      {
-        commandId,
-        node,
-        act,
-        sentAtMs: nowMs,
-        dueAtMs: Math.max(nowMs + SSM_MS, (act.kind === 'kill' && act.ifSilentAtMs) || 0),
-      },
-    ];
+  /** The longest time that SSM takes to deliver a command to this host. */
+  slowestDeliveryMs(node: Node): number {
+    return (this.#truth.groups[node.side].size.ssmMs ?? SSM_MS)[1];
+  }
+
+  send(commandId: string, node: Node, act: HostAct, isUseless: boolean): void {
+    const { nowMs, groups } = this.#truth;
+    const [minMs, maxMs] = groups[node.side].size.ssmMs ?? SSM_MS;
+    const arrivesAtMs = nowMs + minMs + this.#draw(maxMs - minMs + 1);
+    const dueAtMs = Math.max(arrivesAtMs, (act.kind === 'kill' && act.ifSilentAtMs) || 0);
+    this.#waiting = [...this.#waiting, { commandId, node, act, sentAtMs: nowMs, dueAtMs, isUseless }];
   }
 
   /** When the next command after `nowMs` arrives at its host. */
@@ -80,27 +89,36 @@ export class Hosts {
    */
   live(nowMs: number): void {
     if (this.#waiting.length === 0) return;
-    this.#waiting = this.#waiting.filter((command) => {
+    this.#waiting = this.#waiting.flatMap((command) => {
       const { commandId, node, sentAtMs, dueAtMs } = command;
-      if (nowMs < dueAtMs || !isHostUp(node, nowMs)) {
-        return nowMs < sentAtMs + DELIVERY_MS;
+      if (nowMs < dueAtMs || !isHostUp(node, nowMs) || this.#truth.afflicts('agentDown', node)) {
+        return nowMs < sentAtMs + DELIVERY_MS ? command : [];
       }
-      const result = { atMs: nowMs + REPORT_MS, status: this.#run(command, nowMs) };
-      this.#results.set(`${commandId} ${node.instanceId}`, result);
-      return false;
+      const status = this.#run(command, nowMs);
+      const { dyingMs = 0 } = this.#truth.groups[node.side].size;
+      if (status === 'dying') return { ...command, isDying: true, dueAtMs: nowMs + dyingMs };
+      this.#results.set(`${commandId} ${node.instanceId}`, { atMs: nowMs + REPORT_MS, status });
+      return [];
     });
   }
 
-  #run({ node, act }: Command, nowMs: number): CommandStatus {
+  #run({ node, act, isUseless, isDying }: Command, nowMs: number): CommandStatus | 'dying' {
+    const group = this.#truth.groups[node.side];
+    if (isDying) {
+      group.kill(node, nowMs);
+      return succeeded('killed pid 7');
+    }
     if (act.kind === 'ask') return succeeded(serviceOf(node, nowMs));
     if (nowMs > act.notAfterMs) return { status: 'failed', detail: 'refused: late', exitCode: LATE };
-    if (act.kind === 'fence' || act.kind === 'lift') return succeeded('done');
+    if (act.kind === 'fence' || act.kind === 'lift') {
+      if (!isUseless) group.firewalls.obey(node, this.#truth.find(act.target.instanceId)!, act);
+      return succeeded('done');
+    }
     const isRunning = nowMs >= node.spawnedAtMs;
     if (act.kind === 'kill' && isRunning && node.spawnedAtMs > act.startedBeforeMs) {
       const detail = `refused: pid 7 started ${node.spawnedAtMs - act.startedBeforeMs} ms after the member misbehaved, it is another process`;
       return { status: 'failed', detail, exitCode: NEWER_PROCESS };
     }
-    const group = this.#groupOf(node);
     if (act.kind === 'start') {
       if (isRunning || nowMs >= node.returnsFromMs) return succeeded('already running');
       if (node.unit !== 'failed' && !node.isMasked)
@@ -124,6 +142,10 @@ export class Hosts {
     // default shutdown hook does not migrate the member's data.
     if (act.kind === 'stop' && isRunning && !group.data.members.every(isWorking)) {
       return { status: 'failed', detail: 'failed: pid 7 still runs', exitCode: STILL_RUNNING };
+    }
+    if (isRunning && (group.size.dyingMs ?? 0) > 0) {
+      group.beginToDie(node, nowMs);
+      return 'dying';
     }
     group.kill(node, nowMs);
     return succeeded(isRunning ? 'killed pid 7' : 'already gone');

@@ -5,8 +5,6 @@ import type { Fault, Strain } from './faults.ts';
 export const NEVER = Number.POSITIVE_INFINITY;
 /** The time from launch until EC2 reports `running`. */
 export const LAUNCH_MS = 3_000;
-/** The time from sending an SSM command until the host runs it. */
-export const SSM_MS = 2_000;
 
 export interface Node {
   readonly n: number;
@@ -35,6 +33,8 @@ export interface Node {
    */
   strains: readonly Strain[];
   hasJoined: boolean;
+  /** The member has discovered no peer, and runs as an `island` that passes the health check. */
+  isAlone: boolean;
   /** How many of ten probes a zombie answers. */
   goodIn10: number;
   /** Since when the member has been unhealthy; `null` while it is healthy or booting for the first time. */
@@ -52,6 +52,8 @@ export interface Node {
   droppedAtMs: number;
   /** When a member that runs alone (`island`) merges back into the cluster. */
   mergesAtMs: number;
+  /** Until when the member's process reaches no peer. */
+  severedUntilMs: number;
   hostGone: boolean;
   /** When the host is reachable again after a reboot. */
   hostUpAtMs: number;
@@ -59,6 +61,8 @@ export interface Node {
   unit: 'failed' | 'inactive';
   /** When the pending restart of the service began or will begin; `NEVER` if no restart is pending. */
   returnsFromMs: number;
+  /** When an operator last stopped the service. It stays stopped until `returnsFromMs`. */
+  stoppedAtMs: number;
   /** The last moment at which systemd reported the service as failed. */
   failedAtMs: number;
   /**
@@ -80,6 +84,8 @@ export interface Node {
   /** Since when the load balancer's check fails, as far as Auto Scaling's health check has seen. */
   unhealthySinceMs: number;
   isMarkedUnhealthy: boolean;
+  /** When Auto Scaling replaced the instance for its failed health checks, although its member was healthy. */
+  replacedWhileHealthyAtMs: number;
   /** The member holds no data. */
   isLite: boolean;
   /** When the target was taken out of the load balancer. `NEVER`: it is registered. */
@@ -100,6 +106,7 @@ export const launched = (launch: Launch, bootMs: number): Node => {
     process: 'up',
     strains: [],
     hasJoined: false,
+    isAlone: false,
     goodIn10: 0,
     badSinceMs: null,
     spells: [],
@@ -109,10 +116,12 @@ export const launched = (launch: Launch, bootMs: number): Node => {
     waves: null,
     droppedAtMs: NEVER,
     mergesAtMs: NEVER,
+    severedUntilMs: -NEVER,
     hostGone: false,
     hostUpAtMs: launch.launchedAtMs + LAUNCH_MS,
     unit: 'failed',
     returnsFromMs: NEVER,
+    stoppedAtMs: NEVER,
     failedAtMs: -NEVER,
     isMasked: false,
     lifecycle: 'InService',
@@ -122,6 +131,7 @@ export const launched = (launch: Launch, bootMs: number): Node => {
     reclaimedAtMs: NEVER,
     unhealthySinceMs: NEVER,
     isMarkedUnhealthy: false,
+    replacedWhileHealthyAtMs: NEVER,
     isLite: false,
     deregisteredAtMs: NEVER,
     registeredAtMs: -NEVER,
@@ -138,6 +148,10 @@ export const isHostUp = (node: Node, nowMs: number): boolean =>
   !node.hostGone && nowMs >= node.hostUpAtMs && hasAddress(node, nowMs);
 
 export const isBooted = (node: Node, nowMs: number): boolean => nowMs >= node.bootedAtMs;
+
+/** Whether an operator has stopped the service, and has not started it again yet. */
+export const isStopped = ({ stoppedAtMs, returnsFromMs }: Node, nowMs: number): boolean =>
+  stoppedAtMs <= nowMs && nowMs < returnsFromMs;
 
 /** Whether the process answers Hazelcast requests from anyone who can reach it, even if its partitions are stalled. */
 export const isAnswering = ({ process, hasJoined }: Node): boolean =>

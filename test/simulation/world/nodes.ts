@@ -7,6 +7,7 @@ import type { GroupColor } from '../../../src/core/model/observed/identity.ts';
 import * as w from '../../support/core/observations.ts';
 import { Data } from './data.ts';
 import type { Fault, Restart, Strain } from './faults.ts';
+import { Firewalls } from './firewalls.ts';
 import type { Size } from './fleet.ts';
 import { Lists } from './lists.ts';
 import {
@@ -14,12 +15,12 @@ import {
   isAnswering,
   isBooted,
   isHostUp,
+  isStopped,
   LAUNCH_MS,
   launched,
   NEVER,
   type Node,
   OUTSIDE,
-  SSM_MS,
   turn,
 } from './node.ts';
 
@@ -42,14 +43,6 @@ const ZONES = ['a', 'b', 'c'] as const;
 /** The zones that have a prober. */
 const PROBED: readonly string[] = ['a', 'b'];
 
-/** A firewall rule on one host that rejects one address. */
-interface Refusal {
-  readonly host: string;
-  readonly victim: Node;
-  readonly fromMs: number;
-  untilMs: number;
-}
-
 /** A network partition that isolates one zone from all others. */
 interface Cut {
   readonly zone: string;
@@ -62,6 +55,7 @@ interface Cut {
 export class Nodes {
   readonly all: Node[] = [];
   readonly data: Data;
+  readonly firewalls = new Firewalls();
   desired: number;
   min: number;
   suspended: readonly string[] = [];
@@ -69,6 +63,10 @@ export class Nodes {
   hasHadUsers: boolean;
   /** The service of every new instance fails. */
   hasBadRelease = false;
+  /** Until when members that start discover no peer. */
+  undiscoveredUntilMs = -NEVER;
+  /** How many more instances EC2 can launch until `untilMs`. */
+  shortage = { launches: 0, untilMs: -NEVER };
   readonly size: Size;
   readonly #side: GroupColor;
   /** The active partition-thread faults, each with the process that it is bound to, if any. */
@@ -81,7 +79,6 @@ export class Nodes {
    * admits members.
    */
   readonly #undropped = new Set<Node>();
-  readonly #refusals: Refusal[] = [];
   #cut: Cut | null = null;
   /** The members that cannot serve users during the current network partition. */
   #lost: readonly Node[] = [];
@@ -92,7 +89,7 @@ export class Nodes {
     const { nodes, resyncMs, outsider } = size;
     this.size = size;
     this.#side = side;
-    this.data = new Data(resyncMs);
+    this.data = new Data(resyncMs, size.backupCount ?? 1);
     this.desired = nodes;
     this.min = nodes;
     this.hasHadUsers = nodes > 0;
@@ -156,6 +153,8 @@ export class Nodes {
     node.mergesAtMs = NEVER;
     this.#cutOf.delete(node);
     node.hasJoined = true;
+    node.isAlone = false;
+    node.severedUntilMs = -NEVER;
   }
 
   staying(nowMs: number): readonly Node[] {
@@ -204,6 +203,8 @@ export class Nodes {
     );
     this.#applyStrains(nowMs);
     for (let missing = this.desired - this.#counted(nowMs).length; missing > 0; missing -= 1) {
+      if (nowMs < this.shortage.untilMs && this.shortage.launches === 0) break;
+      this.shortage.launches -= 1;
       this.#launch(nowMs, nowMs + LAUNCH_MS, this.size.bootMs);
     }
   }
@@ -261,9 +262,9 @@ export class Nodes {
       else if (nowMs >= node.droppedAtMs) this.#rejoin(node, nowMs);
       else turn(node, this.#lost.includes(node) ? 'cut' : 'up', nowMs);
     }
-    if (node.process === 'island' && nowMs >= node.mergesAtMs) {
-      const isRefused = this.#refusalsNow(nowMs).some(({ victim }) => victim === node);
-      if (!isRefused) this.#rejoin(node, nowMs);
+    if (node.process === 'cut' && node.severedUntilMs !== -NEVER) this.#liveSevered(node, nowMs);
+    if (node.process === 'island' && nowMs >= node.mergesAtMs && !this.firewalls.rejects(node, nowMs)) {
+      this.#rejoin(node, nowMs);
     }
     if (node.process === 'dead' && node.unit === 'failed' && node.returnsFromMs === NEVER) {
       node.failedAtMs = nowMs;
@@ -275,7 +276,11 @@ export class Nodes {
     }
     const isApart = node.zone === this.#cut?.zone;
     if (!node.hasJoined && node.process === 'up' && isBooted(node, nowMs) && !isApart) {
-      this.#join(node, nowMs);
+      if (nowMs >= this.undiscoveredUntilMs) this.#join(node, nowMs);
+      else {
+        this.#isolate(node, nowMs);
+        Object.assign(node, { hasJoined: true, isAlone: true, mergesAtMs: this.undiscoveredUntilMs + MERGE_MS });
+      }
     }
   }
 
@@ -292,7 +297,10 @@ export class Nodes {
     node.waves = null;
     turn(node, 'dead', nowMs);
     node.hasJoined = false;
+    node.isAlone = false;
+    node.severedUntilMs = -NEVER;
     node.unit = unit;
+    node.stoppedAtMs = NEVER;
     node.returnsFromMs = NEVER;
     node.spawnedAtMs = NEVER;
     node.bootedAtMs = NEVER;
@@ -301,10 +309,19 @@ export class Nodes {
     else this.#lists.drop(node, nowMs + BREAK_MS);
   }
 
+  /** The process has received SIGKILL. It answers nothing, but its peers see no closed connection yet. */
+  beginToDie(node: Node, nowMs: number): void {
+    node.waves = null;
+    if (node.process !== 'dead') this.#hang(node, NEVER, nowMs);
+  }
+
   /** The host carries out Quorate's kill: it stops the service and keeps it down. */
   kill(node: Node, nowMs: number): void {
     const hasFailed = node.process === 'dead' && node.returnsFromMs === NEVER;
+    const { stoppedAtMs } = node;
+    const wasStopped = isStopped(node, nowMs);
     this.#die(node, hasFailed ? node.unit : 'inactive', nowMs);
+    if (wasStopped) node.stoppedAtMs = stoppedAtMs;
     node.isMasked = true;
   }
 
@@ -312,24 +329,49 @@ export class Nodes {
   start(node: Node, nowMs: number): void {
     node.isMasked = false;
     node.unit = 'failed';
+    // The start takes the place of the one that an operator meant to give later.
+    node.returnsFromMs = NEVER;
+    node.stoppedAtMs = NEVER;
     if (!this.hasBadRelease) this.restart(node, { how: 'restart', downMs: 0, bootMs: APPLICATION_START_MS }, nowMs);
   }
 
   /** Restarts the process as an operator or a deployment would, whether or not it is healthy. */
   restart(node: Node, { how, downMs, bootMs }: Restart, nowMs: number): void {
-    const isReturning = node.returnsFromMs !== NEVER;
+    const isStop = how === 'stop' || how === 'forcedStop';
+    // An operator can stop a service that is still starting.
+    const isReturning = node.returnsFromMs !== NEVER && !(isStop && nowMs >= node.returnsFromMs);
     if (!isHostUp(node, nowMs) || isReturning || (node.isMasked && how !== 'reboot')) return;
-    this.#die(node, 'inactive', nowMs);
+    this.#die(node, how === 'forcedStop' ? 'failed' : 'inactive', nowMs);
+    if (isStop) node.stoppedAtMs = nowMs;
     const startsAtMs = how === 'restart' ? nowMs : nowMs + downMs;
     node.isMasked = false;
     if (how === 'reboot') {
       node.hostUpAtMs = startsAtMs;
-      // Firewall rules do not survive a reboot.
-      for (const each of this.#refusals) if (each.host === node.instanceId) each.untilMs = 0;
+      this.firewalls.reboot(node);
     }
-    node.returnsFromMs = how === 'stop' ? startsAtMs : nowMs;
+    node.returnsFromMs = isStop ? startsAtMs : nowMs;
     node.spawnedAtMs = startsAtMs + SPAWN_MS;
     node.bootedAtMs = startsAtMs + bootMs;
+  }
+
+  sever(node: Node, nowMs: number, lastsMs: number): void {
+    if (node.process !== 'up' || !node.hasJoined) return;
+    node.severedUntilMs = nowMs + lastsMs;
+    if (lastsMs > this.size.heartbeatMs) {
+      node.droppedAtMs = nowMs + this.size.heartbeatMs;
+      this.#lists.drop(node, node.droppedAtMs);
+    }
+    turn(node, 'cut', nowMs);
+  }
+
+  #liveSevered(node: Node, nowMs: number): void {
+    if (nowMs >= node.droppedAtMs) {
+      this.#isolate(node, nowMs);
+      node.mergesAtMs = node.severedUntilMs + MERGE_MS;
+    } else if (nowMs >= node.severedUntilMs) {
+      node.severedUntilMs = -NEVER;
+      turn(node, 'up', nowMs);
+    }
   }
 
   /** Isolates a zone from the others. Members in the smaller partition cannot serve users. */
@@ -440,6 +482,8 @@ export class Nodes {
     this.#merge(nowMs);
     this.#strains.clear();
     this.hasBadRelease = false;
+    this.undiscoveredUntilMs = -NEVER;
+    this.shortage.untilMs = -NEVER;
     for (const node of this.all.filter((each) => hasAddress(each, nowMs))) {
       node.hostGone = false;
       node.pauseUntilMs = 0;
@@ -472,7 +516,8 @@ export class Nodes {
   scale(min: number, desired: number, nowMs: number): void {
     this.min = min;
     this.desired = desired;
-    for (const node of this.#counted(nowMs).slice(desired)) this.terminate(node, nowMs);
+    const surplus = this.size.isProtected ? [] : this.#counted(nowMs).slice(desired);
+    for (const node of surplus) this.terminate(node, nowMs);
     if (desired > 0) return;
     this.hasHadUsers = false;
     for (const partition of this.data.partitions) partition.isCopied = false;
@@ -484,60 +529,26 @@ export class Nodes {
     node.deregisteredAtMs = Math.min(node.deregisteredAtMs, nowMs);
   }
 
-  /** The addresses that running hosts reject, as `host address`. */
-  fenced(nowMs: number): readonly string[] {
-    return this.#refusalsNow(nowMs)
-      .filter(({ host }) => this.all.some((node) => node.instanceId === host && hasAddress(node, nowMs)))
-      .map(({ host, victim }) => `${host} ${victim.address}`);
-  }
-
-  #refusalsNow(nowMs: number): readonly Refusal[] {
-    return this.#refusals.filter(({ fromMs, untilMs }) => fromMs <= nowMs && nowMs < untilMs);
-  }
-
-  #fence(victim: Node, act: Extract<MemberAction, { kind: 'fence' | 'lift' }>, nowMs: number): void {
-    for (const host of act.hosts) {
-      const node = this.all.find(({ instanceId }) => instanceId === host);
-      if (node === undefined || !isHostUp(node, nowMs)) continue;
-      for (const each of this.#refusals) {
-        if (each.host === host && each.victim === victim) {
-          each.untilMs = Math.min(each.untilMs, nowMs + SSM_MS);
-        }
-      }
-      if (act.kind === 'lift') continue;
-      const fromMs = nowMs + SSM_MS;
-      this.#refusals.push({ host, victim, fromMs, untilMs: act.untilMs });
-    }
-  }
-
   /**
    * Applies the fences. As measured on real clusters, a member is dropped when the master rejects its traffic, and the
    * master is dropped when all other members reject its traffic.
    */
   #shutOut(nowMs: number): void {
-    const refusals = this.#refusalsNow(nowMs);
-    if (refusals.length === 0) return;
+    if (this.firewalls.isEmpty) return;
     const [viewer] = this.#members(nowMs).filter(({ process }) => process === 'up');
     const members = viewer === undefined ? [] : this.listOf(viewer, nowMs);
     const [master] = members;
     for (const node of members) {
-      const others = members.filter((each) => each !== node).map((each) => each.instanceId);
-      const needed = master === node ? others : [master?.instanceId];
-      const isRefused = needed.every((id) => refusals.some(({ host, victim }) => host === id && victim === node));
+      const needed = master === node ? members.slice(1) : [master];
+      const isRefused = needed.every((host) => this.firewalls.rejects(node, nowMs, host));
       if (!isRefused || needed.length === 0) continue;
       this.#lists.drop(node, nowMs + BREAK_MS);
       if (node.process === 'up') this.#isolate(node, nowMs);
     }
   }
 
-  /**
-   * Applies an action that AWS or the peers' firewalls carry out. hosts.ts handles commands for the member's own host.
-   */
+  /** Applies an action that AWS carries out. hosts.ts handles the commands for hosts. */
   obey(node: Node, act: MemberAction, nowMs: number): void {
-    if (act.kind === 'fence' || act.kind === 'lift') {
-      this.#fence(node, act, nowMs);
-      return;
-    }
     if (!hasAddress(node, nowMs) && node.noticedFromMs === null) return;
     switch (act.kind) {
       case 'deregister':
@@ -546,10 +557,6 @@ export class Nodes {
       case 'register':
         if (node.deregisteredAtMs !== NEVER) node.registeredAtMs = nowMs;
         node.deregisteredAtMs = NEVER;
-        break;
-      case 'kill':
-      case 'start':
-      case 'stop':
         break;
       case 'replace':
         if (act.shrink && node.lifecycle === 'InService') this.desired -= 1;
@@ -570,6 +577,7 @@ export class Nodes {
       case 'resize':
         this.desired = act.desired;
         break;
+      default:
     }
   }
 }

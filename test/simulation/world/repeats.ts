@@ -1,7 +1,7 @@
 /** Checks that no action repeats without end: an action that does not help must back off. */
 import type { Action } from '../../../src/core/model/actions.ts';
 import { instanceOf, T0 } from '../../support/core/observations.ts';
-import type { Done } from './drive.ts';
+import type { Done } from './stage.ts';
 
 const WINDOW_MS = 600_000;
 /**

@@ -3,14 +3,18 @@
  * lose.
  */
 import type { Requests } from '../../../lab/user-judge/view.ts';
+import type { BalancerCounts } from '../../../src/core/model/stored/history.ts';
 import { PARTITIONS, type Partition } from './data.ts';
-import { hasAddress, isBooted, type Node } from './node.ts';
+import { hasAddress, type Node } from './node.ts';
 import type { Truth } from './world.ts';
 
 /** The request timeout, which is the same as for the lab's simulated users. */
 const TIMEOUT_MS = 2_000;
 /** A partial stall blocks one of four partition threads, as in the lab. */
 const PARTIAL_SHARE = 0.25;
+
+const MINUTE_MS = 60_000;
+const REQUESTS_PER_MINUTE = 3_600;
 
 export class Users {
   /** Requests are counted at one per millisecond, so that a partial time step is weighted correctly. */
@@ -52,6 +56,18 @@ export class Users {
     this.#last = { atMs: nowMs, share: this.#failingShare() };
   }
 
+  /** CloudWatch's counts, as Quorate's reader gets them: the three minutes that ended at least two minutes ago. */
+  counts(): readonly BalancerCounts[] {
+    const thisMinute = Math.floor(this.#truth.nowMs / MINUTE_MS);
+    return [5, 4, 3].map((back) => {
+      const fromMs = (thisMinute - back) * MINUTE_MS;
+      const inMinute = this.requests.filter(({ atMs }) => atMs >= fromMs && atMs < fromMs + MINUTE_MS);
+      const share = inMinute.reduce((sum, { failed }) => sum + failed, 0) / MINUTE_MS;
+      const errors = Math.round(Math.min(1, share) * REQUESTS_PER_MINUTE);
+      return { fromMs, requests: REQUESTS_PER_MINUTE, errors, responseMs: 20 };
+    });
+  }
+
   get #lost(): readonly { readonly atMs: number; readonly id: number }[] {
     const behind = this.#behind.flatMap(({ atMs, left }) => left.map(({ id }) => ({ atMs, id })));
     return [...this.#losses, ...behind];
@@ -67,8 +83,9 @@ export class Users {
   }
 
   #failingShare(): number {
-    const { groups, active, aws } = this.#truth;
+    const { groups, active, aws, balancer } = this.#truth;
     if (!groups[active].hasHadUsers) return 0;
+    if (balancer.routing.side === null || this.#truth.lastingOn(active, 'targetsBlocked').length > 0) return 1;
     const targets = aws.routed();
     if (targets.length === 0) return 1;
     return targets.reduce((sum, target) => sum + this.#failingAt(target), 0) / targets.length;
@@ -82,9 +99,9 @@ export class Users {
     const truth = this.#truth;
     const { nowMs } = truth;
     // A member that runs alone (`island`) responds without the cluster's sessions, so its responses count as failures.
-    const isUseless = target.process === 'dead' || target.process === 'island' || !isBooted(target, nowMs);
+    const isUseless = target.process === 'dead' || target.process === 'island' || !truth.isPortOpen(target);
     const owners = truth.groups[target.side].listOf(target, nowMs).filter(({ isLite }) => !isLite);
-    if (isUseless || owners.length === 0) return 1;
+    if (isUseless || owners.length === 0 || truth.failsApplication(target, 'users')) return 1;
     const own = this.#unresponsiveShare(target);
     const waiting = owners.map((owner) => {
       const unresponsive = owner === target ? 0 : this.#unresponsiveShare(owner);

@@ -8,10 +8,11 @@ import { leftovers, reasonToWait } from '../../../../src/cli/setup/removal.ts';
 import { incidentIn } from '../../../../src/doctor/incident.ts';
 import { statusVerdict } from '../../../../src/views/status-report.ts';
 import { FLEET } from '../../../support/aws/wire-fleet.ts';
-import { at, FAULTS } from '../../stories/faults.ts';
+import { FAULTS } from '../../stories/faults.ts';
 import { NAMED } from '../../stories/named.ts';
 import { story } from '../../stories/story.ts';
 import { drive } from '../../world/drive.ts';
+import { at } from '../../world/faults.ts';
 
 const TERMINAL = { out: () => {}, error: () => {}, colours: false, nowMs: () => 0, ask: null };
 const OPTIONS = { stage: 'prod', given: {}, fleets: 'fleets.yml' } as Parameters<typeof reasonToWait>[1];

@@ -1,0 +1,142 @@
+/** Stories of untidy production: slow hosts, operators at work, other backup counts, tags and half-finished changes. */
+import { at, type Trouble } from '../world/faults.ts';
+import { DEFAULT_CHECK, FASTEST_CHECK, PRODUCTION, UNTIDY } from '../world/fleet.ts';
+import { afterAction, command, FAULTS, inPhase, once, serviceFault, threadFault } from './faults.ts';
+import { type Story, story } from './story.ts';
+
+const { hang, crash, stall, 'host-gone': hostGone } = FAULTS;
+const ALWAYS = { at: at(-20), lastsMs: Infinity } as const;
+/** The policy that `quorate init` writes. */
+const AS_INIT = { ...PRODUCTION, heartbeatMs: 60_000, failover: 'tell', policy: { restart: true } } as const;
+const NO_RESTART = { ...AS_INIT, policy: {} } as const;
+const ELB = { ...AS_INIT, hasElbChecks: true } as const;
+
+const afterRejoin = (...troubles: readonly Trouble[]): Trouble =>
+  once(({ state }) => state?.restarts?.[0]?.phase === 'rejoined', ...troubles);
+
+const HOSTS: readonly Story[] = [
+  ...[500, 5_000, 8_000].map((ms) => story(`hang, SSM takes ${ms} ms`, 4, { ...AS_INIT, ssmMs: [ms, ms] }, [hang(2)])),
+  story('hang, the JVM needs 3 s to die', 4, { ...AS_INIT, dyingMs: 3_000 }, [hang(2)]),
+  story('the master hangs, SSM takes 5 s', 4, { ...AS_INIT, ssmMs: [5_000, 5_000] }, [hang(1)]),
+  ...(['hang', 'crash', 'stall', 'host-gone', 'gc', 'reboot'] as const).map((fault) =>
+    story(`${fault}, untidy hosts`, 8, { ...AS_INIT, ...UNTIDY }, [FAULTS[fault](2)]),
+  ),
+  ...Object.entries({ default: DEFAULT_CHECK, fastest: FASTEST_CHECK }).map(([name, healthCheck]) =>
+    story(
+      `crash, the port opens 45 s late, ${name} ELB checks`,
+      6,
+      { ...ELB, healthCheck, applicationLagMs: 45_000, calmMs: 90_000 },
+      [crash(2)],
+    ),
+  ),
+  story('stall, ELB checks', 4, { ...ELB, healthCheck: FASTEST_CHECK }, [stall(2)]),
+  ...[1, 2].map((agent) =>
+    story(`host-gone 3, and the fence misses member ${agent}`, 7, AS_INIT, [
+      { ...ALWAYS, what: 'agentDown', nodes: [agent - 1] },
+      hostGone(3),
+    ]),
+  ),
+  story('the master is gone, and the fence misses a peer', 7, AS_INIT, [
+    { ...ALWAYS, what: 'agentDown', nodes: [1] },
+    hostGone(1),
+  ]),
+  story('hang, and SSM reports its agent offline', 4, AS_INIT, [
+    { ...ALWAYS, what: 'agentDown', nodes: [1], isReported: true },
+    hang(2),
+  ]),
+];
+
+const DATA: readonly Story[] = [
+  story('hang, no backups', 4, { ...AS_INIT, backupCount: 0 }, [hang(2)]),
+  story('spot-two, no backups', 6, { ...AS_INIT, backupCount: 0, nodes: 4 }, [
+    { at: at(), what: 'spot', nodes: [1, 2] },
+  ]),
+  story('two of five crash, two backups', 4, { ...AS_INIT, backupCount: 2, nodes: 5 }, [crash(2), crash(3)]),
+  ...[5, 300].map((s) =>
+    story(`two hang a minute apart, migration takes ${s} s`, 9, { ...AS_INIT, resyncMs: s * 1_000, nodes: 5 }, [
+      hang(2),
+      hang(3, 60),
+    ]),
+  ),
+  story('replace gracefully, migration takes 300 s', 15, { ...AS_INIT, resyncMs: 300_000 }, [command('replace')(0, 2)]),
+  story(
+    'a restarted member is cut from its peers, and another crashes',
+    4,
+    { ...AS_INIT, nodes: 5, heartbeatMs: 10_000 },
+    [hang(2), afterRejoin({ at: at(6), what: 'severed', nodes: [1], lastsMs: Infinity }, crash(3, 9))],
+  ),
+  story('a member is cut from its peers, and another crashes', 4, { ...AS_INIT, nodes: 5, heartbeatMs: 10_000 }, [
+    { at: at(), what: 'severed', nodes: [1], lastsMs: Infinity },
+    crash(3, 3),
+  ]),
+  story('a new member forms its own cluster', 9, NO_RESTART, [{ ...ALWAYS, what: 'discovery' }, hang(2)]),
+  story('a restarted member forms its own cluster, and joins later', 5, AS_INIT, [
+    { at: at(), what: 'discovery', lastsMs: 120_000 },
+    hang(2),
+  ]),
+];
+
+const forcedStop = serviceFault('forcedStop', 600_000);
+const stopsAfterStart = afterAction('start', serviceFault('stop', 600_000)(2, 8));
+
+const OPERATORS: readonly Story[] = [
+  story('forced-stop', 3, AS_INIT, [forcedStop(2)]),
+  story('forced-stop, without restart', 3, NO_RESTART, [forcedStop(2)]),
+  story('stop of a member that Quorate has just started', 4, AS_INIT, [crash(2), stopsAfterStart]),
+  story('stop of a member that Quorate has just started, in a pause', 4, AS_INIT, [
+    crash(2),
+    stopsAfterStart,
+    afterAction('start', { at: at(4), what: 'pause', lastsMs: 60_000 }),
+  ]),
+  story('hang in a timed pause', 4, {}, [{ at: at(-5), what: 'pause', lastsMs: 60_000, isTimed: true }, hang(2)]),
+  ...(['untagged', 'kept'] as const).flatMap((what) => [
+    story(`hang, ${what} for a minute`, 4, {}, [{ at: at(-20), what, nodes: [1], lastsMs: 80_000 }, hang(2)]),
+    story(`hang, ${what} after the kill`, 3, {}, [hang(2), afterAction('kill', { ...ALWAYS, what, nodes: [1] })]),
+    story(`two hang, one ${what}`, 4, {}, [{ ...ALWAYS, what, nodes: [1] }, hang(1), hang(2)]),
+  ]),
+  story('hang, the group is untagged', 3, {}, [{ ...ALWAYS, what: 'groupUntagged' }, hang(2)]),
+];
+
+const switchover = command('move');
+
+const TRAFFIC: readonly Story[] = [
+  story('move, switched in two calls', 5, { switchesInTwo: true, policy: { verifyBy: 'nodes' } }, [switchover(0)]),
+  story('move, and one listener is put back', 6, {}, [
+    switchover(0),
+    inPhase('drain', { at: at(), what: 'listener', side: 'blue', isHalf: true }),
+  ]),
+  story('move, and fail back', 9, {}, [switchover(0), switchover(200)]),
+  story('move, rolled back: the standby does not start', 12, {}, [
+    { at: at(), what: 'badRelease', side: 'green' },
+    switchover(1),
+  ]),
+  story('move, default health checks', 12, UNTIDY, [switchover(0)]),
+];
+
+/** Incidents from public reports. */
+const ORDINARY: readonly Story[] = [
+  story('errors-everywhere', 12, { ...AS_INIT, readsMetrics: true, calmMs: 600_000 }, [
+    { at: at(), what: 'application', seenBy: 'users', lastsMs: Infinity },
+  ]),
+  story(
+    'update-without-pause',
+    8,
+    AS_INIT,
+    [0, 1, 2].map((node) => ({ at: at(40 * node), what: 'terminating', node, state: 'Terminating', lastsMs: 30_000 })),
+  ),
+  story('spot-two without capacity', 14, { ...AS_INIT, failover: 'rebuild' }, [
+    { ...ALWAYS, what: 'noCapacity' },
+    { at: at(), what: 'spot', nodes: [1, 2] },
+  ]),
+  story(
+    'all restart at once',
+    4,
+    AS_INIT,
+    [1, 2, 3].map((member) => serviceFault('restart', 0)(member)),
+  ),
+  story('an overload spreads, ELB checks', 5, { ...ELB, healthCheck: FASTEST_CHECK }, [
+    threadFault({ on: 'all', delayMs: 3_000, staggerMs: 40_000, lastsMs: 200_000 })(1),
+  ]),
+];
+
+export const UNTIDY_STORIES: readonly Story[] = [...HOSTS, ...DATA, ...OPERATORS, ...TRAFFIC, ...ORDINARY];

@@ -1,0 +1,174 @@
+/** What the probers find when they probe the members, or send a request through the load balancer. */
+import type { Preview } from '../../../src/core/model/observed/failover.ts';
+import type { ExtraProbes, PeerCheck, UnservedData } from '../../../src/core/model/observed/probes.ts';
+import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
+import * as w from '../../support/core/observations.ts';
+import type { Round } from '../../support/members/evaluated.ts';
+import { CHECK_TIMEOUT_MS } from './aws.ts';
+import { Canaries, delaysOf } from './canaries.ts';
+import { seededDraw } from './draw.ts';
+import {
+  applicationMs,
+  hasAddress,
+  isAnswering,
+  isBooted,
+  isHostUp,
+  isWorking,
+  type Node,
+  OUTSIDE,
+  replyMsOf,
+} from './node.ts';
+import type { Truth } from './world.ts';
+
+const LOSSY = { vanished: w.vanished, hung: w.hung, zombie: w.zombie };
+
+/** The zone in which each prober runs. */
+const ZONE_OF: Readonly<Record<string, string>> = { 'probe-a': 'a', 'probe-b': 'b' };
+
+interface Asked {
+  readonly ids: readonly string[];
+  readonly deadlineMs: number;
+  readonly questions: Pick<ExtraProbes, 'crossings' | 'safety'>;
+}
+
+const WORKS = w.works();
+const NO_SUCH_PAGE = { answer: 'wrong', cause: 'status', detail: '404', tookMs: 2 } as const;
+
+export class Probes {
+  readonly #truth: Truth;
+  readonly #canaries = new Canaries();
+  readonly #draw: (below: number) => number;
+
+  constructor(truth: Truth, seed: number) {
+    this.#truth = truth;
+    this.#draw = seededDraw(seed);
+  }
+
+  round(observer: string, asked: Asked): Round {
+    const { ids, questions } = asked;
+    if (this.#truth.lasting('blind').some((each) => each.observer === observer)) {
+      return { observer, failed: 'timed out' };
+    }
+    const nodes = this.#truth.nodes.filter(
+      (node) => ids.includes(node.instanceId) && hasAddress(node, this.#truth.nowMs),
+    );
+    const sights = nodes.map((node) => [node.instanceId, this.#sight(observer, node, asked)]);
+    return {
+      observer,
+      // A prober can always reach the load balancer, which has a node in every zone, including an isolated one.
+      sighted: true,
+      sights: Object.fromEntries(sights) as Record<string, ProbeResponses>,
+      crossings: questions.crossings.map((pair) => this.#cross(observer, pair, asked.deadlineMs)),
+      ...this.#unserved(observer, nodes),
+    };
+  }
+
+  /**
+   * Simulates the prober's check of partitions that no member of the group owns. The prober reads them through any
+   * responsive member.
+   */
+  #unserved(observer: string, nodes: readonly Node[]): { unserved?: UnservedData } {
+    const via = nodes.find((node) => this.#isReached(observer, node) && isAnswering(node));
+    if (via === undefined || this.#truth.groups[via.side].size.outsider === undefined) return {};
+    const owners = this.#truth.groups[via.side].listOf(via, this.#truth.nowMs).filter(({ isLite }) => !isLite);
+    if (owners.length === 0) return { unserved: { share: 1, cause: 'noOwner', names: [] } };
+    const silent = owners.filter((node) => node.lifecycle === OUTSIDE && node.process === 'hung');
+    const names = silent.map(({ address }) => address);
+    const share = silent.length / owners.length;
+    return share === 0 ? {} : { unserved: { share, cause: 'outsideOwner', names } };
+  }
+
+  #isReached(observer: string, node: Node): boolean {
+    return (
+      isHostUp(node, this.#truth.nowMs) && this.#truth.groups[node.side].reaches(ZONE_OF[observer] ?? '', node.zone)
+    );
+  }
+
+  /** Simulates a peer check: the prober asks member `via` for a key that member `to` owns. */
+  #cross(observer: string, { via, to }: ExtraProbes['crossings'][number], deadlineMs: number): PeerCheck {
+    const [from, target] = [via, to].map(({ instanceId }) =>
+      this.#truth.nodes.find((node) => node.instanceId === instanceId && hasAddress(node, this.#truth.nowMs)),
+    );
+    const crossing = { via: via.instanceId, to: to.instanceId };
+    const isAsked =
+      from !== undefined &&
+      this.#isReached(observer, from) &&
+      isAnswering(from) &&
+      delaysOf(from).fastestMs <= deadlineMs &&
+      from.process !== 'island';
+    if (!isAsked) return { ...crossing, answer: 'none' };
+    // A dropped member owns no key, so the peer check has no result.
+    const listed = this.#truth.groups[from.side].listOf(from, this.#truth.nowMs);
+    if (!listed.some(({ instanceId }) => instanceId === to.instanceId)) return { ...crossing, answer: 'none' };
+    const isAnswered =
+      target !== undefined &&
+      isAnswering(target) &&
+      target.process !== 'island' &&
+      this.#truth.connects(from, target) &&
+      this.#canaries.isAnsweredVia(`${observer} ${from.instanceId}`, target, this.#truth.nowMs, deadlineMs);
+    return { ...crossing, answer: isAnswered ? 'ok' : 'silent' };
+  }
+
+  #sight(observer: string, node: Node, { deadlineMs, questions }: Asked): ProbeResponses {
+    if (!this.#isReached(observer, node)) return w.vanished;
+    const lossy = this.#truth
+      .lasting('lossy')
+      .find((each) => each.observer === observer && this.#truth.hit(each, node));
+    if (lossy !== undefined) return LOSSY[lossy.as];
+    if (node.process === 'dead' || !isBooted(node, this.#truth.nowMs)) return w.killed;
+    if (node.process === 'hung' && node.pauseUntilMs > this.#truth.nowMs + deadlineMs) return w.hung;
+    if (replyMsOf(node) > deadlineMs) return w.hung;
+    if (node.process === 'zombie' && this.#draw(10) >= node.goodIn10) return w.zombie;
+    const isTorn = this.#truth.afflicts('torn', node);
+    const listed = this.#truth.groups[node.side].listOf(node, this.#truth.nowMs);
+    const members = this.#withJoinedStandby(node, listed)
+      .filter((each) => !isTorn || each === node || this.#draw(2) === 0)
+      .map(({ address, processMs }) => ({ address, uuid: `u-${address}-${processMs}` }));
+    const isWaiting = applicationMs(node) > deadlineMs || this.#truth.failsApplication(node, 'probers');
+    const application = isWaiting ? w.NO_ANSWER : WORKS.application;
+    return {
+      ...WORKS,
+      canary: node.isLite
+        ? { answer: 'none', why: 'noPartition' }
+        : this.#canaries.read(observer, node, this.#truth.nowMs, deadlineMs),
+      view: { answer: 'ok', tookMs: 2, value: { members } },
+      application: this.#truth.isPortOpen(node) ? application : w.REFUSED,
+      safe: questions.safety ? this.#safe(node, listed) : null,
+    };
+  }
+
+  /**
+   * Simulates a member's report on whether backups are in sync. The member asks every member on its list, so a member
+   * that runs alone reports its own one-member cluster as safe.
+   */
+  #safe(node: Node, listed: readonly Node[]): ProbeResponses['safe'] {
+    if (!this.#truth.fleet.reportsBackups) return NO_SUCH_PAGE;
+    const group = this.#truth.groups[node.side];
+    const isAnswered = listed.every((x) => isWorking(x) && this.#truth.connects(node, x));
+    if (!isAnswered) return w.NO_ANSWER;
+    const { members, isInSync } = group.data;
+    return { answer: 'ok', value: isInSync || !members.includes(node), tookMs: 2 };
+  }
+
+  /** The member list, in which both groups appear if the standby's members have joined the wrong cluster. */
+  #withJoinedStandby(node: Node, listed: readonly Node[]): readonly Node[] {
+    const { fleet, nodes, nowMs } = this.#truth;
+    if (fleet.standby?.joinsActive !== true) return listed;
+    const others = nodes.filter((each) => each.side !== node.side && each.hasJoined && hasAddress(each, nowMs));
+    return node.side === 'blue' ? [...listed, ...others] : [...others, ...listed];
+  }
+
+  /** Simulates a verification request. Without a verification rule, it goes to the group that users reach. */
+  preview(observer: string): Preview {
+    const truth = this.#truth;
+    const side = truth.balancer.routing.preview ?? truth.active;
+    const isServing = (node: Node): boolean =>
+      truth.isGood(node) &&
+      truth.isPortOpen(node) &&
+      applicationMs(node) <= CHECK_TIMEOUT_MS &&
+      !truth.failsApplication(node, 'probers');
+    const isReached = truth.lastingOn(side, 'targetsBlocked').length === 0;
+    const answer = isReached && truth.groups[side].staying(truth.nowMs).some(isServing) ? 'ok' : 'silent';
+    return { observer, answer, detail: answer };
+  }
+}

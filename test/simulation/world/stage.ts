@@ -1,0 +1,283 @@
+/** Connects the controller's ports to the ground truth, and records what the controller does. */
+import { runLoop } from '../../../src/controller/loop.ts';
+import type { Deps, TickReport } from '../../../src/controller/ports.ts';
+import type { Action, ActionResult } from '../../../src/core/model/actions.ts';
+import { RESTART_MEMBER, RETAINED_GROUP } from '../../../src/core/model/observed/commands.ts';
+import type { State } from '../../../src/core/model/state.ts';
+import { instanceOf, T0 } from '../../support/core/observations.ts';
+import { MemoryStore } from '../../support/fakes/memory-store.ts';
+import type { Script } from './drive.ts';
+import { at, endOf, type Trouble } from './faults.ts';
+import { Guarantee } from './guarantee.ts';
+import { harmOf } from './harmful-actions.ts';
+import type { Node } from './node.ts';
+import { OnCall } from './on-call.ts';
+import { Users } from './users.ts';
+import { Truth } from './world.ts';
+
+export interface Done {
+  readonly atMs: number;
+  readonly act: Action;
+}
+
+/** Thrown to simulate a controller crash in the middle of an invocation. */
+export class Died extends Error {}
+
+const MINUTE_MS = 60_000;
+/**
+ * A story ends once the fleet has been healthy for this long. In a sample of 300 stories that ran for several more
+ * minutes, nothing happened after that point.
+ */
+const CALM_MS = MINUTE_MS;
+/** The normal duration of a read or an action, and the duration when AWS is slow. */
+const READ_MS = 150;
+const SLOW_READ_MS = 3_500;
+const ACT_MS = 100;
+/**
+ * A probe round with at least this deadline runs in the background. The controller waits for such a round only if it
+ * ticks once a minute.
+ */
+const BACKGROUND_ROUND_MS = 3_000;
+
+const read = async <T>(value: T) => await Promise.resolve({ ok: true, value } as const);
+
+export class Stage {
+  readonly truth: Truth;
+  readonly store = new MemoryStore();
+  readonly acts: Done[] = [];
+  readonly reports: TickReport[] = [];
+  readonly wrongs: string[] = [];
+  readonly users: Users;
+  readonly onCall = new OnCall(() => this.store.row('api'));
+  readonly over = new AbortController();
+  #calmSinceMs: number;
+  readonly #calmMs: number;
+  readonly #waiting = new Set<{ readonly atMs: number; readonly wake: () => void }>();
+  readonly #guarantee: Guarantee;
+  readonly #deaths: Extract<Trouble, { what: 'die' }>[] = [];
+  readonly #events = new Set<Extract<Trouble, { what: 'event' }>>();
+  #loop = runLoop;
+  #deployed = new AbortController();
+
+  constructor(script: Script) {
+    this.truth = new Truth(script);
+    if (script.state !== undefined) this.store.put('api', { state: script.state });
+    this.#guarantee = new Guarantee(this.truth);
+    this.users = new Users(this.truth);
+    this.truth.onPass = () => {
+      const { nowMs } = this.truth;
+      for (const look of [...this.#waiting].filter(({ atMs }) => atMs <= nowMs)) {
+        this.#waiting.delete(look);
+        look.wake();
+      }
+      this.#runEvents();
+      // Request failures before Quorate is deployed are not counted.
+      if (nowMs < script.startAtMs) return;
+      this.users.look();
+      if ((this.users.requests.at(-1)?.failed ?? 0) === 0) return;
+      this.onCall.watch(nowMs);
+      this.#calmSinceMs = Math.max(this.#calmSinceMs, nowMs);
+    };
+    this.truth.onCommand = (command, node) => this.#command(command, node);
+    this.#calmMs = script.calmMs ?? CALM_MS;
+    this.#calmSinceMs = script.quietFromMs;
+    for (const each of script.troubles) this.#await(each);
+    this.store.beforeSave = () => {
+      this.#dieIfDue('commit');
+      this.#pauseIfDue();
+    };
+  }
+
+  /** The fleet's stored state. */
+  get state(): State | null {
+    return this.store.row('api').state;
+  }
+
+  get hasPendingEvents(): boolean {
+    return this.#events.size > 0;
+  }
+
+  /** Adds faults to the running story. Their times count from now, instead of from the start of the story. */
+  inject(...troubles: readonly Trouble[]): void {
+    for (const each of troubles) {
+      const trouble = { ...each, at: this.truth.nowMs + Math.max(0, each.at - at()) };
+      this.truth.inject(trouble);
+      this.#await(trouble);
+      this.#calmSinceMs = Math.max(this.#calmSinceMs, endOf(trouble));
+    }
+  }
+
+  /** Ends the running invocation, and runs the later ones with another version of the controller. */
+  deploy(loop: typeof runLoop): void {
+    this.#loop = loop;
+    this.#deployed.abort();
+    this.#deployed = new AbortController();
+  }
+
+  async invoke(deps: Deps, options: Parameters<typeof runLoop>[1]): Promise<void> {
+    await this.#loop(deps, { ...options, signal: AbortSignal.any([this.over.signal, this.#deployed.signal]) });
+  }
+
+  #await(trouble: Trouble): void {
+    if (trouble.what === 'die') this.#deaths.push(trouble);
+    if (trouble.what === 'event') this.#events.add(trouble);
+  }
+
+  #runEvents(): void {
+    for (const event of this.#events) {
+      this.#calmSinceMs = Math.max(this.#calmSinceMs, this.truth.nowMs);
+      if (event.at > this.truth.nowMs || event.isDue?.(this) === false) continue;
+      this.#events.delete(event);
+      event.happen(this);
+    }
+  }
+
+  #command({ kind, at: atMs, more }: Extract<Trouble, { what: 'command' }>, node?: Node): void {
+    const about =
+      kind === 'retire'
+        ? ({ kind: 'replace', instanceId: RETAINED_GROUP } as const)
+        : kind === 'restart'
+          ? ({ kind: 'replace', instanceId: RESTART_MEMBER, member: node!.instanceId } as const)
+          : { kind, instanceId: node?.instanceId ?? null };
+    const order = { id: `${kind}-${atMs}`, ...about, by: 'ops', reason: 'test', atMs, ...more };
+    this.store.put('api', { orders: [...this.store.row('api').orders, order] });
+  }
+
+  #dieIfDue(when: 'commit' | 'act' | 'settle'): void {
+    const due = this.#deaths.findIndex((each) => each.when === when && each.at <= this.truth.nowMs);
+    if (due < 0) return;
+    this.#deaths.splice(due, 1);
+    throw new Died(when);
+  }
+
+  /**
+   * Writes an operator's pause just before the controller saves its state, so that the pause falls between a plan and
+   * its commit.
+   */
+  #pauseIfDue(): void {
+    const [asked] = this.truth.lasting('pause');
+    const stored = this.store.row('api').pause;
+    // Nobody lifts a timed pause: it stays in the row after it has expired.
+    if (asked === undefined && stored?.untilMs != null) return;
+    const untilMs = asked?.isTimed ? asked.at + asked.lastsMs : null;
+    const pause = asked === undefined ? null : { by: 'ops', reason: 'test', atMs: asked.at, untilMs };
+    if (stored?.atMs !== pause?.atMs) this.store.put('api', { pause });
+  }
+
+  async #perform(act: Action): Promise<ActionResult> {
+    this.#dieIfDue('act');
+    const startedAtMs = this.truth.nowMs;
+    const wrong = harmOf(this.truth, act, this.state);
+    for (const each of [...this.#guarantee.check(act), ...(wrong === null ? [] : [wrong])]) {
+      this.wrongs.push(`${(startedAtMs - T0) / 1000} s: ${act.kind} ${instanceOf(act)}: ${each}`);
+    }
+    this.acts.push({ atMs: startedAtMs, act });
+    const performed = await this.#call(act);
+    if (['done', 'unknown'].includes(performed.outcome)) this.#guarantee.note(act);
+    this.#dieIfDue('settle');
+    return performed;
+  }
+
+  async #call(act: Action): Promise<ActionResult> {
+    const startedAtMs = this.truth.nowMs;
+    const result = this.truth.perform(act);
+    this.truth.advance(startedAtMs + ACT_MS);
+    await Promise.resolve();
+    const times = { startedAtMs, finishedAtMs: this.truth.nowMs };
+    return { kind: act.kind, ...times, detail: result.outcome, ...result };
+  }
+
+  #observer(name: string): Deps['observers'][number] {
+    return {
+      name,
+      look: async ({ nodes, probeDeadlineMs: deadlineMs, questions }) => {
+        const atMs = this.truth.nowMs;
+        const ids = nodes.map(({ instanceId }) => instanceId);
+        const round = this.truth.probes.round(name, { ids, deadlineMs, questions });
+        if (deadlineMs >= BACKGROUND_ROUND_MS && this.truth.policy.tickEveryMs < MINUTE_MS) {
+          await new Promise<void>((wake) => this.#waiting.add({ atMs: atMs + deadlineMs, wake }));
+          return round;
+        }
+        // Yield, so that concurrent probes and reads start before simulated time advances.
+        await Promise.resolve();
+        await Promise.resolve();
+        const isSilent =
+          !('sights' in round) ||
+          Object.values(round.sights).some(
+            ({ health, canary }) => health.answer === 'silent' || canary.answer === 'silent',
+          );
+        this.truth.advance(atMs + (isSilent ? deadlineMs : 10));
+        return round;
+      },
+      preview: async () => await Promise.resolve(this.truth.probes.preview(name)),
+    };
+  }
+
+  deps(): Deps {
+    const { truth } = this;
+    return {
+      store: this.store,
+      observers: ['probe-a', 'probe-b'].map((name) => this.#observer(name)),
+      clock: {
+        nowMs: () => truth.nowMs,
+        sleep: async (ms) => {
+          truth.advance(truth.nowMs + Math.max(0, ms));
+          await Promise.resolve();
+        },
+      },
+      move:
+        truth.policy.standby || truth.policy.vault != null
+          ? {
+              routing: async () =>
+                truth.lasting('routingError').length > 0
+                  ? { ok: false, error: 'Throttling' }
+                  : await read(truth.balancer.routing),
+              courier: async () => await read(truth.sessions.report()),
+              vault: async () => await read(truth.sessions.snapshot),
+            }
+          : null,
+      ...(truth.fleet.readsMetrics && { balancerMetrics: { read: async () => await read(this.users.counts()) } }),
+      inventory: {
+        read: async (side) => {
+          const atMs = truth.nowMs;
+          const inventory = truth.aws.inventory(side);
+          await Promise.resolve();
+          truth.advance(atMs + (truth.lasting('slow').length > 0 ? SLOW_READ_MS : READ_MS));
+          return inventory;
+        },
+      },
+      actuator: {
+        perform: async (act) => await this.#perform(act),
+        ask: async (question) => await this.#call(question),
+        commandResults: async ({ commandId, instanceIds }) => {
+          const results = instanceIds.map((instanceId) => ({
+            commandId,
+            instanceId,
+            ...truth.hosts.statusOf(commandId, truth.find(instanceId)!, truth.nowMs),
+          }));
+          return await Promise.resolve(results);
+        },
+      },
+      reporter: {
+        report: async (report) => {
+          this.reports.push(report);
+          this.onCall.receive(report, truth.nowMs);
+          if (this.onCall.isIncidentOpen || !isCalm(report))
+            this.#calmSinceMs = Math.max(this.#calmSinceMs, report.atMs);
+          if (report.atMs - this.#calmSinceMs >= this.#calmMs) this.over.abort();
+          await Promise.resolve();
+        },
+      },
+    };
+  }
+}
+
+/** The fleet is healthy, and no operation is in progress. */
+const isCalm = ({ cluster, nodes, plan, inFlight, finishing, failover, message }: TickReport): boolean =>
+  cluster.condition === 'Quorate' &&
+  nodes.every(({ condition }) => condition !== 'Starting') &&
+  plan.kind === 'watch' &&
+  inFlight === null &&
+  failover === null &&
+  finishing.length === 0 &&
+  message === undefined;
