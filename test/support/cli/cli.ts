@@ -9,12 +9,13 @@ import { createFileStore } from '../../../src/system/file-store.ts';
 
 export const NOW_MS = Date.UTC(2026, 10, 23, 12, 0, 0);
 
-const folder = mkdtempSync(join(inject('scratch'), 'cli-'));
+/** The folder that holds the files of `newFile`. */
+export const FOLDER = mkdtempSync(join(inject('scratch'), 'cli-'));
 let files = 0;
 
 export const newFile = (text?: string): string => {
   files += 1;
-  const path = join(folder, `${files}`);
+  const path = join(FOLDER, `${files}`);
   if (text !== undefined) writeFileSync(path, text);
   return path;
 };

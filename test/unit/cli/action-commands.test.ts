@@ -1,7 +1,9 @@
-import { hostname, userInfo } from 'node:os';
 import { describe, expect, it } from 'vitest';
-import { NOW_MS, quorate, quorateAsked, watched } from '../../support/cli/cli.ts';
+import { NOW_MS, watched } from '../../support/cli/cli.ts';
 import { type Answer, startFunctions, TARGET } from '../../support/cli/functions.ts';
+import { OPERATOR, useTranscript } from '../../support/cli/transcript.ts';
+
+const { quorate, quorateAsked, heading, transcript } = useTranscript();
 
 const VICTIM = 'i-0a1b2c3d4e5f60002';
 const EVICT = ['evict', VICTIM, '--reason', 'disk is full', '--request-id', 'r-1'] as const;
@@ -71,19 +73,10 @@ describe('quorate evict', () => {
       ordersWith('done'),
     );
 
-    const { exit, out, error } = await quorate(...EVICT, '--yes');
+    const { exit, out } = await quorate(...EVICT, '--yes');
 
     expect([exit, out]).toEqual([0, 'done: eviction 8 is over']);
-    expect(error.split('\n')).toEqual([
-      `asking fleet api (${TARGET}) to evict ${VICTIM}, request id r-1`,
-      'accepted: eviction 8 has begun',
-      'eviction 8: deregister done',
-      'eviction 8: kill pending',
-      'eviction 8: kill done',
-      'eviction 8: replace pending',
-      'eviction 8: removed from all member lists',
-      'done: eviction 8 is over',
-    ]);
+    await expect(transcript()).toMatchFileSnapshot('golden/evict/followed.txt');
     expect(asked[0]).toEqual({
       functionName: 'quorate-prod-command',
       event: {
@@ -91,7 +84,7 @@ describe('quorate evict', () => {
         fleet: 'api',
         instanceId: VICTIM,
         reason: 'disk is full',
-        by: `${userInfo().username}@${hostname()}`,
+        by: OPERATOR,
         requestId: 'r-1',
       },
     });
@@ -124,60 +117,51 @@ describe('quorate evict', () => {
     expect(ids[0]).toMatch(/^[0-9a-f-]{36}$/);
   });
 
-  const refusals = {
-    'is refused by a rail': ['refused', 1, 'refused: I3: no majority is left'],
-    'is not decided in time': ['unknown', 3, 'cannot tell: I3: no majority is left'],
-    'is wrong': ['wrong', 2, 'wrong: I3: no majority is left'],
-  } as const;
-  it.each(Object.entries(refusals))('that %s', async (_, [why, exit, words]) => {
-    await startFunctions(() => ({
-      returns: { ok: false, why, message: 'I3: no majority is left' },
-    }));
+  it('exits with the code of each kind of refusal', async () => {
+    for (const [why, code] of Object.entries({ refused: 1, wrong: 2, unknown: 3 })) {
+      await startFunctions(() => ({ returns: { ok: false, why, message: 'I3: no majority is left' } }));
 
-    const ran = await quorate(...EVICT, '--yes');
+      heading(`the function answers ${why}`);
+      expect(await quorate(...EVICT, '--yes')).toMatchObject({ exit: code, out: '' });
+    }
 
-    expect([ran.exit, ran.out, ran.error.split('\n').at(-1)]).toEqual([exit, '', words]);
+    await expect(transcript()).toMatchFileSnapshot('golden/evict/refused.txt');
   });
 
   it('whose response is lost has an unknown outcome, and may be retried', async () => {
     await startFunctions(() => ({ fails: 'timed out' }));
 
-    const { exit, error } = await quorate(...EVICT, '--yes');
+    const { exit } = await quorate(...EVICT, '--yes');
 
     expect(exit).toBe(3);
-    expect(error).toContain('request id r-1');
-    expect(error).toContain('quorate-prod-command failed (Unhandled)');
+    await expect(transcript()).toMatchFileSnapshot('golden/evict/response-lost.txt');
   });
 
   it('that no function continues is reported instead of being waited for', async () => {
     await startWith(ordersWith('accepted', [['kill', 'pending']], NOW_MS - 200_000));
 
-    const { exit, error } = await quorate(...EVICT, '--yes');
+    const { exit } = await quorate(...EVICT, '--yes');
 
-    expect([exit, error.split('\n').at(-1)]).toEqual([
-      3,
-      'cannot tell: the fleet is no longer monitored: see npx --no-install quorate status',
-    ]);
+    expect(exit).toBe(3);
+    await expect(transcript()).toMatchFileSnapshot('golden/evict/not-monitored.txt');
   });
 
   it('that began and is no longer in progress is reported instead of being waited for', async () => {
     await startWith(ordersWith('accepted', [['kill', 'pending']]), ordersWith('accepted'));
 
-    const { exit, error } = await quorate(...EVICT, '--yes');
+    const { exit } = await quorate(...EVICT, '--yes');
 
-    expect([exit, error.split('\n').at(-1)]).toEqual([
-      3,
-      'cannot tell: the action is no longer in progress: see npx --no-install quorate explain',
-    ]);
+    expect(exit).toBe(3);
+    await expect(transcript()).toMatchFileSnapshot('golden/evict/not-in-progress.txt');
   });
 
   it('keeps following when one poll fails', async () => {
     await startWith({ fails: 'throttled' }, ordersWith('done'));
 
-    const { exit, error } = await quorate(...EVICT, '--yes');
+    const { exit } = await quorate(...EVICT, '--yes');
 
     expect(exit).toBe(0);
-    expect(error).toContain('waiting: quorate-prod-query failed');
+    await expect(transcript()).toMatchFileSnapshot('golden/evict/poll-fails.txt');
   });
 });
 
@@ -214,11 +198,7 @@ describe('confirmation', () => {
     const wrong = await quorateAsked('yes', ...EVICT, '--no-wait');
 
     expect([right.exit, wrong.exit]).toEqual([0, 1]);
-    expect(right.error).toContain(
-      `evict ${VICTIM} of fleet api (${TARGET}): this kills its member and replaces its instance`,
-    );
-    expect(wrong.error).toContain('Expected loss: unknown');
-    expect(wrong.error).toContain('refused: not confirmed');
+    await expect(transcript()).toMatchFileSnapshot('golden/evict/confirmation.txt');
     expect(asked.filter(({ functionName }) => functionName.endsWith('-command'))).toHaveLength(1);
   });
 
@@ -251,27 +231,24 @@ describe('confirmation', () => {
 });
 
 describe('a malformed command', () => {
-  const cases: Readonly<Record<string, readonly [readonly string[], RegExp]>> = {
-    'without a reason': [['evict', VICTIM, '--yes'], /--reason is required unless/],
-    'with an empty reason': [['evict', VICTIM, '--yes', '--reason', ' '], /needs a reason/],
-    'with shell characters for an id': [
-      ['evict', 'i-1;reboot', '--yes', '--reason', 'x'],
-      /needs an instance id such as i-0a1b2c3d4e5f60002, not "i-1;reboot"/,
-    ],
-    'with control characters in the reason': [['evict', VICTIM, '--yes', '--reason', 'a\u001b[2Jb'], /needs a reason/],
-    'with a request id of spaces': [
-      ['evict', VICTIM, '--yes', '--reason', 'x', '--request-id', 'a b'],
-      /needs a request id/,
-    ],
-    'without a node': [['evict', '--yes', '--reason', 'x'], /missing required argument 'node'/],
+  const cases = {
+    'without a reason': [VICTIM],
+    'with an empty reason': [VICTIM, '--reason', ' '],
+    'with shell characters for an id': ['i-1;reboot', '--reason', 'x'],
+    'with control characters in the reason': [VICTIM, '--reason', 'a\u001b[2Jb'],
+    'with a request id of spaces': [VICTIM, '--reason', 'x', '--request-id', 'a b'],
+    'without a node': ['--reason', 'x'],
   };
 
-  it.each(Object.entries(cases))('%s exits with 2 and sends no request', async (_, [args, words]) => {
+  it('exits with 2 and sends no request', async () => {
     const asked = await startWith();
 
-    const { exit, out, error } = await quorate(...args);
+    for (const [name, args] of Object.entries(cases)) {
+      heading(name);
+      expect(await quorate('evict', ...args, '--yes')).toMatchObject({ exit: 2, out: '' });
+    }
 
-    expect([exit, out, error]).toEqual([2, '', expect.stringMatching(words)]);
     expect(asked).toEqual([]);
+    await expect(transcript()).toMatchFileSnapshot('golden/evict/malformed.txt');
   });
 });

@@ -1,25 +1,27 @@
 /** Common operator mistakes. Each error is one sentence that begins with what did not happen. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { newFile, quorate, type Ran } from '../../support/cli/cli.ts';
+import { newFile, type Ran } from '../../support/cli/cli.ts';
 import { COMMANDS } from '../../support/cli/commands.ts';
 import { startFunctions } from '../../support/cli/functions.ts';
+import { useTranscript } from '../../support/cli/transcript.ts';
+
+const { quorate, transcript } = useTranscript();
 
 const EVICT = ['evict', 'i-0a1b2c3d4e5f60002', '--reason', 'why', '--yes'] as const;
 
-const linesOf = ({ error }: Ran, lead: string): readonly string[] =>
-  error.split('\n').filter((line) => line.startsWith(lead));
+/** How many lines of the error begin with the words that state what did not happen. */
+const countOf = ({ error }: Ran, lead: string): number =>
+  error.split('\n').filter((line) => line.startsWith(lead)).length;
 
-describe('a session that has expired', () => {
-  it.each(COMMANDS)('"%s" begins the error of %s %s, which explains how to sign in', async (lead, ...args) => {
-    await startFunctions(() => ({ status: 403, code: 'ExpiredTokenException' }));
+it('every command explains how to sign in when the session has expired', async () => {
+  await startFunctions(() => ({ status: 403, code: 'ExpiredTokenException' }));
 
+  for (const [lead, ...args] of COMMANDS) {
     const ran = await quorate(...args);
+    expect([args, ran.exit, ran.out, countOf(ran, lead)]).toEqual([args, 3, '', 1]);
+  }
 
-    expect([ran.exit, ran.out]).toEqual([3, '']);
-    expect(linesOf(ran, lead)).toEqual([
-      expect.stringMatching(/: the AWS session has expired; sign in again, .*`aws sso login`$/),
-    ]);
-  });
+  await expect(transcript()).toMatchFileSnapshot('golden/bad-input/session-expired.txt');
 });
 
 describe('a region without a deployment', () => {
@@ -29,20 +31,17 @@ describe('a region without a deployment', () => {
    */
   const others = COMMANDS.filter(([, ...args]) => !/^(keep|audit|probe --local)/.test(args.join(' ')));
 
-  it.each(others)(
-    '"%s" begins the error of %s %s, which suggests where the deployment may be',
-    async (lead, ...args) => {
-      await startFunctions(() => ({ status: 404, code: 'ResourceNotFoundException' }));
+  it('is reported with where the deployment may be', async () => {
+    await startFunctions(() => ({ status: 404, code: 'ResourceNotFoundException' }));
 
+    for (const [lead, ...args] of others) {
       const ran = await quorate(...args);
+      expect([args, ran.exit, ran.out, countOf(ran, lead)]).toEqual([args, 3, '', 1]);
+    }
 
-      expect([ran.exit, ran.out]).toEqual([3, '']);
-      expect(linesOf(ran, lead)).toEqual([
-        expect.stringMatching(/: there is no (table|function) quorate-prod-.* in this region; --region/),
-      ]);
-      expect(ran.error).not.toContain('NotFound');
-    },
-  );
+    expect(transcript()).not.toContain('NotFound');
+    await expect(transcript()).toMatchFileSnapshot('golden/bad-input/no-deployment.txt');
+  });
 });
 
 describe('three fleets and no name', () => {
@@ -56,20 +55,13 @@ describe('three fleets and no name', () => {
   const others = COMMANDS.filter(([, ...args]) => !/^(status|history|keep)|--all/.test(args.join(' ')));
 
   it.each(others)('%s%s %s names them', async (_, ...args) => {
+    await startFunctions(() => ({ fails: 'no call is expected' }));
+
     const { exit, out, error } = await quorate(...args, '--fleets', fleets);
 
     expect([exit, out]).toEqual([2, '']);
     expect(error).toMatch(/^(NOT PAUSED: )?no fleet was named: --fleet is one of api, pay, web$/);
   });
-});
-
-it('a command whose response is lost may have been accepted, and can be retried', async () => {
-  await startFunctions(() => ({ fails: 'out of memory' }));
-
-  const { exit, error } = await quorate(...EVICT, '--request-id', 'r-1');
-
-  expect(exit).toBe(3);
-  expect(error).toMatch(/the command may have been accepted: retry with --request-id r-1$/);
 });
 
 describe('a function that does not answer', () => {

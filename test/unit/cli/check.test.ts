@@ -1,35 +1,22 @@
+import { copyFileSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { newFile, quorate } from '../../support/cli/cli.ts';
+import { newFile } from '../../support/cli/cli.ts';
+import { useTranscript } from '../../support/cli/transcript.ts';
 import { LISTENER } from '../../support/package/fleets.ts';
+
+const { quorate, transcript } = useTranscript();
+
+const EXAMPLE = resolve('fleets.example.yml');
 
 describe('quorate check', () => {
   it('summarizes a valid file', async () => {
-    const { exit, out } = await quorate('check', 'fleets.example.yml');
+    copyFileSync(EXAMPLE, 'fleets.yml');
+
+    const { exit } = await quorate('check');
 
     expect(exit).toBe(0);
-    expect(out).toBe(
-      [
-        'fleets.example.yml is fine: 1 fleet',
-        '',
-        'api  shadow: decides and notifies, takes no action',
-        '  group        api-servers, tag quorate:fleet=api',
-        '  networks     10.77.0.0/16',
-        '  member       port 5701, api-server.service, Hazelcast 5.x',
-        '  canary       map quorate-canary, as a client of cluster api',
-        '  application  port 8080, /health',
-        '  tolerances   silence 10s, wrong answers 5s',
-        '  remedies     deregister after 3s, kill, restart, and replace if that fails',
-        '  grace        5m for startup, until five boots have been measured',
-        '  lost         rebuilt in place, on your command (failover: tell)',
-        '  sessions     not carried: there is no standby',
-        '  vault        none',
-        '  webhook      none',
-        '  at most      1 per member slot in 10m, 3 in 1h',
-        '',
-        'deploy  stage prod, eu-central-1',
-        '  network      missing: set subnets and securityGroup before you deploy',
-      ].join('\n'),
-    );
+    await expect(transcript()).toMatchFileSnapshot('golden/check/example.txt');
   });
 
   it.each([
@@ -87,16 +74,9 @@ describe('quorate check', () => {
     policy: { startupGrace: 12m }
 `);
 
-    const { out } = await quorate('check', file);
+    await quorate('check', file);
 
-    expect(out.split('\n')).toEqual(
-      expect.arrayContaining([
-        '  grace        12m for startup, until five boots have been measured',
-        '  sessions     carried: sessions, carts',
-        '  vault        b-1, every 5m, used until 1h old',
-        '  webhook      https://hooks.example.com/quorate, with the secret quorate/webhook',
-      ]),
-    );
+    await expect(transcript()).toMatchFileSnapshot('golden/check/standby.txt');
   });
 
   it.each(['fleetKillsMax', 'seatKillsMax'])('explains that %s: 0 means never', async (name) => {
@@ -113,18 +93,15 @@ describe('quorate check', () => {
   it('reports every problem and refuses', async () => {
     const file = newFile('fleets:\n  api: { grop: x, mode: acts }\n');
 
-    const { exit, out, error } = await quorate('check', file);
+    const { exit, out } = await quorate('check', file);
 
     expect(exit).toBe(1);
     expect(out).toBe('');
-    expect(error).toContain(`${file}:2: fleets.api.grop: unknown field`);
-    expect(error).toContain('(did you mean group?)');
-    expect(error).toContain(`${file}:2: fleets.api.mode: found "acts"; allowed: shadow, act`);
-    expect(error.split('\n').at(-1)).toBe('5 problems');
+    await expect(transcript()).toMatchFileSnapshot('golden/check/problems.txt');
   });
 
   it('answers in JSON, problems included', async () => {
-    const sound = await quorate('check', 'fleets.example.yml', '--json');
+    const sound = await quorate('check', EXAMPLE, '--json');
     const wrong = await quorate('check', newFile('fleets: {}'), '--json');
 
     expect([sound.exit, JSON.parse(sound.out)]).toMatchObject([

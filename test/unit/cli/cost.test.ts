@@ -1,6 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { newFile, quorate } from '../../support/cli/cli.ts';
+import { newFile } from '../../support/cli/cli.ts';
+import { useTranscript } from '../../support/cli/transcript.ts';
+
+const { quorate, heading, transcript } = useTranscript();
 
 const FLEETS = newFile(`
 fleets:
@@ -49,62 +52,16 @@ const ask = async (...more: readonly string[]) =>
 
 describe('quorate check --cost', () => {
   it('shows every product, its factors and the sum', async () => {
-    const { exit, out } = await ask('--region', 'us-east-1');
+    const { exit } = await ask('--region', 'us-east-1');
 
     expect(exit).toBe(0);
-    expect(out).toBe(
-      [
-        'US dollars a month in us-east-1, 3 nodes a fleet, list prices of 2026-11, no free tier',
-        '',
-        'tiny  watchful',
-        '  schedule                   0.04  = 43,800 x $1 a million',
-        '  controller, invocations    0.01  = 43,800 x $0.2 a million',
-        '  controller, GB-seconds     4.47  = 43,800 x 61.3 s x 0.125 GB x $0.0000133334',
-        '  prober 1, invocations      0.11  = 525,600 x $0.2 a million',
-        '  prober 1, GB-seconds       0.45  = 525,600 x 0.064 s x 1 GB x $0.0000133334',
-        '  state, writes              0.77  = 43,800 minutes x 14 x 2 of 1 KB x $0.625 a million',
-        '  state, reads               0.08  = 43,800 minutes x 15.3 x 1 of 4 KB x $0.125 a million',
-        '  metrics                    1.50  = 5 x $0.3',
-        '  metrics, calls             0.48  = 43,800 minutes x 1.1 x $0.01 a thousand',
-        '  alarms                     0.20  = 2 x $0.1',
-        '  log                        0.11  = 525,600 lines x 468 bytes x $0.5 a GB',
-        '  load balancer metrics      1.75  = 43,800 minutes x 4 x $0.01 a thousand',
-        '  recordings, writes         0.22  = 43,800 minutes x 1 x $0.005 a thousand',
-        '  recordings, storage        0.03  = 129,600 minutes x 9,912 bytes x $0.023 a GB',
-        '  together                  10.23',
-        '',
-        'slow  frugal',
-        '  schedule                   0.04  = 43,800 x $1 a million',
-        '  controller, invocations    0.01  = 43,800 x $0.2 a million',
-        '  controller, GB-seconds     0.13  = 43,800 x 1.8 s x 0.125 GB x $0.0000133334',
-        '  prober 1, invocations      0.01  = 43,800 x $0.2 a million',
-        '  prober 1, GB-seconds       0.07  = 43,800 x 0.128 s x 1 GB x $0.0000133334',
-        '  state, writes              0.16  = 43,800 minutes x 3 x 2 of 1 KB x $0.625 a million',
-        '  state, reads               0.01  = 43,800 minutes x 2 x 1 of 4 KB x $0.125 a million',
-        '  metrics                    0.30  = 1 x $0.3',
-        '  metrics, calls             0.09  = 43,800 minutes x 0.2 x $0.01 a thousand',
-        '  alarms                     0.10  = 1 x $0.1',
-        '  log                        0.01  = 43,800 lines x 468 bytes x $0.5 a GB',
-        '  together                   0.94',
-        '',
-        'once  whatever the number of fleets',
-        '  dashboard                  0.00  = 0 x $3',
-        '  alarms of the deployment   0.10  = 1 x $0.1',
-        '  together                   0.10',
-        '',
-        'in all                      11.27',
-        '',
-        'Not included: a watchful fleet causes about a million CloudTrail management events a month. The first trail is free; GuardDuty and further trails charge for them.',
-      ].join('\n'),
-    );
+    await expect(transcript()).toMatchFileSnapshot('golden/check/cost.txt');
   });
 
   it('grows with the fleet: twenty members need a 4 KB row and longer probes', async () => {
-    const { out } = await ask('--nodes', '20');
+    await ask('--nodes', '20');
 
-    expect(out).toContain('43,800 minutes x 14 x 4 of 1 KB x $0.7625 a million');
-    expect(out).toContain('525,600 x 0.259 s x 1 GB');
-    expect(out).toContain('525,600 lines x 1,080 bytes');
+    await expect(transcript()).toMatchFileSnapshot('golden/check/cost-of-20-members.txt');
   });
 
   it("prices the load balancer's metrics as configured in the fleets file", async () => {
@@ -135,15 +92,18 @@ describe('quorate check --cost', () => {
   });
 
   it('refuses a template that was packaged for other fleets, and an invalid one', async () => {
-    const stranger = template({ One: alarm('Fleet', 'tiny') });
-    const other = await quorate('check', FLEETS, '--cost', '--template', stranger);
-    const none = await quorate('check', FLEETS, '--cost', '--template', 'none.json');
-    const garbage = await quorate('check', FLEETS, '--cost', '--template', newFile('{'));
+    const templates = {
+      'packaged for other fleets': template({ One: alarm('Fleet', 'tiny') }),
+      missing: 'none.json',
+      invalid: newFile('{'),
+    };
 
-    expect([other.exit, none.exit, garbage.exit]).toEqual([1, 1, 1]);
-    expect(other.error).toContain('was packaged without slow; run npx --no-install quorate package');
-    expect(none.error).toContain('none.json: no such package yet: run npx --no-install quorate package');
-    expect(garbage.error).toContain('is not a packaged template');
+    for (const [name, file] of Object.entries(templates)) {
+      heading(`the template is ${name}`);
+      expect((await quorate('check', FLEETS, '--cost', '--template', file)).exit).toBe(1);
+    }
+
+    await expect(transcript()).toMatchFileSnapshot('golden/check/cost-wrong-template.txt');
   });
 
   it('reports in JSON which file is wrong', async () => {

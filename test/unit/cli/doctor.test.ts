@@ -3,8 +3,11 @@ import { expect, it } from 'vitest';
 import { readFleetsFile } from '../../../src/config/read-fleets.ts';
 import { configurationOf } from '../../../src/doctor/drift.ts';
 import { type Check, capabilityOf, failed, notChecked, passed, verdictOf } from '../../../src/doctor/report.ts';
-import { FLEETS, NOW_MS, newFile, quorate, TWO_FLEETS } from '../../support/cli/cli.ts';
+import { FLEETS, NOW_MS, newFile, TWO_FLEETS } from '../../support/cli/cli.ts';
 import { type Answer, startFunctions } from '../../support/cli/functions.ts';
+import { useTranscript } from '../../support/cli/transcript.ts';
+
+const { quorate, transcript } = useTranscript();
 
 const DEPLOYED = configurationOf(readFleetsFile(FLEETS)[0]!, {}, ['api']);
 
@@ -24,19 +27,11 @@ const UNTAGGED = failed('instance-tags', 'no tag', { fix: 'tag it', commands: [C
 
 it('prints a line for each capability, and each command in one piece', async () => {
   const asked = await startFunctions(() => replyWith([HOSTS, UNTAGGED]));
-  const { exit, out } = await quorate('doctor');
+  const { exit } = await quorate('doctor');
 
   expect(asked).toEqual([{ functionName: 'quorate-prod-doctor', event: { fleet: 'api', trigger: 'person' } }]);
   expect(exit).toBe(1);
-  expect(out.split('\n')).toEqual([
-    'api  doctor, mode act',
-    'detect         OK           2 probers reach 3 members',
-    'evict          FAILED       no tag',
-    '               fix          tag it',
-    `  ${COMMAND}`,
-    '               passed       3 hosts can kill and fence',
-    'fleets file    OK           the deployment matches it',
-  ]);
+  await expect(transcript()).toMatchFileSnapshot('golden/doctor/failed-check.txt');
 });
 
 it.each([

@@ -1,7 +1,10 @@
 import { beforeAll, describe, expect, it, vi } from 'vitest';
 import type { Affected, Incident } from '../../../src/core/model/stored/history.ts';
 import { createFileStore } from '../../../src/system/file-store.ts';
-import { NOW_MS, quorate, save, TWO_FLEETS, watched } from '../../support/cli/cli.ts';
+import { NOW_MS, save, TWO_FLEETS, watched } from '../../support/cli/cli.ts';
+import { useTranscript } from '../../support/cli/transcript.ts';
+
+const { quorate, heading, transcript } = useTranscript();
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
@@ -65,32 +68,23 @@ describe('quorate history', () => {
       incident({ sinceMs: NOW_MS - 3 * DAY_MS, endedMs: NOW_MS - 3 * DAY_MS + 1 }),
     );
 
-    const { exit, out } = await quorate('history', '--store', store);
+    const { exit } = await quorate('history', '--store', store);
 
     expect(exit).toBe(0);
-    expect(out.split('\n')).toEqual([
-      'api  2 incidents since 2026-11-22 12:00:00 UTC, requests affected for 14s',
-      '',
-      '2026-11-22 22:00:00  lasted 1m 40s, requests affected for 14s',
-      '                     i-0a1b2c3d4e5f60002 Zombie, does not answer, but is still a',
-      '                     cluster member: evicted by Quorate after 11s',
-      '',
-      '2026-11-23 10:00:00  lasted 1h 00m, no request impact',
-      '                     i-0a1b2c3d4e5f60001 Healthy, responds and is a cluster',
-      '                     member: evicted after 11s, asked for by ana@desk: new',
-      '                     kernel',
-    ]);
+    await expect(transcript()).toMatchFileSnapshot('golden/history/incidents.txt');
   });
 
   it('shows since when there has been no incident, or that this is unknown', async () => {
     const store = await watched();
     const left = await watched({}, { lastTickMs: NOW_MS - HOUR_MS });
 
-    const quiet = await quorate('history', '--since', '7d', '--store', store);
-    const unwatched = await quorate('history', '--store', left);
+    heading('a watched fleet');
+    const { exit } = await quorate('history', '--since', '7d', '--store', store);
+    heading('a fleet whose last tick was an hour ago');
+    await quorate('history', '--store', left);
 
-    expect([quiet.exit, quiet.out]).toEqual([0, 'api  nothing happened since 2026-11-16 12:00:00 UTC']);
-    expect(unwatched.out).toContain('not watched for 1h 00m: incidents in that time are unknown');
+    expect(exit).toBe(0);
+    await expect(transcript()).toMatchFileSnapshot('golden/history/no-incident.txt');
   });
 
   it('includes the ongoing incident as of the last tick', async () => {
@@ -100,11 +94,9 @@ describe('quorate history', () => {
     const store = await watched({ incident: now });
     await noted(store, 'api', incident({ ...open, feltMs: 11_000, members: [] }));
 
-    const { out } = await quorate('history', '--store', store);
+    await quorate('history', '--store', store);
 
-    expect(out).toContain('ongoing, 1m 00s so far, requests affected for 1m 00s');
-    expect(out).toContain('still unhealthy');
-    expect(out).toContain('1 incident since');
+    await expect(transcript()).toMatchFileSnapshot('golden/history/ongoing.txt');
   });
 
   it('answers in JSON, of all fleets where none is named', async () => {
@@ -127,15 +119,12 @@ describe('quorate history', () => {
     });
   });
 
-  it.each([
-    ['soon', 2, '--since is 12h, 7d or a time'],
-    ['2027-01-01', 2, '--since is 12h, 7d or a time'],
-    ['91d', 2, '--since goes back 90 days at most'],
-  ])('refuses --since %s in one sentence', async (since, code, words) => {
-    const { exit, error } = await quorate('history', '--since', since, '--store', await watched());
+  it('refuses a --since that is no time, in the future, or too far back', async () => {
+    for (const since of ['soon', '2027-01-01', '91d']) {
+      expect((await quorate('history', '--since', since, '--store', await watched())).exit).toBe(2);
+    }
 
-    expect([exit, error.split('\n').length]).toEqual([code, 1]);
-    expect(error).toContain(words);
+    await expect(transcript()).toMatchFileSnapshot('golden/history/wrong-usage.txt');
   });
 
   it('does not take a fleet that was never watched for a quiet one', async () => {
@@ -169,16 +158,10 @@ describe('the score of shadow mode', () => {
     const store = await watched({ summary: summary('shadow') });
     await noted(store, 'api', ...incidents);
 
-    const { out } = await quorate('status', '--store', store);
-    const json = await quorate('status', '--store', store, '--json');
+    await quorate('status', '--store', store);
+    await expect(transcript()).toMatchFileSnapshot('golden/status/shadow-score.txt');
 
-    expect(out).toContain(
-      [
-        'shadow     in 30 days it would have evicted 5 members: 1 recovered unaided',
-        '           within 10 min, 2 stayed unhealthy, 1 replaced by others, 1 unhealthy',
-        '           now',
-      ].join('\n'),
-    );
+    const json = await quorate('status', '--store', store, '--json');
     expect(JSON.parse(json.out)).toMatchObject({
       shadow: { recovered: 1, stayedSick: 2, replaced: 1, sickNow: 1 },
     });

@@ -1,14 +1,16 @@
 /** The user's repository, as `quorate init` generates it. */
 
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { join, resolve, sep } from 'node:path';
 import { describe, expect, inject, it } from 'vitest';
 import { targetGroupSettingsOf } from '../../../src/aws/inventory/target-group-settings.ts';
 import { run } from '../../../src/cli/program.ts';
 import { healthCheckOf, proposeHealth } from '../../../src/cli/setup/init/endpoints.ts';
 import { discoveryScript, parseHostReport } from '../../../src/cli/setup/init/host.ts';
 import { readFleetsFile } from '../../../src/config/read-fleets.ts';
+import { HOME } from '../../../src/deploy/home.ts';
 import { NOW_MS } from '../../support/cli/cli.ts';
+import { useTranscript } from '../../support/cli/transcript.ts';
 import { LISTENER } from '../../support/package/fleets.ts';
 
 const newFolder = (): string => mkdtempSync(join(inject('scratch'), 'init-'));
@@ -48,10 +50,9 @@ describe('quorate init', () => {
   it('writes a fleet in shadow mode, the package file, and the git ignore file', async () => {
     const folder = newFolder();
 
-    const { exit, out } = await init(folder);
+    const { exit } = await init(folder);
 
     expect(exit).toBe(0);
-    expect(out).toContain('fleets.yml is fine: 1 fleet');
     expect(readFleetsFile(join(folder, 'fleets.yml'))).toMatchObject([
       { name: 'api', policy: { mode: 'shadow', failover: 'tell', restart: true } },
     ]);
@@ -149,6 +150,17 @@ describe('quorate init', () => {
     expect(readFileSync(join(folder, '.gitignore'), 'utf8')).toBe(
       'dist/\n.quorate/\nnode_modules/\n.quorate-recordings/\n',
     );
+  });
+});
+
+describe('the dialogue of init', () => {
+  const { quorateAsked, transcript } = useTranscript();
+
+  it('proposes an answer to each question, and ends with the next steps', async () => {
+    await quorateAsked('', 'init', 'ours', '--no-aws');
+
+    const text = transcript().replaceAll(HOME, 'CHECKOUT').replaceAll(sep, '/');
+    await expect(text).toMatchFileSnapshot('golden/init/defaults.txt');
   });
 });
 

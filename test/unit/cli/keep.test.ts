@@ -1,9 +1,11 @@
 /** `quorate keep` against a mock EC2 endpoint. */
-import { hostname, userInfo } from 'node:os';
 import { describe, expect, it } from 'vitest';
 import { useWire } from '../../support/aws/use-wire.ts';
 import { ec2Error, ec2Xml, type WireAnswer } from '../../support/aws/wire-server.ts';
-import { NOW_MS, quorate } from '../../support/cli/cli.ts';
+import { NOW_MS } from '../../support/cli/cli.ts';
+import { OPERATOR, useTranscript } from '../../support/cli/transcript.ts';
+
+const { quorate, heading, transcript } = useTranscript();
 
 const ID = 'i-0a1b2c3d4e5f60002';
 
@@ -21,8 +23,6 @@ const { inputsOf, answer } = useWire(() => ({
   DeleteTags: ec2Xml('DeleteTags', '<return>true</return>'),
 }));
 
-const BY = `${userInfo().username}@${hostname()}`;
-
 describe('quorate keep', () => {
   it('tags the instance with the expiry, owner and reason', async () => {
     const { exit, out } = await quorate('keep', ID, '--for', '30m', '--reason', 'heap dump');
@@ -34,7 +34,7 @@ describe('quorate keep', () => {
         'Tag.1.Key': 'quorate:keep-until',
         'Tag.1.Value': new Date(NOW_MS + 1_800_000).toISOString(),
         'Tag.2.Key': 'quorate:keep-reason',
-        'Tag.2.Value': `${BY}: heap dump`,
+        'Tag.2.Value': `${OPERATOR}: heap dump`,
       }),
     ]);
   });
@@ -63,45 +63,46 @@ describe('quorate keep', () => {
     expect(JSON.parse(kept.out)).toEqual({
       fleet: 'api',
       instanceId: ID,
-      kept: { untilMs, until: new Date(untilMs).toISOString(), reason: `${BY}: heap dump` },
+      kept: { untilMs, until: new Date(untilMs).toISOString(), reason: `${OPERATOR}: heap dump` },
     });
     expect(JSON.parse(ended.out)).toEqual({ fleet: 'api', instanceId: ID, kept: null });
   });
 });
 
 describe('a failed keep command', () => {
-  it.each([
-    [[ID], 2, '--reason is required: it tells your team why an unhealthy member is left alone'],
-    [[ID, '--reason', ' '], 2, /^--reason is required/],
-    [[ID, '--reason', 'x', '--for', 'soon'], 2, '--for is a duration such as 30m or 2h, not soon'],
-    [[ID, '--reason', 'x', '--for', '169h'], 2, /^--for is at most 168h, not 169h/],
-    [['api-1', '--reason', 'x'], 2, /^it takes an instance id such as .*, not "api-1"$/],
-    [[ID, '--resaon', 'x'], 2, "unknown option '--resaon'"],
-  ])('reports the failure first: %j', async (args, code, words) => {
-    const { exit, error } = await quorate('keep', ...args);
+  it('reports the failure before the mistake in its arguments', async () => {
+    const mistakes = [
+      [ID],
+      [ID, '--reason', ' '],
+      [ID, '--reason', 'x', '--for', 'soon'],
+      [ID, '--reason', 'x', '--for', '169h'],
+      ['api-1', '--reason', 'x'],
+      [ID, '--resaon', 'x'],
+    ];
 
-    const [first = ''] = error.split('\n');
-    expect(exit).toBe(code);
-    expect(first).toMatch(/^NOT KEPT: /);
-    expect(first.slice('NOT KEPT: '.length)).toMatch(words);
+    for (const args of mistakes) expect((await quorate('keep', ...args)).exit).toBe(2);
+
     expect(inputsOf('CreateTags')).toEqual([]);
+    await expect(transcript()).toMatchFileSnapshot('golden/keep/wrong-usage.txt');
   });
 
-  it.each([
-    [ec2Xml('DescribeInstances', '<reservationSet/>'), 1, 'is not an instance in this account'],
-    [instance({ 'quorate:fleet': 'web' }), 1, 'belongs to fleet web, not api'],
-    [instance({}), 1, 'belongs to no fleet (no tag quorate:fleet): Quorate never touches it'],
-    [instance({ 'quorate:fleet': 'api' }, 'terminated'), 1, 'is terminated'],
-    [ec2Error('UnauthorizedOperation', 'no', 403), 3, 'AWS denied ec2:DescribeInstances'],
-  ])('reports the reason, case %#', async (found, code, words) => {
-    answer({ DescribeInstances: found });
+  it('reports why the instance cannot be kept', async () => {
+    const cases = [
+      ['does not exist', ec2Xml('DescribeInstances', '<reservationSet/>'), 1],
+      ['is in another fleet', instance({ 'quorate:fleet': 'web' }), 1],
+      ['has no tag', instance({}), 1],
+      ['is terminated', instance({ 'quorate:fleet': 'api' }, 'terminated'), 1],
+      ['may not be read', ec2Error('UnauthorizedOperation', 'no', 403), 3],
+    ] as const;
 
-    const { exit, error } = await quorate('keep', ID, '--reason', 'x', '--fleet', 'api');
+    for (const [name, found, code] of cases) {
+      answer({ DescribeInstances: found });
+      heading(`the instance ${name}`);
+      expect((await quorate('keep', ID, '--reason', 'x', '--fleet', 'api')).exit).toBe(code);
+    }
 
-    expect(exit).toBe(code);
-    expect(error).toMatch(/^NOT KEPT: [^\n]+$/);
-    expect(error).toContain(words);
     expect(inputsOf('CreateTags')).toEqual([]);
+    await expect(transcript()).toMatchFileSnapshot('golden/keep/refused.txt');
   });
 
   it('may leave the instance protected', async () => {
@@ -110,9 +111,9 @@ describe('a failed keep command', () => {
       DeleteTags: ec2Error('UnauthorizedOperation', 'no', 403),
     });
 
-    const { exit, error } = await quorate('keep', ID, '--end');
+    const { exit } = await quorate('keep', ID, '--end');
 
     expect(exit).toBe(3);
-    expect(error).toMatch(/^STILL KEPT: AWS denied ec2:DeleteTags/);
+    await expect(transcript()).toMatchFileSnapshot('golden/keep/still-kept.txt');
   });
 });

@@ -1,6 +1,8 @@
 import { expect, it } from 'vitest';
-import { FLEETS, quorate } from '../../support/cli/cli.ts';
 import { startFunctions } from '../../support/cli/functions.ts';
+import { useTranscript } from '../../support/cli/transcript.ts';
+
+const { quorate, transcript } = useTranscript();
 
 const DONE = {
   ok: true,
@@ -12,11 +14,10 @@ const DONE = {
 it('requests a test message from the deployed function, which sends the real ones', async () => {
   const asked = await startFunctions(() => ({ returns: DONE }));
 
-  const { exit, out } = await quorate('notify', '--test');
+  const { exit } = await quorate('notify', '--test');
 
   expect(exit).toBe(0);
-  expect(out.split('\n')[0]).toBe('done: a test message is on its way.');
-  expect(out).toContain('Nothing came? docs/troubleshooting.md');
+  await expect(transcript()).toMatchFileSnapshot('golden/notify/test.txt');
   expect(asked).toMatchObject([{ functionName: 'quorate-prod-command', event: { kind: 'notify', fleet: 'api' } }]);
 });
 
@@ -24,12 +25,14 @@ it('reports when nobody was notified, also in JSON', async () => {
   const refused = { ok: false, why: 'unknown', message: 'nobody was told: access denied' };
   await startFunctions(() => ({ returns: refused }));
 
-  const { exit, out } = await quorate('notify', '--test', '--json', '--fleets', FLEETS);
+  const { exit, out } = await quorate('notify', '--test', '--json');
 
   expect([exit, JSON.parse(out)]).toEqual([3, refused]);
 });
 
 it('notifies nobody without --test, and reports that', async () => {
+  await startFunctions(() => ({ returns: DONE }));
+
   const { exit, error } = await quorate('notify');
 
   expect([exit, error]).toEqual([

@@ -1,19 +1,12 @@
-import { hostname, userInfo } from 'node:os';
 import { DatabaseSync } from 'node:sqlite';
 import { describe, expect, it } from 'vitest';
 import type { Pause } from '../../../src/core/model/observed/commands.ts';
 import { createFileStore } from '../../../src/system/file-store.ts';
-import {
-  NOW_MS,
-  newFile,
-  quorate,
-  quorateAsked,
-  quorateInCi,
-  save,
-  TWO_FLEETS,
-  watched,
-} from '../../support/cli/cli.ts';
+import { NOW_MS, newFile, quorateInCi, save, TWO_FLEETS, watched } from '../../support/cli/cli.ts';
 import { startFunctions } from '../../support/cli/functions.ts';
+import { OPERATOR, useTranscript } from '../../support/cli/transcript.ts';
+
+const { quorate, quorateAsked, heading, transcript } = useTranscript();
 
 const pauseIn = async (store: string): Promise<Pause | null> => {
   const file = createFileStore(store.slice('file:'.length));
@@ -51,7 +44,7 @@ describe('quorate pause', () => {
     expect(exit).toBe(0);
     expect(out).toBe('fleet api is paused for 2h: Quorate only monitors and notifies');
     expect(await pauseIn(store)).toEqual({
-      by: `${userInfo().username}@${hostname()}`,
+      by: OPERATOR,
       reason: 'deploy',
       atMs: NOW_MS,
       untilMs: NOW_MS + 7_200_000,
@@ -61,13 +54,11 @@ describe('quorate pause', () => {
   it('lasts until it is lifted by default, and status shows it', async () => {
     const store = await watched();
 
-    const paused = await quorate('pause', '--store', store);
-    const { exit, out } = await quorate('status', '--store', store);
+    await quorate('pause', '--store', store);
+    const { exit } = await quorate('status', '--store', store);
 
-    expect(paused.out).toContain('is paused until resumed');
     expect(exit).toBe(0);
-    expect(out).toContain('pause      until resumed, by ');
-    expect(out).toContain('           no reason given');
+    await expect(transcript()).toMatchFileSnapshot('golden/pause/until-resumed.txt');
   });
 
   it('refuses a fleet that is not watched: a misspelt name would pause nothing', async () => {
@@ -105,8 +96,9 @@ describe('quorate resume', () => {
     const plain = await quorate('resume', '--store', store);
     const json = await quorate('resume', '--store', store, '--json');
 
-    expect(plain).toMatchObject({ exit: 0, out: expect.stringContaining('was not paused') });
+    expect(plain.exit).toBe(0);
     expect(JSON.parse(json.out)).toEqual({ fleet: 'api', pause: null });
+    await expect(transcript()).toMatchFileSnapshot('golden/pause/nothing-to-resume.txt');
   });
 });
 
@@ -114,13 +106,10 @@ describe('two pauses at once', () => {
   it('last until the later one ends: a ten-minute pause does not shorten an indefinite one', async () => {
     const store = await pausedByAna();
 
-    const { exit, out } = await quorate('pause', '--for', '10m', '--store', store);
+    const { exit } = await quorate('pause', '--for', '10m', '--store', store);
 
     expect(exit).toBe(0);
-    expect(out.split('\n')).toEqual([
-      'fleet api is paused for 10m: Quorate only monitors and notifies',
-      'it is also paused by ana@desk until resumed: replacing the database',
-    ]);
+    await expect(transcript()).toMatchFileSnapshot('golden/pause/two-operators.txt');
     // The first pause must stay in the top-level fields, because older versions read only those fields.
     expect(await pauseIn(store)).toMatchObject(ANA);
   });
@@ -131,11 +120,10 @@ describe('two pauses at once', () => {
       await quorate('pause', '--reason', 'deploy', ...how, '--store', store);
     await again('--for', '2h');
 
-    const shorter = await again('--for', '10m');
-    const longer = await again();
+    await again('--for', '10m');
+    await again();
 
-    expect(shorter.out).toBe('fleet api stays paused for 2h 00m more, as you asked before: no pause is\nshortened');
-    expect(longer.out).toContain('is paused until resumed');
+    await expect(transcript()).toMatchFileSnapshot('golden/pause/merged.txt');
     expect(await pauseIn(store)).toMatchObject({ untilMs: null });
     expect(await pauseIn(store)).not.toHaveProperty('others');
   });
@@ -145,10 +133,10 @@ describe('two pauses at once', () => {
     await quorate('pause', '--store', store);
     await quorate('pause', '--for', '10m', '--store', store);
 
-    const { exit, error } = await quorate('resume', '--store', store);
+    const { exit } = await quorate('resume', '--store', store);
 
     expect(exit).toBe(1);
-    expect(error).toContain('fleet api stays paused: --yes lifts every pause');
+    await expect(transcript()).toMatchFileSnapshot('golden/pause/two-scripts.txt');
     expect(await pauseIn(store)).toMatchObject({ untilMs: null, others: [{}] });
   });
 
@@ -159,7 +147,7 @@ describe('two pauses at once', () => {
     for (const reason of reasons) ran.push(await quorate('pause', '--store', store, '--reason', reason));
 
     expect(ran.map(({ exit }) => exit)).toEqual([0, 0, 0, 0, 0, 0, 0, 0, 1]);
-    expect(ran.at(-1)?.error).toMatch(/^NOT PAUSED: resume one first/);
+    expect(ran.at(-1)?.error).toBe('NOT PAUSED: resume one first: fleet api has the maximum number of pauses');
   });
 });
 
@@ -171,13 +159,9 @@ describe('a resume while another operator has paused', () => {
     const left = await pauseIn(store);
     const yes = await quorateAsked('api', 'resume', '--store', store);
 
-    expect(no.exit).toBe(1);
-    expect(no.error.split('\n')).toEqual([
-      'fleet api is paused by ana@desk until resumed: replacing the database',
-      'refused: not confirmed: fleet api stays paused',
-    ]);
+    expect([no.exit, yes.exit]).toEqual([1, 0]);
+    await expect(transcript()).toMatchFileSnapshot('golden/pause/resume-asks.txt');
     expect(left).toEqual(ANA);
-    expect([yes.exit, yes.out]).toEqual([0, 'fleet api resumed: Quorate acts as its mode says']);
     expect(await pauseIn(store)).toBeNull();
   });
 
@@ -205,11 +189,7 @@ describe('a resume while another operator has paused', () => {
     const one = await quorate('resume', '--store', store, '--reason', 'nightly backup');
 
     expect([any.exit, one.exit]).toEqual([1, 0]);
-    expect(any.error.split('\n')).toEqual([
-      ...reasons.toReversed().map((reason) => expect.stringMatching(`^fleet api is paused by .*${reason}$`)),
-      expect.stringMatching(/^refused: fleet api stays paused: --yes lifts every pause/),
-    ]);
-    expect(one.out).toMatch(/^fleet api stays paused by .*: replacing the database$/);
+    await expect(transcript()).toMatchFileSnapshot('golden/pause/resume-by-reason.txt');
     expect(await pauseIn(store)).toMatchObject({ reason: 'replacing the database' });
   });
 
@@ -240,55 +220,52 @@ describe('a fleets file with a mistake', () => {
   it('leaves the fleet ambiguous, and the error begins with the workaround', async () => {
     const store = await watched();
 
-    const { exit, error } = await quorate('pause', '--store', store, '--fleets', BROKEN);
+    const { exit } = await quorate('pause', '--store', store, '--fleets', BROKEN);
 
     expect(exit).toBe(2);
-    expect(error).toMatch(/^NOT PAUSED: to pause without a fleets file, pass --stage/);
+    await expect(transcript()).toMatchFileSnapshot('golden/pause/invalid-fleets-file.txt');
   });
 });
 
 describe('a pause that failed', () => {
-  it.each([
-    [['--for', 'soon'], 2, 'NOT PAUSED: --for is a duration such as 30m or 2h, not soon'],
-    [['--resaon', 'x'], 2, "NOT PAUSED: unknown option '--resaon'"],
-    [['--all', '--fleet', 'api'], 2, 'NOT PAUSED: use --fleet or --all, not both'],
-  ])('reports the failure first: %j', async (args, code, words) => {
+  it('reports the failure before the mistake in its options', async () => {
     const store = await watched();
 
-    const { exit, error } = await quorate('pause', ...args, '--store', store);
+    for (const args of [
+      ['--for', 'soon'],
+      ['--resaon', 'x'],
+      ['--all', '--fleet', 'api'],
+    ]) {
+      expect((await quorate('pause', ...args, '--store', store)).exit).toBe(2);
+    }
 
-    expect(exit).toBe(code);
-    expect(error.startsWith(words)).toBe(true);
     expect(await pauseIn(store)).toBeNull();
+    await expect(transcript()).toMatchFileSnapshot('golden/pause/wrong-usage.txt');
   });
 
   it('explains what to do when the store does not exist', async () => {
     const store = `file:${newFile()}`;
 
-    const { exit, error } = await quorate('pause', '--store', store);
+    const { exit } = await quorate('pause', '--store', store);
 
     expect(exit).toBe(3);
-    expect(error).toMatch(
-      /^NOT PAUSED: there is no file .*\nWithout this command: docs\/runbook.md, "Pause with the AWS CLI"$/,
-    );
+    await expect(transcript()).toMatchFileSnapshot('golden/pause/no-store.txt');
   });
 
-  it.each([
-    ['first', 'api', 'web'],
-    ['last', 'web', 'api'],
-  ])('fails with --all and names the fleet, if the %s is not paused', async (_, broken, other) => {
-    const store = await watched();
-    await save(store, 'web', {});
-    const file = new DatabaseSync(store.slice('file:'.length));
-    file.exec(`CREATE TRIGGER broken BEFORE UPDATE ON fleets WHEN new.fleet = '${broken}'
-      BEGIN SELECT raise(ABORT, 'disk full'); END`);
-    file.close();
+  it('fails with --all and names the fleet, whether the first or the last is not paused', async () => {
+    for (const broken of ['api', 'web']) {
+      const store = await watched();
+      await save(store, 'web', {});
+      const file = new DatabaseSync(store.slice('file:'.length));
+      file.exec(`CREATE TRIGGER broken BEFORE UPDATE ON fleets WHEN new.fleet = '${broken}'
+        BEGIN SELECT raise(ABORT, 'disk full'); END`);
+      file.close();
 
-    const { exit, out, error } = await quorate('pause', '--all', '--store', store);
+      heading(`the row of ${broken} cannot be written`);
+      expect((await quorate('pause', '--all', '--store', store)).exit).toBe(3);
+    }
 
-    expect(exit).toBe(3);
-    expect(out).toMatch(new RegExp(`^fleet ${other} is paused`));
-    expect(error).toMatch(new RegExp(`^NOT PAUSED: fleet ${broken}: .*disk full\\nWithout`));
+    await expect(transcript()).toMatchFileSnapshot('golden/pause/all-but-one.txt');
   });
 });
 
@@ -313,19 +290,17 @@ describe('the deployed function', () => {
       returns: { ok: true, message: '', pause: { ...PAUSE, by: event['by'] }, lifted: [] },
     }));
 
-    const { exit, out } = await quorate('pause');
+    const { exit } = await quorate('pause');
 
-    expect([exit, out]).toEqual([
-      0,
-      expect.stringMatching(/^fleet api is paused \(account 123456789012, .*\)\suntil resumed/),
-    ]);
+    expect(exit).toBe(0);
+    await expect(transcript()).toMatchFileSnapshot('golden/pause/deployed.txt');
     expect(asked).toEqual([
       {
         functionName: 'quorate-prod-pause',
         event: {
           kind: 'pause',
           fleet: 'api',
-          by: `${userInfo().username}@${hostname()}`,
+          by: OPERATOR,
           reason: 'no reason given',
           untilMs: null,
           requestId: expect.any(String),
@@ -366,12 +341,10 @@ describe('in CI', () => {
     expect((await quorateInCi('resume', '--store', store)).exit).toBe(1);
   });
 
-  const ME = `${userInfo().username}@${hostname()}`;
-
   it.each([
-    ['without the mark, in CI', ME, quorateInCi],
-    ['with the mark in its name, in CI', `${ME} (CI)`, quorateInCi],
-    ['with the mark in its name, outside CI', `${ME} (CI)`, quorate],
+    ['without the mark, in CI', OPERATOR, quorateInCi],
+    ['with the mark in its name, in CI', `${OPERATOR} (CI)`, quorateInCi],
+    ['with the mark in its name, outside CI', `${OPERATOR} (CI)`, quorate],
   ])("resume lifts one's own pause that an earlier version stored %s", async (_, by, run) => {
     const store = await pausedByAna({ by });
 
@@ -384,7 +357,7 @@ describe('in CI', () => {
 
     await quorateInCi('pause', '--store', store);
 
-    expect(await pauseIn(store)).toMatchObject({ by: ME, isCi: true });
+    expect(await pauseIn(store)).toMatchObject({ by: OPERATOR, isCi: true });
     expect((await quorate('resume', '--store', store)).exit).toBe(0);
   });
 

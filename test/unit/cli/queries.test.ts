@@ -3,8 +3,9 @@ import { describe, expect, it } from 'vitest';
 import { explain } from '../../../src/views/explain.ts';
 import { planOf } from '../../../src/views/plan.ts';
 import { probeReport } from '../../../src/views/probe.ts';
-import { newFile, quorate, watched } from '../../support/cli/cli.ts';
+import { newFile, watched } from '../../support/cli/cli.ts';
 import { startFunctions } from '../../support/cli/functions.ts';
+import { useTranscript } from '../../support/cli/transcript.ts';
 import {
   HEALTHY_THREE,
   quorate as healthy,
@@ -16,6 +17,8 @@ import {
   withVictim,
 } from '../../support/core/observations.ts';
 import { evaluateScene } from '../../support/evaluation.ts';
+
+const { quorate, heading, transcript } = useTranscript();
 
 const hanging = withVictim(hung);
 const SICK = evaluateScene(hanging, {
@@ -29,20 +32,11 @@ describe('quorate plan', () => {
   it('invokes the deployed function, and shows the planned actions', async () => {
     const asked = await startFunctions(() => replyOf('plan', planOf(SICK)));
 
-    const { exit, out } = await quorate('plan');
+    const { exit } = await quorate('plan');
 
     expect(asked).toEqual([{ functionName: 'quorate-prod-query', event: { kind: 'plan', fleet: 'api' } }]);
     expect(exit).toBe(0);
-    expect(out).toBe(
-      [
-        'api  Quorate: 2 of 3 members healthy (quorum: 2)',
-        'would do   nothing: no step is due',
-        'next probe in 1s',
-        '',
-        'i-3  10.0.0.3  Healthy, suspected: silent for 4 s of 10 s',
-        'because    does not answer, but is still a cluster member',
-      ].join('\n'),
-    );
+    await expect(transcript()).toMatchFileSnapshot('golden/queries/plan-suspected.txt');
   });
 
   it('of a healthy fleet succeeds, also in JSON', async () => {
@@ -68,27 +62,13 @@ describe('quorate plan', () => {
     const reports = [planOf(evaluation), planOf(shadow)];
     await startFunctions(() => replyOf('plan', reports.shift()));
 
+    heading('in act mode, while no controller runs');
     const act = await quorate('plan');
+    heading('in shadow mode');
     const held = await quorate('plan');
 
-    expect(act.out).toContain(
-      [
-        'would do   deregister i-3 (10.0.0.3)',
-        '           kill i-3 (10.0.0.3)',
-        'because    evict: it does not answer, but is still a cluster member',
-        'before     a final check: if the member is healthy again, no action is taken',
-      ].join('\n'),
-    );
-    expect(act.out).toContain('note       the controller is not running now: due actions wait for the next');
-    expect(held.out).toContain(
-      [
-        'would do   nothing',
-        'blocked by operator control (I5): the fleet is in shadow mode',
-        'act mode   deregister i-3 (10.0.0.3)',
-        '           kill i-3 (10.0.0.3)',
-      ].join('\n'),
-    );
     expect([act.exit, held.exit]).toEqual([1, 1]);
+    await expect(transcript()).toMatchFileSnapshot('golden/queries/plan-due.txt');
   });
 });
 
@@ -106,41 +86,22 @@ describe('quorate explain', () => {
     ]);
     expect(exit).toBe(0);
     expect(columnsOf(out)).toBeLessThanOrEqual(80);
-    expect(out.split('\n').slice(1)).toEqual([
-      'i-3  10.0.0.3  Healthy, suspected: silent for 4 s of 10 s',
-      'next       in 6 s its tolerance is over; if it still fails then and a second',
-      '           source confirms it, it is evicted',
-      'because    does not answer, but is still a cluster member',
-      'means      responds and is a cluster member',
-      'seen by    probe-a: fails; tcp connects in 1 ms; health no answer in 1000 ms;',
-      '           view no answer in 1000 ms; canary off; application no answer in',
-      '           1000 ms',
-      expect.stringMatching(/^seen by {4}probe-b: fails/),
-      expect.any(String),
-      expect.any(String),
-      'tolerance  probe-a: silence for 4s, 6s left',
-      'tolerance  probe-b: silence for 4s, 6s left',
-      'lists      10.0.0.1, 10.0.0.2, 10.0.0.3',
-      'listed by  i-1, i-2',
-      'AWS        EC2 running, Auto Scaling InService, load balancer healthy, agent',
-      '           online',
-      'blocked by no safety rule',
-    ]);
+    await expect(transcript()).toMatchFileSnapshot('golden/queries/explain.txt');
   });
 });
 
 describe('quorate evict --dry-run', () => {
   it.each([
-    ['i-3', 0, 'would be accepted\nto run it  npx --no-install quorate evict i-3 --fleet api'],
-    ['i-1', 1, 'would be refused\nblocked by quorum protection (I3): eviction would break quorum'],
-  ])('shows the response that a command to evict %s would get', async (id, code, words) => {
+    ['i-3', 0],
+    ['i-1', 1],
+  ])('shows the response that a command to evict %s would get', async (id, code) => {
     const asked = await startFunctions(() => replyOf('explain', explain(SICK, id)));
 
-    const { exit, out } = await quorate('evict', id, '--dry-run');
+    const { exit } = await quorate('evict', id, '--dry-run');
 
     expect(asked.map(({ event }) => event['kind'])).toEqual(['explain']);
     expect(exit).toBe(code);
-    expect(out).toContain(`\ncommand    ${words}`);
+    await expect(transcript()).toMatchFileSnapshot(`golden/queries/evict-dry-run-${id}.txt`);
   });
 });
 
@@ -164,56 +125,42 @@ describe('quorate probe', () => {
     const { exit, out } = await quorate('probe');
 
     expect(exit).toBe(1);
-    expect(out).toContain('api  one round, 3 nodes\n\ni-1  10.0.0.1  works\n');
-    expect(out).toContain('\ni-3  10.0.0.3  fails\n');
+    await expect(transcript()).toMatchFileSnapshot('golden/queries/probe.txt');
     expect(columnsOf(out)).toBeLessThanOrEqual(80);
   });
 });
 
 describe('a failed query', () => {
   const cases = {
-    'the function is not there': [
-      { status: 404, code: 'ResourceNotFoundException' },
-      3,
-      /^cannot tell: there is no function quorate-prod-query in this region; /,
-    ],
-    'the person may not': [
-      { status: 403, code: 'AccessDeniedException' },
-      3,
-      /AWS denied lambda:InvokeFunction \(AccessDeniedException\)/,
-    ],
-    'the function broke': [{ fails: 'out of ideas' }, 3, /quorate-prod-query failed \(Unhandled\)/],
-    'the function is of another version': [
-      { returns: { ok: true, kind: 'plan', report: { hello: 1 } } },
-      3,
-      /unexpected response: does the deployed version differ/,
-    ],
-    'the store is down': [
-      { returns: { ok: false, why: 'unknown', message: 'the state store cannot be used' } },
-      3,
-      'cannot tell: the state store cannot be used',
-    ],
+    'the function is not there': [{ status: 404, code: 'ResourceNotFoundException' }, 3],
+    'the person may not': [{ status: 403, code: 'AccessDeniedException' }, 3],
+    'the function broke': [{ fails: 'out of ideas' }, 3],
+    'the function is of another version': [{ returns: { ok: true, kind: 'plan', report: { hello: 1 } } }, 3],
+    'the store is down': [{ returns: { ok: false, why: 'unknown', message: 'the state store cannot be used' } }, 3],
     'the fleet is not deployed': [
       { returns: { ok: false, why: 'wrong', message: 'there is no fleet api, only: web' } },
       2,
-      'wrong: there is no fleet api, only: web',
     ],
-    'the node is of another fleet': [
-      { returns: { ok: false, why: 'refused', message: 'it is not in fleet api' } },
-      1,
-      'refused: it is not in fleet api',
-    ],
+    'the node is of another fleet': [{ returns: { ok: false, why: 'refused', message: 'it is not in fleet api' } }, 1],
   } as const;
 
-  it.each(Object.entries(cases))('%s', async (_, [answer, exit, words]) => {
+  it('reports the cause on stderr', async () => {
+    for (const [name, [answer, exit]] of Object.entries(cases)) {
+      await startFunctions(() => answer);
+
+      heading(name);
+      expect(await quorate('plan')).toMatchObject({ exit, out: '' });
+    }
+
+    await expect(transcript()).toMatchFileSnapshot('golden/queries/failed.txt');
+  });
+
+  it.each(Object.entries(cases))('answers in JSON when %s', async (_, [answer, code]) => {
     await startFunctions(() => answer);
 
-    const ran = await quorate('plan');
-    const machine = await quorate('plan', '--json');
+    const { exit, out } = await quorate('plan', '--json');
 
-    expect([ran.exit, ran.out]).toEqual([exit, '']);
-    expect(ran.error).toMatch(words);
-    expect([machine.exit, JSON.parse(machine.out)]).toEqual([exit, expect.objectContaining({ ok: false })]);
+    expect([exit, JSON.parse(out)]).toMatchObject([code, { ok: false }]);
   });
 
   it('run locally: a missing store is reported as unreachable', async () => {
@@ -234,13 +181,8 @@ describe('a failed query', () => {
 
     const row = file.prepare('SELECT state FROM fleets').get();
     file.close();
-    expect(ran).toEqual(
-      ran.map(() => ({
-        exit: 3,
-        out: '',
-        error: expect.stringMatching(/^cannot tell: the state of fleet "api" is not JSON: restore/),
-      })),
-    );
+    expect(ran.map(({ exit }) => exit)).toEqual([3, 3]);
+    await expect(transcript()).toMatchFileSnapshot('golden/queries/corrupt-row.txt');
     expect(row).toEqual({ state: '{"schema":1,"nodes":' });
   });
 
@@ -251,22 +193,23 @@ describe('a failed query', () => {
     const { exit, out } = await quorate('plan', '--local', '--store', store);
 
     expect(exit).toBe(3);
+    // The whole text has no golden file, because a local run reads the real clock.
     expect(out).toMatch(/^api {2}Unknown: /);
     expect(out).toContain('the inventory cannot be read');
   });
 });
 
-it.each([
-  [0, 'quorate-prod-query has a reserved concurrency of 0'],
-  [2, 'quorate-prod-query is throttled: try again'],
-])('explains why Lambda throttles a function that reserves %i executions', async (reserved, words) => {
-  await startFunctions(({ functionName }) =>
-    functionName === ''
-      ? { returns: { ReservedConcurrentExecutions: reserved } }
-      : { status: 429, code: 'TooManyRequestsException' },
-  );
+it('explains why Lambda throttles a function', async () => {
+  for (const reserved of [0, 2]) {
+    await startFunctions(({ functionName }) =>
+      functionName === ''
+        ? { returns: { ReservedConcurrentExecutions: reserved } }
+        : { status: 429, code: 'TooManyRequestsException' },
+    );
 
-  const { exit, error } = await quorate('explain');
+    heading(`the function reserves ${reserved} executions`);
+    expect((await quorate('explain')).exit).toBe(3);
+  }
 
-  expect([exit, error]).toEqual([3, expect.stringContaining(words)]);
+  await expect(transcript()).toMatchFileSnapshot('golden/queries/throttled.txt');
 });

@@ -1,7 +1,16 @@
 import { DatabaseSync } from 'node:sqlite';
-import { describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import type { Eviction } from '../../../src/core/model/stored/eviction.ts';
-import { NOW_MS, newFile, quorate, save, TWO_FLEETS, watched } from '../../support/cli/cli.ts';
+import { NOW_MS, newFile, save, TWO_FLEETS, watched } from '../../support/cli/cli.ts';
+import { startFunctions } from '../../support/cli/functions.ts';
+import { useTranscript } from '../../support/cli/transcript.ts';
+
+const { quorate, heading, transcript } = useTranscript();
+
+// A command without a local store asks AWS for the account before it finds a mistake in its options.
+beforeEach(async () => {
+  await startFunctions(() => ({ fails: 'no call is expected' }));
+});
 
 const VICTIM = 'i-0a1b2c3d4e5f60002';
 const NO_FORECAST = expect.stringMatching(/^no forecast of memory for any member/);
@@ -37,31 +46,14 @@ const EVICTION: Eviction = {
   ],
 };
 
+const columnsOf = (out: string): number => Math.max(...out.split('\n').map((line) => line.length));
+
 describe('quorate status', () => {
   it('shows a healthy fleet', async () => {
-    const { exit, out } = await quorate('status', '--store', await watched());
+    const { exit } = await quorate('status', '--store', await watched());
 
     expect(exit).toBe(0);
-    expect(out).toBe(
-      [
-        'api  Quorate for 2h 00m',
-        'now        monitoring',
-        'you        nothing to do',
-        'because    2 of 2 member slots are filled',
-        '',
-        'node                 address          condition    since',
-        'i-0a1b2c3d4e5f60001  10.77.1.4        Healthy      2h 00m',
-        'i-0a1b2c3d4e5f60002  10.77.2.4        Healthy      2h 00m',
-        '',
-        'in flight  nothing',
-        'pause      none',
-        'lease      invocation-1, 9s left',
-        'last tick  2s ago',
-        '',
-        'note       no forecast of memory for any member: no memory metrics: set `memory`',
-        '           in the fleets file',
-      ].join('\n'),
-    );
+    await expect(transcript()).toMatchFileSnapshot('golden/status/healthy.txt');
   });
 
   it('shows what is in flight, in 80 columns and without control characters', async () => {
@@ -70,11 +62,8 @@ describe('quorate status', () => {
     const { exit, out } = await quorate('status', '--store', store);
 
     expect(exit).toBe(1);
-    const lines = out.split('\n');
-    expect(lines).toContain(`in flight  eviction 7 of ${VICTIM} (Zombie), 4s`);
-    expect(lines).toContain('           deregister skipped: the last target that serves');
-    expect(out).toContain('           kill       pending, 3s left: sent?[31m xxx');
-    expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(80);
+    await expect(transcript()).toMatchFileSnapshot('golden/status/eviction.txt');
+    expect(columnsOf(out)).toBeLessThanOrEqual(80);
     expect(out.split('').filter((char) => char < ' ' && char !== '\n')).toEqual([]);
   });
 
@@ -126,32 +115,21 @@ describe('quorate status', () => {
       ],
     });
 
-    const { exit, out } = await quorate('status', '--store', store);
+    const { exit } = await quorate('status', '--store', store);
 
     expect(exit).toBe(1);
-    expect(out).toContain(
-      [
-        `in flight  replacing ${VICTIM} gracefully (asked for by ops@desk:`,
-        '           old): waiting for its replacement to join the cluster, 1m 00s',
-        'fenced     i-0a1b2c3d4e5f60003 by number 7: i-0a1b2c3d4e5f60001 lift asked',
-        `order      replace ${VICTIM} accepted, by ops@desk, 1m 05s ago`,
-        '           replace begun',
-      ].join('\n'),
-    );
+    await expect(transcript()).toMatchFileSnapshot('golden/status/graceful-replacement.txt');
   });
 
   it('reports canaries that have no connection', async () => {
     const store = await watched({}, { muteSinceMs: NOW_MS - 92_000 });
 
     const { exit, out } = await quorate('status', '--store', store);
-    const machine = await quorate('status', '--store', store, '--json');
 
     expect(exit).toBe(0);
-    const [, note = ''] = out.split('\nnote');
-    expect(note.replaceAll(/\s+/g, ' ')).toContain(
-      'stuck members cannot be detected: for 90 s the canary could not connect to any member; set member.cluster',
-    );
-    expect(Math.max(...out.split('\n').map((line) => line.length))).toBeLessThanOrEqual(80);
+    await expect(transcript()).toMatchFileSnapshot('golden/status/canary-without-connection.txt');
+    expect(columnsOf(out)).toBeLessThanOrEqual(80);
+    const machine = await quorate('status', '--store', store, '--json');
     expect(JSON.parse(machine.out)).toMatchObject({
       caveats: [expect.stringMatching(/^stuck members cannot be detected: /), NO_FORECAST],
     });
@@ -221,20 +199,19 @@ describe('quorate status of several fleets', () => {
     file.exec(`UPDATE fleets SET state = '{' WHERE fleet = 'web'`);
     file.close();
 
-    const { exit, out } = await quorate('status', '--store', store, '--fleets', TWO_FLEETS);
+    const { exit } = await quorate('status', '--store', store, '--fleets', TWO_FLEETS);
 
     expect(exit).toBe(3);
-    expect(out).toMatch(/^web {2}cannot be read: .*is not JSON/);
-    expect(out).toContain('api  Quorate for 2h 00m: monitoring');
+    await expect(transcript()).toMatchFileSnapshot('golden/status/unreadable-row.txt');
   });
 });
 
 describe('quorate status is inconclusive', () => {
   it('when the last tick is old', async () => {
-    const { exit, out } = await quorate('status', '--store', await watched({}, { lastTickMs: NOW_MS - 300_000 }));
+    const { exit } = await quorate('status', '--store', await watched({}, { lastTickMs: NOW_MS - 300_000 }));
 
     expect(exit).toBe(3);
-    expect(out).toContain('Not watched for 5m 00s: this status is out of date.');
+    await expect(transcript()).toMatchFileSnapshot('golden/status/out-of-date.txt');
   });
 
   it.each(['Blind', 'Unknown'] as const)('when the cluster is %s', async (cluster) => {
@@ -265,17 +242,18 @@ describe('wrong usage', () => {
     'an unknown command': ['stauts'],
     'an unknown option': ['status', '--colour'],
     'a store of an unknown kind': ['status', '--store', 'redis:x'],
-    'a fleet that is not in the file': ['status', '--fleet', 'wbe'],
+    'a fleet that is not in the file': ['status', '--fleets', TWO_FLEETS, '--fleet', 'wbe'],
     'no fleet named where there are two': ['plan', '--fleets', TWO_FLEETS],
     'a pause for no duration': ['pause', '--for', 'ever'],
   };
 
-  it.each(Object.entries(table))('%s exits with 2', async (_, args) => {
-    const { exit, error, out } = await quorate(...args);
+  it('exits with 2, and explains the mistake on stderr', async () => {
+    for (const [name, args] of Object.entries(table)) {
+      heading(name);
+      expect(await quorate(...args)).toMatchObject({ exit: 2, out: '' });
+    }
 
-    expect(exit).toBe(2);
-    expect(error).not.toBe('');
-    expect(out).toBe('');
+    await expect(transcript()).toMatchFileSnapshot('golden/status/wrong-usage.txt');
   });
 
   it('help is not a usage error', async () => {
@@ -283,12 +261,6 @@ describe('wrong usage', () => {
 
     expect(exit).toBe(0);
     expect(out).toContain('Exit codes: 0 fine, 1 unhealthy or refused, 2 wrong usage');
-  });
-
-  it('the error for a misspelt fleet lists the existing ones', async () => {
-    const { error } = await quorate('status', '--fleets', TWO_FLEETS, '--fleet', 'wbe');
-
-    expect(error).toContain('has no fleet wbe, only: api, web');
   });
 });
 

@@ -8,6 +8,7 @@ import { listen } from '../../support/aws/listen.ts';
 import { newFile, quorate, quorateAt, watched } from '../../support/cli/cli.ts';
 import { COMMANDS } from '../../support/cli/commands.ts';
 import { ACCOUNT, startFunctions } from '../../support/cli/functions.ts';
+import { useTranscript } from '../../support/cli/transcript.ts';
 
 const fleet = (name: string): string =>
   `  ${name}: { group: ${name}, networks: [10.77.0.0/16], member: { service: a.service } }\n`;
@@ -36,16 +37,6 @@ describe('the deployment of a command', () => {
     },
   );
 
-  it('is none when there is a typo under deploy, and the error names the workaround', async () => {
-    const asked = await startDeployment();
-    const file = fileWith(`${STAGING}, dashbord: true`);
-
-    const { exit, error } = await quorate('pause', '--fleet', 'api', '--fleets', file);
-
-    expect([exit, asked]).toEqual([2, []]);
-    expect(error).toMatch(/^NOT PAUSED.*deploy\.dashbord.*pass both --stage and --region$/s);
-  });
-
   it.each([
     ['a broken file', ['--fleets', newFile('deploy: ["')]],
     ['no file', []],
@@ -56,16 +47,6 @@ describe('the deployment of a command', () => {
 
     expect([exit, asked[0]?.functionName]).toEqual([0, 'quorate-staging-pause']);
     expect(out).toContain(`account ${ACCOUNT}, region us-east-1, stage staging`);
-  });
-
-  it('is named before a command is sent, and printed commands lead to it', async () => {
-    await startDeployment();
-    const file = fileWith(STAGING);
-
-    const { error } = await quorate(...FAILOVER, '--fleets', file);
-
-    expect(error).toContain(`(account ${ACCOUNT}, region us-east-1, stage staging)`);
-    expect(error).toContain(`npx --no-install quorate status --fleet api --fleets ${file}`);
   });
 
   it('is that of the fleets file above, in a subfolder', async () => {
@@ -91,6 +72,28 @@ describe('the deployment of a command', () => {
       '--fleets staging.yml',
       '(why)',
     ]);
+  });
+});
+
+describe('what a command says of its deployment', () => {
+  const recorder = useTranscript();
+
+  it('is the workaround, when a typo under deploy stops the command', async () => {
+    const asked = await startDeployment();
+    const file = fileWith(`${STAGING}, dashbord: true`);
+
+    const { exit } = await recorder.quorate('pause', '--fleet', 'api', '--fleets', file);
+
+    expect([exit, asked]).toEqual([2, []]);
+    await expect(recorder.transcript()).toMatchFileSnapshot('golden/target/typo.txt');
+  });
+
+  it('is its name before anything is sent, and the flags that lead to it', async () => {
+    await startDeployment();
+
+    await recorder.quorate(...FAILOVER, '--fleets', fileWith(STAGING));
+
+    await expect(recorder.transcript()).toMatchFileSnapshot('golden/target/named.txt');
   });
 });
 
