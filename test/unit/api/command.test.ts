@@ -3,6 +3,7 @@ import { handleCommand } from '../../../src/api/command.ts';
 import { QuorateError, StateUnreadable } from '../../../src/controller/errors.ts';
 import type { Reporter } from '../../../src/controller/ports.ts';
 import { T0 } from '../../support/core/observations.ts';
+import { underHeadings } from '../../support/golden.ts';
 import { EVICT, recordOf, setUp } from './fixture.ts';
 
 const ordersIn = ({ fleet }: ReturnType<typeof setUp>): readonly unknown[] =>
@@ -182,42 +183,35 @@ describe('a reason', () => {
 });
 
 describe('requests that are refused before any write', () => {
-  const cases: Readonly<Record<string, readonly [object, string, RegExp]>> = {
-    'an unknown fleet': [{ fleet: 'shop' }, 'wrong', /^there is no fleet shop, only: api$/],
-    'an instance of another group': [
-      { instanceId: 'i-0feedbeef00000001' },
-      'refused',
-      /is not in the group of fleet api, which has: i-1, i-2, i-3/,
-    ],
-    'an id with shell characters': [
-      { instanceId: 'i-3; rm -rf /' },
-      'wrong',
-      /^the request's instanceId is not an instance id such as/,
-    ],
-    'an id of something else': [{ instanceId: 'arn:aws:ec2:x' }, 'wrong', /instanceId is not/],
-    'no reason': [{ reason: undefined }, 'wrong', /^the request's reason is not a reason: 1 to 200/],
-    'an empty reason': [{ reason: '   ' }, 'wrong', /reason is not a reason/],
-    'a reason that turns the direction of writing': [{ reason: 'disk \u202elluf si' }, 'wrong', /reason is not/],
-    'a reason of 201 characters': [{ reason: 'ü'.repeat(201) }, 'wrong', /reason is not/],
-    'a reason that moves the cursor': [{ reason: 'x\u001b[2J' }, 'wrong', /reason is not/],
-    'a request id with spaces': [{ requestId: 'a b' }, 'wrong', /requestId is not/],
-    'an unknown field': [{ force: true }, 'wrong', /force is not known here$/],
-    'an unknown kind': [
-      { kind: 'terminate' },
-      'wrong',
-      /^the request's kind is not evict \| replace \| restart \| failover \| move \| abort \| retire \| notify \| pause \| resume$/,
-    ],
-  };
+  const cases = {
+    'an unknown fleet': [{ fleet: 'shop' }, 'wrong'],
+    'an instance of another group': [{ instanceId: 'i-0feedbeef00000001' }, 'refused'],
+    'an id with shell characters': [{ instanceId: 'i-3; rm -rf /' }, 'wrong'],
+    'an id of something else': [{ instanceId: 'arn:aws:ec2:x' }, 'wrong'],
+    'no reason': [{ reason: undefined }, 'wrong'],
+    'an empty reason': [{ reason: '   ' }, 'wrong'],
+    'a reason that turns the direction of writing': [{ reason: 'disk \u202elluf si' }, 'wrong'],
+    'a reason of 201 characters': [{ reason: 'ü'.repeat(201) }, 'wrong'],
+    'a reason that moves the cursor': [{ reason: 'x\u001b[2J' }, 'wrong'],
+    'a request id with spaces': [{ requestId: 'a b' }, 'wrong'],
+    'an unknown field': [{ force: true }, 'wrong'],
+    'an unknown kind': [{ kind: 'terminate' }, 'wrong'],
+  } as const;
 
-  it.each(Object.entries(cases))('%s', async (_, [change, why, words]) => {
+  it('each with its cause', async () => {
     const set = setUp();
     set.watched();
     const { version } = set.fleet.store.row('api');
+    const messages: [string, string][] = [];
 
-    const reply = await set.command({ ...EVICT, ...change });
+    for (const [name, [change, why]] of Object.entries(cases)) {
+      const reply = await set.command({ ...EVICT, ...change });
+      expect({ name, ...reply }).toEqual({ name, ok: false, why, message: expect.any(String) });
+      if (!reply.ok) messages.push([name, reply.message]);
+    }
 
-    expect(reply).toEqual({ ok: false, why, message: expect.stringMatching(words) });
     expect(set.fleet.store.row('api').version).toBe(version);
+    await expect(underHeadings(messages)).toMatchFileSnapshot('golden/refused-commands.txt');
   });
 
   it('a missing field', async () => {

@@ -1,17 +1,21 @@
 /** Failovers that operators request: the dry run, the command, and its abort. */
 import { describe, expect, it } from 'vitest';
-import type { Routing } from '../../../src/core/model/observed/failover.ts';
+import { failoverLines } from '../../../src/cli/inspect/failover-lines.ts';
+import type { Preview, Routing } from '../../../src/core/model/observed/failover.ts';
 import type { Fallible } from '../../../src/core/model/observed/fallible.ts';
 import type { ReplicationCheck } from '../../../src/core/model/replication-check.ts';
 import type { Failover } from '../../../src/core/model/stored/failover.ts';
 import type { FailoverReport } from '../../../src/views/failover.ts';
 import { POLICY, T0 } from '../../support/core/observations.ts';
+import { PLAIN } from '../../support/golden.ts';
 import { recordOf, setUp } from './fixture.ts';
 
 const TWO_SIDES = { ...POLICY, standby: true, sessions: true };
 const SESSIONS = { maps: ['sessions', 'carts'] };
 
-const setUpSides = (routing: Routing = { side: 'blue', preview: null }, policy = TWO_SIDES) => {
+const VERIFIED: Preview = { observer: 'a', answer: 'ok', detail: 'HTTP 200' };
+
+const setUpSides = (routing: Routing = { side: 'blue', preview: null }, policy = TWO_SIDES, preview = VERIFIED) => {
   const set = setUp(undefined, policy);
   const [fleet] = set.fleets;
   if (fleet === undefined) throw new Error('no fleet');
@@ -26,6 +30,7 @@ const setUpSides = (routing: Routing = { side: 'blue', preview: null }, policy =
       },
     },
   });
+  for (const observer of fleet.deps.observers) observer.preview = async () => await Promise.resolve(preview);
   set.watched();
   return set;
 };
@@ -68,12 +73,19 @@ const checkWith = (named: number, more: Partial<ReplicationCheck> = {}): Replica
   ...more,
 });
 
-const dryRunWith = async (check: Fallible<ReplicationCheck>, query: object = {}) => {
-  const set = setUpSides();
-  Object.assign(set.fleets[0]!.deps, { checkReplication: async () => check });
+const dryRun = async (set: ReturnType<typeof setUp>, query: object = {}): Promise<FailoverReport> => {
   const reply = await set.ask({ ...DRY_RUN, ...query });
   return (reply as unknown as { report: FailoverReport }).report;
 };
+
+const dryRunWith = async (check: Fallible<ReplicationCheck>, query: object = {}) => {
+  const set = setUpSides();
+  Object.assign(set.fleets[0]!.deps, { checkReplication: async () => check });
+  return await dryRun(set, query);
+};
+
+/** The text that `quorate failover --dry-run` prints for the report. */
+const textOf = (report: FailoverReport): string => `${failoverLines(report, PLAIN, '--fleet api').join('\n')}\n`;
 
 describe('the sessions in a dry run', () => {
   it('lists every map with its size', async () => {
@@ -87,26 +99,19 @@ describe('the sessions in a dry run', () => {
     });
   });
 
-  it('names the maps in use when the named ones are empty', async () => {
-    const { expected } = await dryRunWith({ ok: true, value: checkWith(0) });
-    expect(expected).toMatch(/^unknown.*"sessions".*"spring:session:sessions" \(30 entries\)/);
-  });
-
-  it('fails for empty maps until the operator allows them', async () => {
+  it('fails for empty maps until the operator allows them, and names the maps in use', async () => {
     const check = { ok: true, value: checkWith(0) } as const;
-    expect((await dryRunWith(check)).answer).toEqual({
-      status: 'refused',
-      detail: expect.stringContaining('--allow-empty-maps'),
-    });
+    const report = await dryRunWith(check);
+    expect(report.answer.status).toBe('refused');
+    await expect(textOf(report)).toMatchFileSnapshot('golden/failover/empty-maps.txt');
     expect((await dryRunWith(check, { allowEmptyMaps: true })).verdict).toBe('fine');
   });
 
   it('fails when session replication cannot reach DynamoDB', async () => {
     const value = checkWith(12, { row: { ok: false, error: 'timed out' } });
-    expect(await dryRunWith({ ok: true, value })).toMatchObject({
-      verdict: 'unhealthy',
-      expected: expect.stringMatching(/^every session: .*gateway endpoint/),
-    });
+    const report = await dryRunWith({ ok: true, value });
+    expect(report.verdict).toBe('unhealthy');
+    await expect(textOf(report)).toMatchFileSnapshot('golden/failover/table-unreachable.txt');
   });
 
   it('promises nothing when the check could not run', async () => {
@@ -119,60 +124,27 @@ describe('the sessions in a dry run', () => {
 
 describe('a dry run', () => {
   it('shows the direction, each step, the expected loss, and what remains', async () => {
-    const set = setUpSides();
-    const reply = await set.ask(DRY_RUN);
-    expect(reply).toMatchObject({
-      ok: true,
-      report: {
-        verdict: 'fine',
-        path: 'move',
-        expected: 'no sessions',
-        against: [],
-        answer: { status: 'accepted', detail: 'move begun' },
-      },
+    const report = await dryRun(setUpSides());
+    expect(report).toMatchObject({
+      verdict: 'fine',
+      path: 'move',
+      expected: 'no sessions',
+      against: [],
+      answer: { status: 'accepted', detail: 'move begun' },
     });
-    const { report } = reply as unknown as {
-      report: { steps: string[]; notCarried: string[] };
-    };
-    expect(report.steps.map((step) => step.split(':')[0])).toEqual([
-      'launch',
-      'form',
-      'copy',
-      'level',
-      'verify',
-      'switch',
-      'drain',
-      'retire',
-    ]);
-    expect(report.notCarried[0]).toBe('every map but sessions, carts');
+    await expect(textOf(report)).toMatchFileSnapshot('golden/failover/accepted.txt');
   });
 
   it('reports that the members will be verified directly, and why', async () => {
     const obstacle = { cause: 'rule', reason: 'the listener authenticates users' } as const;
-    expect(await setUpSides({ side: 'blue', preview: null, obstacle }).ask(DRY_RUN)).toMatchObject({
-      report: {
-        verdict: 'fine',
-        steps: expect.arrayContaining(['verify: requests succeed on most nodes of the green group']),
-        caveats: expect.arrayContaining([
-          'the new nodes will be verified directly, because the listener authenticates users',
-        ]),
-      },
-    });
+    const report = await dryRun(setUpSides({ side: 'blue', preview: null, obstacle }));
+    expect(report.verdict).toBe('fine');
+    await expect(textOf(report)).toMatchFileSnapshot('golden/failover/verified-directly.txt');
   });
 
   it('sends the verification request to the active group, and warns if it fails', async () => {
-    const set = setUpSides();
-    for (const observer of set.fleets[0]?.deps.observers ?? []) {
-      observer.preview = async () =>
-        await Promise.resolve({ observer: 'a', answer: 'wrong', detail: 'HTTP 404', status: 404 });
-    }
-    expect(await set.ask(DRY_RUN)).toMatchObject({
-      report: {
-        caveats: expect.arrayContaining([
-          expect.stringMatching(/fails on the active group.*HTTP 404: check .* routing.verify/),
-        ]),
-      },
-    });
+    const set = setUpSides(undefined, undefined, { ...VERIFIED, answer: 'wrong', detail: 'HTTP 404', status: 404 });
+    await expect(textOf(await dryRun(set))).toMatchFileSnapshot('golden/failover/verification-fails.txt');
   });
 
   it('stores no command and takes no action', async () => {

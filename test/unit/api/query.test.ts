@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { StateUnreadable } from '../../../src/controller/errors.ts';
 import { HEALTHY_THREE, hung, POLICY, T0, withVictim } from '../../support/core/observations.ts';
+import { underHeadings } from '../../support/golden.ts';
 import { setUp } from './fixture.ts';
 
 const KINDS = ['status', 'orders', 'plan', 'explain', 'probe'] as const;
@@ -155,29 +156,26 @@ describe('a query that cannot be answered', () => {
     expect([plan, explain]).toMatchObject([told, told]);
   });
 
-  const wrong: Readonly<Record<string, readonly [unknown, string, RegExp]>> = {
-    'an unknown fleet': [{ kind: 'plan', fleet: 'shop' }, 'wrong', /no fleet shop, only: api/],
-    'an unknown kind': [{ kind: 'evict', fleet: 'api' }, 'wrong', /kind/],
-    'a field too many': [{ kind: 'plan', fleet: 'api', act: true }, 'wrong', /act/],
-    'a malformed id': [
-      { kind: 'explain', fleet: 'api', instanceId: '$(reboot)' },
-      'wrong',
-      /instanceId is not an instance id/,
-    ],
-    'an unknown node': [
-      { kind: 'explain', fleet: 'api', instanceId: 'i-9' },
-      'refused',
-      /^it is not in fleet api, which has: i-1, i-2, i-3$/,
-    ],
-    'an unknown instance': [{ kind: 'probe', fleet: 'api', instanceId: 'i-9' }, 'refused', /^it is not in fleet api/],
-    nothing: [undefined, 'wrong', /form/],
-  };
-  it.each(Object.entries(wrong))('%s', async (_, [event, why, words]) => {
+  const wrong = {
+    'an unknown fleet': [{ kind: 'plan', fleet: 'shop' }, 'wrong'],
+    'an unknown kind': [{ kind: 'evict', fleet: 'api' }, 'wrong'],
+    'a field too many': [{ kind: 'plan', fleet: 'api', act: true }, 'wrong'],
+    'a malformed id': [{ kind: 'explain', fleet: 'api', instanceId: '$(reboot)' }, 'wrong'],
+    'an unknown node': [{ kind: 'explain', fleet: 'api', instanceId: 'i-9' }, 'refused'],
+    'an unknown instance': [{ kind: 'probe', fleet: 'api', instanceId: 'i-9' }, 'refused'],
+    nothing: [undefined, 'wrong'],
+  } as const;
+  it('a wrong query is refused with its cause', async () => {
     const set = setUp(HEALTHY_THREE, POLICY);
     set.watched();
+    const messages: [string, string][] = [];
 
-    const reply = await set.ask(event);
+    for (const [name, [event, why]] of Object.entries(wrong)) {
+      const reply = await set.ask(event);
+      expect({ name, ...reply }).toEqual({ name, ok: false, why, message: expect.any(String) });
+      if (!reply.ok) messages.push([name, reply.message]);
+    }
 
-    expect(reply).toEqual({ ok: false, why, message: expect.stringMatching(words) });
+    await expect(underHeadings(messages)).toMatchFileSnapshot('golden/refused-queries.txt');
   });
 });

@@ -1,10 +1,12 @@
 /** Tests `quorate restart` from the command line through to the real request handlers. */
 import { describe, expect, it } from 'vitest';
 import { RESTART_MEMBER } from '../../../src/core/model/observed/commands.ts';
-import { quorate } from '../../support/cli/cli.ts';
 import { startFunctions } from '../../support/cli/functions.ts';
+import { useTranscript } from '../../support/cli/transcript.ts';
 import { HEALTHY_THREE, POLICY } from '../../support/core/observations.ts';
 import { EVICT, recordOf, setUp } from './fixture.ts';
+
+const { quorate, transcript } = useTranscript();
 
 const RESTART = { ...EVICT, kind: 'restart' } as const;
 const STORED = { kind: 'replace', instanceId: RESTART_MEMBER, member: 'i-3' } as const;
@@ -58,16 +60,16 @@ describe('the command', () => {
     const ran = await quorate('restart', 'i-3', '--reason', 'why', '--request-id', 'r-1', '--yes');
 
     expect(ran.exit).toBe(1);
-    expect(ran.error).toMatch(/waiting for it to stop\n.*the restart failed/);
+    await expect(transcript()).toMatchFileSnapshot('golden/restart/followed.txt');
   });
 });
 
 describe('the dry run', () => {
   it.each([
-    ['act', 'i-3', 0, /would be accepted[\s\S]*stop its member gracefully[\s\S]*Not checked/],
-    ['shadow', 'i-3', 1, /would be refused: .*shadow/],
-    ['act', 'i-9', 1, /it is not in fleet api/],
-  ] as const)('in mode %s of %s exits with %i', async (mode, instanceId, exit, words) => {
+    ['act', 'i-3', 0],
+    ['shadow', 'i-3', 1],
+    ['act', 'i-9', 1],
+  ] as const)('in mode %s of %s exits with %i', async (mode, instanceId, exit) => {
     const { fleet, watched, ask } = setUp(HEALTHY_THREE, { ...POLICY, mode });
     watched();
     const query = { kind: 'restart', fleet: 'api', instanceId };
@@ -77,7 +79,7 @@ describe('the dry run', () => {
     const ran = await quorate('restart', instanceId, '--dry-run');
 
     expect(asked.map(({ event }) => event)).toEqual([query]);
-    expect(`${ran.out}${ran.error}`.replaceAll(/\s+/g, ' ')).toMatch(words);
+    await expect(transcript()).toMatchFileSnapshot(`golden/restart/dry-run-${mode}-${instanceId}.txt`);
     expect([ran.exit, fleet.store.row('api').orders]).toEqual([exit, []]);
   });
 });

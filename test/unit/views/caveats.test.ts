@@ -8,6 +8,7 @@ import { statusOf, withMemoryCaveats } from '../../../src/views/status.ts';
 import { statusReport } from '../../../src/views/status-report.ts';
 import * as w from '../../support/core/observations.ts';
 import { MemoryStore } from '../../support/fakes/memory-store.ts';
+import { underHeadings } from '../../support/golden.ts';
 
 const MINUTE_MS = 60_000;
 const readAt = (minute: number) => [{ atS: w.T0 / 1_000 + 60 * minute, full: 5_000 }];
@@ -23,15 +24,19 @@ const caveats = (filling: MemoryTrend | undefined, minutes = 20): readonly strin
 };
 
 describe('a memory forecast', () => {
-  it.each([
-    ['nothing tells it', undefined, /^no forecast of memory for i-3: no memory metrics/],
-    ['its host has said nothing', { classes: [], heap: [], askedAtS: 1 }, /^no forecast of memory/],
-    ['it has no limit', { ...completeTrend, classes: [], isFree: true }, /for i-3: .*MaxMetaspaceSize/],
-    ['classes come and go', { ...completeTrend, classes: [] }, /Metaspace for i-3: .*unloaded/],
-    ['classes were dropped since', { ...completeTrend, classes: readAt(1) }, /Metaspace for i-3: .*unloaded/],
-    ['only classes are told', { ...completeTrend, heap: [] }, /the heap for i-3: .*full GC/],
-  ] as const)('is reported as missing when %s', (_, filling, words) => {
-    expect(caveats(filling)).toEqual([expect.stringMatching(words)]);
+  it('is reported as missing, with the cause', async () => {
+    const trends: Readonly<Record<string, MemoryTrend | undefined>> = {
+      'nothing tells it': undefined,
+      'its host has said nothing': { classes: [], heap: [], askedAtS: 1 },
+      'it has no limit': { ...completeTrend, classes: [], isFree: true },
+      'classes come and go': { ...completeTrend, classes: [] },
+      'classes were dropped since': { ...completeTrend, classes: readAt(1) },
+      'only classes are told': { ...completeTrend, heap: [] },
+    };
+
+    const text = underHeadings(Object.entries(trends).map(([name, trend]) => [name, caveats(trend).join('\n')]));
+
+    await expect(text).toMatchFileSnapshot('golden/memory-caveats.txt');
   });
 
   it('is reported as missing by status, if the stored note can be read', async () => {

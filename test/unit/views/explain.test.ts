@@ -1,5 +1,6 @@
 import * as v from 'valibot';
 import { describe, expect, it } from 'vitest';
+import { explainLines } from '../../../src/cli/inspect/explain-lines.ts';
 import { inFlightOf } from '../../../src/core/model/evictions.ts';
 import type { State } from '../../../src/core/model/state.ts';
 import type { Eviction } from '../../../src/core/model/stored/eviction.ts';
@@ -22,6 +23,7 @@ import {
   zombie,
 } from '../../support/core/observations.ts';
 import { evaluateScene } from '../../support/evaluation.ts';
+import { PLAIN } from '../../support/golden.ts';
 
 const hungFor = (ms: number, scene: Scene = withVictim(hung)): State =>
   play([{ fromMs: T0 + 1_000, scene }], T0 + ms, { state: quorate() }).at(-1)!.state;
@@ -33,6 +35,10 @@ const third = (evaluation: ReturnType<typeof evaluateScene>) => {
   if (report === null || node === undefined) throw new Error('no node 3');
   return node;
 };
+
+/** The text that `quorate explain i-3` prints. */
+const textOf = (evaluation: ReturnType<typeof evaluateScene>): string =>
+  `${explainLines(explain(evaluation, 'i-3')!, PLAIN, '--fleet api').join('\n')}\n`;
 
 describe('explain', () => {
   it('shows a healthy member: evidence, member lists, AWS status, and no next action', () => {
@@ -91,16 +97,17 @@ describe('explain', () => {
     );
   });
 
-  it('shows the evidence against a member within its tolerance', () => {
+  it('shows the evidence against a member within its tolerance', async () => {
     const refuses = third(evaluateScene(withVictim(killed)));
     const instances = [instance(1), instance(2), instance(3, { launchedAtMs: T0 })];
-    const boots = third(evaluateScene({ ...withVictim(killed, [1, 2]), instances }, { state: null }));
+    const boots = evaluateScene({ ...withVictim(killed, [1, 2]), instances }, { state: null });
 
     expect([refuses.condition, refuses.suspected]).toEqual([
       'Healthy',
       'suspected: refuses connections for 0 s of 5 s',
     ]);
-    expect([boots.suspected, boots.next]).toEqual([undefined, expect.stringMatching(/^nothing while it is Starting/)]);
+    expect(third(boots).suspected).toBeUndefined();
+    await expect(textOf(boots)).toMatchFileSnapshot('golden/explain/starting.txt');
   });
 
   it('bases a prober’s tolerance on that prober’s own evidence', () => {
@@ -131,13 +138,13 @@ describe('explain', () => {
     });
   });
 
-  it('shows which safety rules block the eviction, and for how long', () => {
+  it('shows which safety rules block the eviction, and for how long', async () => {
     const kills = [{ atMs: T0, seat: null, instanceId: 'i-9' }];
     const state = { ...hungFor(10_000), kills };
-    const node = third(evaluateScene(withVictim(hung), { state, nowMs: T0 + 11_000 }));
+    const evaluation = evaluateScene(withVictim(hung), { state, nowMs: T0 + 11_000 });
 
-    expect(node.holds).toMatchObject([{ rail: 'I9', untilMs: T0 + 30_000 }]);
-    expect(node.next).toMatch(/^nothing; blocked by rate limit \(I9\): .*the cooldown is running, 19 s more$/);
+    expect(third(evaluation).holds).toMatchObject([{ rail: 'I9', untilMs: T0 + 30_000 }]);
+    await expect(textOf(evaluation)).toMatchFileSnapshot('golden/explain/blocked.txt');
   });
 
   it('shows that another eviction is in flight (I1)', () => {
@@ -162,14 +169,14 @@ describe('explain', () => {
     });
   });
 
-  it('shows the latest step of an eviction in flight', () => {
+  it('shows the latest step of an eviction in flight', async () => {
     const scene = withVictim(hung);
     const state = play([{ fromMs: T0 + 1_000, scene }], T0 + 11_000, { state: quorate() }).at(-1)!.state;
     const inFlight = { ...inFlightOf(state)!, confirmedAtMs: T0 + 11_000 };
 
-    const node = third(evaluateScene(scene, { state: { ...state, evictions: [inFlight] }, nowMs: T0 + 11_500 }));
+    const evaluation = evaluateScene(scene, { state: { ...state, evictions: [inFlight] }, nowMs: T0 + 11_500 });
 
-    expect(node.next).toMatch(/kill/);
+    await expect(textOf(evaluation)).toMatchFileSnapshot('golden/explain/evicting.txt');
   });
 
   it('shows what happens to the instance of an evicted member', () => {
@@ -197,18 +204,13 @@ describe('explain', () => {
     );
   });
 
-  it('shows why a member is left alone when no prober reaches it', () => {
-    const node = third(
-      evaluateScene(withVictim(vanished), {
-        state: hungFor(10_000, withVictim(vanished)),
-        nowMs: T0 + 11_000,
-      }),
-    );
+  it('shows why a member is left alone when no prober reaches it', async () => {
+    const state = hungFor(10_000, withVictim(vanished));
+    const evaluation = evaluateScene(withVictim(vanished), { state, nowMs: T0 + 11_000 });
+    const node = third(evaluation);
 
-    expect(node).toMatchObject({
-      condition: 'Unreachable',
-      next: expect.stringMatching(/^nothing while it is Unreachable/),
-    });
+    await expect(textOf(evaluation)).toMatchFileSnapshot('golden/explain/unreachable.txt');
+    expect(node.condition).toBe('Unreachable');
     expect(node.streaks.every(({ reached }) => !reached)).toBe(true);
     expect(node.evidence[0]).toMatchObject({ says: 'unreached' });
     expect(node.evidence[0]?.answers[0]).toEqual({
