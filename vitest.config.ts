@@ -4,6 +4,9 @@ import { PROJECTS, type Project } from './tools/test/projects.ts';
 
 const SCRATCH = './test/support/vitest/scratch.ts';
 
+// Without a region or credentials, the AWS SDK would ask the instance metadata service. Workers inherit this.
+process.env['AWS_EC2_METADATA_DISABLED'] = 'true';
+
 const PARALLEL = {
   // Node imports the source itself, as it does for the CLI. Vite's runner makes every use of an import a call, which slows simulations down.
   experimental: { viteModuleRunner: false, nodeLoader: false },
