@@ -156,7 +156,7 @@ export class Aws {
     const isFailing =
       group.size.hasElbChecks === true &&
       hasAddress(node, nowMs) &&
-      nowMs >= node.launchedAtMs + GRACE_MS &&
+      nowMs >= node.launchedAtMs + (group.size.graceMs ?? GRACE_MS) &&
       ['unhealthy', 'draining', 'unknown'].includes(this.targetOf(node));
     node.unhealthySinceMs = isFailing ? Math.min(node.unhealthySinceMs, nowMs) : NEVER;
     const isFound = nowMs >= (node.noticedFromMs ?? NEVER) || nowMs >= node.unhealthySinceMs + MARK_MS;

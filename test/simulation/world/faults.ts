@@ -103,6 +103,8 @@ export type Trouble =
   /** EC2 has capacity for only `launches` more instances. */
   | (OnGroup & { readonly what: 'noCapacity'; readonly launches?: number })
   | (OnGroup & { readonly what: 'groupUntagged' | 'groupDeleted' | 'groupUnreadable' })
+  /** The members serve users, but close every connection that a prober opens to Hazelcast. */
+  | (OnGroup & { readonly what: 'membersUnreadable' })
   /** A security group keeps the load balancer's requests and health checks from the targets. */
   | (OnGroup & { readonly what: 'targetsBlocked' })
   /**

@@ -50,6 +50,8 @@ export interface Size {
   readonly lacksTargetHealth?: boolean;
   /** The group's health check type is ELB. */
   readonly hasElbChecks?: boolean;
+  /** The group's health check grace period; default 5 min. */
+  readonly graceMs?: number;
   /**
    * Adds a cluster member that runs outside the Auto Scaling group. With `data`, only that member holds data, and the
    * group's members are lite members.

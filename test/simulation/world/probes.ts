@@ -119,6 +119,8 @@ export class Probes {
     if (node.process === 'hung' && node.pauseUntilMs > this.#truth.nowMs + deadlineMs) return w.hung;
     if (replyMsOf(node) > deadlineMs) return w.hung;
     if (node.process === 'zombie' && this.#draw(10) >= node.goodIn10) return w.zombie;
+    if (this.#truth.lastingOn(node.side, 'membersUnreadable').length > 0)
+      return { ...w.zombie, application: WORKS.application };
     const isTorn = this.#truth.afflicts('torn', node);
     const listed = this.#truth.groups[node.side].listOf(node, this.#truth.nowMs);
     const members = this.#withJoinedStandby(node, listed)
