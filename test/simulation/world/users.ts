@@ -27,6 +27,8 @@ export class Users {
    */
   readonly #behind: { readonly atMs: number; left: readonly Partition[] }[] = [];
   #side: Truth['active'];
+  /** The time of the last traffic switch, as long as no request has succeeded since. */
+  #unservedSinceMs: number | null = null;
   #last: { readonly atMs: number; readonly share: number } | null = null;
 
   constructor(truth: Truth) {
@@ -44,9 +46,10 @@ export class Users {
     const { nowMs, active, groups } = this.#truth;
     if (active !== this.#side) {
       // An operator who changes the listener by hand is responsible for the sessions that stay behind.
-      if (!this.#truth.began('listener', nowMs - 1))
+      if (!this.#truth.began('listener', nowMs - 1) && !this.#isBackUnchanged())
         this.#behind.push({ atMs: nowMs, left: groups[this.#side].data.partitions });
       this.#side = active;
+      this.#unservedSinceMs = nowMs;
     }
     for (const each of this.#behind) each.left = each.left.filter(({ isCopied }) => !isCopied);
     if (this.#last !== null && nowMs > this.#last.atMs) {
@@ -54,6 +57,15 @@ export class Users {
       this.requests.push({ atMs: this.#last.atMs, total, failed: total * this.#last.share });
     }
     this.#last = { atMs: nowMs, share: this.#failingShare() };
+    if (this.#last.share < 1) this.#unservedSinceMs = null;
+  }
+
+  /** Whether traffic has returned to members that still hold every session, because no other group has served a request. */
+  #isBackUnchanged(): boolean {
+    const sinceMs = this.#unservedSinceMs;
+    const members = this.#truth.staying();
+    if (sinceMs === null || members.length === 0) return false;
+    return members.every((node) => this.#truth.isGood(node) && node.goodSinceMs < sinceMs);
   }
 
   /** CloudWatch's counts, as Quorate's reader gets them: the three minutes that ended at least two minutes ago. */
