@@ -106,6 +106,19 @@ export const KNOWN_FAILURES: readonly KnownFailure[] = [
     detail: /backups are not in sync/,
   },
   {
+    id: 'snapshot-loss',
+    cause:
+      'With a snapshot, the page announces only the loss of recent writes. No page says that sessions are lost, even if the restore fails or is aborted.',
+    rules: ['loss-not-paged'],
+    stories: /^all crash, the snapshot is|^a total loss of a fleet with snapshots|after an abort in restore$/,
+  },
+  {
+    id: 'failback-loss',
+    cause: 'A failback from a group that cannot be read copies no session, and only the closing message says so.',
+    rules: ['loss-not-paged'],
+    stories: /^move, the new group hangs, abort$|^a new group that loses quorum\b.*fails back/,
+  },
+  {
     id: 'application-errors',
     cause: "Errors behind a green health page show only in the load balancer's metrics, minutes late, and never page.",
     rules: ['no-message', 'no-page', 'outage-not-stated'],

@@ -110,6 +110,16 @@ const TRAFFIC: readonly Story[] = [
     { at: at(), what: 'badRelease', side: 'green' },
     switchover(1),
   ]),
+  story('move, the new group hangs, abort', 4, {}, [
+    switchover(0),
+    inPhase('drain', hang(4), hang(5), hang(6), command('abort')(60)),
+  ]),
+  story(
+    'all crash, the snapshot is absent',
+    3,
+    { policy: { vault: { everyMs: 60_000, maxAgeMs: 600_000 } }, replication: { snapshot: 'absent' } },
+    [crash(1), crash(2), crash(3)],
+  ),
   story('move, default health checks', 12, UNTIDY, [switchover(0)]),
 ];
 
