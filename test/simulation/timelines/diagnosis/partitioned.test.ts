@@ -7,8 +7,8 @@ import { questionsFor } from '../../../../src/core/diagnosis/extra-probes.ts';
 import type { PeerCheck } from '../../../../src/core/model/observed/probes.ts';
 import { activeGroupState } from '../../../../src/core/model/state.ts';
 import type { ProbeResponses, View } from '../../../../src/prober/evaluate/responses.ts';
-import { STALLED } from '../../../support/core/cluster.ts';
 import * as w from '../../../support/core/observations.ts';
+import { STALLED } from '../../../support/core/timeline.ts';
 import { lastLook, step } from '../../../support/members/evaluated.ts';
 
 const { T0, POLICY } = w;

@@ -1,56 +1,49 @@
 /** Slow members are not treated as dead: long calls, hot keys and overload cause no eviction. */
 import { describe, expect, it } from 'vitest';
 import { PROFILES } from '../../../../src/core/policy.ts';
-import {
-  PARTLY_STALLED,
-  play,
-  type SimulatedState,
-  STALLED,
-  type Story,
-  takes,
-} from '../../../support/core/cluster.ts';
 import { crossing, firstActionStep, round, works } from '../../../support/core/observations.ts';
+import { decide, type Look, PARTLY_STALLED, STALLED, type Timeline, takes } from '../../../support/core/timeline.ts';
 
 const ACT = { failover: 'act', confirmMs: 10_000 } as const;
-const slowOnes = ({ last }: ReturnType<typeof play>) =>
+const slowOnes = ({ last }: ReturnType<typeof decide>) =>
   last.nodes.filter(({ slow }) => slow !== undefined).map(({ instanceId }) => instanceId);
 
-/** Simulates a member whose reads take 3 s each, so that two probe rounds out of three get no reply. */
+/** A member whose reads take 3 s each, so that two probe rounds out of three get no reply. */
 const crawls =
   (shiftOfB: number, fastestMs = 3_000) =>
-  (s: number, observer: string): SimulatedState => {
+  (s: number, observer: string): Look => {
     if (s < 1) return 'healthy';
     return (s + (observer === 'probe-b' ? shiftOfB : 0)) % 3 === 0 ? takes(3_000, fastestMs) : STALLED;
   };
 
 describe('some partitions that stall while others answer', () => {
   it('are tolerated for a call of 12 s', () => {
-    expect(play({ nodes: { 3: { 1: PARTLY_STALLED, 13: 'healthy' } }, untilS: 40 }).acts).toEqual([]);
+    expect(decide({ nodes: { 3: { 1: PARTLY_STALLED, 13: 'healthy' } }, untilS: 40 }).acts).toEqual([]);
   });
 
   it.each([
-    [{}, '31 kill 3'],
-    [PROFILES.eager, '16 kill 3'],
-    [{ partialStallToleranceMs: 45_000 }, '46 kill 3'],
+    [{}, '31 kill i-3'],
+    [PROFILES.eager, '16 kill i-3'],
+    [{ partialStallToleranceMs: 45_000 }, '46 kill i-3'],
   ])('have a tolerance of their own: %o', (policy, kill) => {
-    expect(play({ nodes: { 3: { 1: PARTLY_STALLED } }, policy, untilS: 50 }).kills).toEqual([kill]);
+    expect(decide({ nodes: { 3: { 1: PARTLY_STALLED } }, policy, untilS: 50 }).kill).toBe(kill);
   });
 
   it('have the short tolerance once all of them stall', () => {
-    expect(play({ nodes: { 3: { 1: PARTLY_STALLED, 10: STALLED } }, untilS: 20 }).kills).toEqual(['15 kill 3']);
+    expect(decide({ nodes: { 3: { 1: PARTLY_STALLED, 10: STALLED } }, untilS: 20 }).kill).toBe('15 kill i-3');
   });
 });
 
 describe('late replies', () => {
   it('of a hot key are reported after 30 s, with a command that would be accepted', () => {
     const nodes = { 3: { 1: takes(340, 2), 140: 'healthy' } } as const;
-    const told = play({ nodes, policy: ACT, untilS: 131 });
+    const told = decide({ nodes, policy: ACT, untilS: 131 });
     expect([told.acts, slowOnes(told), told.last.state.summary?.accepted?.replace]).toEqual([[], ['i-3'], ['i-3']]);
-    expect([slowOnes(play({ nodes, untilS: 25 })), slowOnes(play({ nodes, untilS: 155 }))]).toEqual([[], []]);
+    expect([slowOnes(decide({ nodes, untilS: 25 })), slowOnes(decide({ nodes, untilS: 155 }))]).toEqual([[], []]);
   });
 
   it('of one member do not hold up the eviction of another', () => {
-    expect(play({ nodes: { 3: crawls(0, 2), 2: { 20: 'hung' } }, untilS: 35 }).kills).toEqual(['30 kill 2']);
+    expect(decide({ nodes: { 3: crawls(0, 2), 2: { 20: 'hung' } }, untilS: 35 }).kill).toBe('30 kill i-2');
   });
 
   it('are no cut link, although peer checks time out too', () => {
@@ -66,25 +59,24 @@ describe('late replies', () => {
 
   it.each([0, 1])('of all members cost none, with the probers %i s apart', (shift) => {
     const all = crawls(shift);
-    const told = play({ nodes: { 1: all, 2: all, 3: all }, policy: ACT, untilS: 150 });
+    const told = decide({ nodes: { 1: all, 2: all, 3: all }, policy: ACT, untilS: 150 });
     expect([told.acts, slowOnes(told)]).toEqual([[], ['i-1', 'i-2', 'i-3']]);
   });
 
-  it.each<[string, Story['nodes'][number]]>([
+  it.each<[string, Timeline['nodes'][number]]>([
     ['in each round', { 3: takes(2_500) }],
     ['now and then', crawls(0)],
     ['to one prober after the other', crawls(1)],
   ])('of over 2 s on all partitions of one member alone, %s, evict it after 60 s', (_, course) => {
-    const [kill = ''] = play({ nodes: { 3: course }, untilS: 70 }).kills;
-    expect(kill).toMatch(/^6[23] kill 3$/);
+    expect(decide({ nodes: { 3: course }, untilS: 70 }).kill).toMatch(/^6[23] kill i-3$/);
   });
 
-  it.each<[string, Omit<Story, 'untilS'>]>([
+  it.each<[string, Omit<Timeline, 'untilS'>]>([
     ['one partition answers in time', { nodes: { 3: crawls(0, 5) } }],
     ['they take under 2 s', { nodes: { 3: { 1: takes(1_900) } } }],
     ['a peer is late too', { nodes: { 3: { 1: takes(2_500) }, 2: { 1: takes(900) } } }],
     ['the gate spares the member', { nodes: { 3: { 1: takes(2_500) } }, backups: () => false }],
-  ])('evict nothing when %s', (_, story) => {
-    expect(play({ ...story, untilS: 90 }).kills).toEqual([]);
+  ])('evict nothing when %s', (_, timeline) => {
+    expect(decide({ ...timeline, untilS: 90 }).kill).toBeNull();
   });
 });

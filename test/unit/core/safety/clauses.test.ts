@@ -1,6 +1,6 @@
 /**
- * Tests the clauses of the safety rules that no other file covers. Each case changes one fact in a simulated
- * assessment.
+ * Tests the clauses of the safety rules that no other file covers. Each case changes one fact in the
+ * assessment of a timeline.
  */
 import { describe, expect, it } from 'vitest';
 import { isAllGone } from '../../../../src/core/failover/verify.ts';
@@ -21,7 +21,6 @@ import { symptomOf, withRemedy } from '../../../../src/core/safety/remedy.ts';
 import { blocksDuringRestart } from '../../../../src/core/safety/restart-grace.ts';
 import { blocksUntilRechecked } from '../../../../src/core/safety/silent-member.ts';
 import { blocksDroppedMember } from '../../../../src/core/safety/stale-member.ts';
-import { PARTLY_STALLED, play, STALLED, type Story } from '../../../support/core/cluster.ts';
 import {
   addressOf,
   idOf,
@@ -31,14 +30,15 @@ import {
   T0,
   withActiveGroup,
 } from '../../../support/core/observations.ts';
+import { decide, PARTLY_STALLED, STALLED, type Timeline } from '../../../support/core/timeline.ts';
 
 type Change = (situation: Assessment) => Assessment;
 
 /**
- * Returns the assessment after 12 simulated seconds. Kills are disabled, so that the faulty member is still present.
+ * Returns the assessment after 12 seconds. Kills are disabled, so that the faulty member is still present.
  */
-const assessmentAfter = (nodes: Story['nodes'], more: Partial<Story> = {}): Assessment =>
-  play({ nodes, untilS: 12, policy: { fleetKillsMax: 0 }, ...more }).situation;
+const assessmentAfter = (nodes: Timeline['nodes'], more: Partial<Timeline> = {}): Assessment =>
+  decide({ nodes, untilS: 12, policy: { fleetKillsMax: 0 }, ...more }).situation;
 const NOW_MS = T0 + 12_000;
 const third = ({ nodes }: Assessment): Diagnosis => nodes[2]!;
 
@@ -148,7 +148,7 @@ describe('a stalled member may hold the last copy', () => {
   });
 
   it('when no healthy member is left to list the members outside the group', () => {
-    const { situation } = play({
+    const { situation } = decide({
       size: 1,
       nodes: { 1: { 1: STALLED } },
       outsiders: () => [8, 9],
@@ -304,7 +304,8 @@ describe('a member without a process has its grace', () => {
 });
 
 describe('a dropped member whose service is stopping is spared', () => {
-  const stopping = assessmentAfter({ 3: { 1: 'hung', 10: 'dropped' } }, { host: () => 'running age=999 stopping' });
+  const report = { askedAtMs: NOW_MS, service: 'running', startedAtMs: T0 - 999_000, isStopping: true } as const;
+  const stopping = host({ report })(assessmentAfter({ 3: { 1: 'hung', 10: 'dropped' } }));
 
   it.each<[string, boolean, Change]>([
     ['it hangs', true, all()],
@@ -361,7 +362,7 @@ describe('a failover may kill a dropped member that no longer accepts connection
 });
 
 describe('the recheck of a member that a quorum has dropped', () => {
-  it.each<[string, Story['nodes'], number]>([
+  it.each<[string, Timeline['nodes'], number]>([
     ['is skipped if all others respond', { 2: { 10: PARTLY_STALLED } }, 0],
     ['is awaited if another member is lost', { 2: { 1: 'hung', 10: 'dropped' } }, 1],
   ])('%s', (_, others, blocks) => {

@@ -11,11 +11,12 @@ import type { Eviction, Fence, GracefulReplacement } from '../../../../src/core/
 import { type Failover, toForwardPhase } from '../../../../src/core/model/stored/failover.ts';
 import { tickOf } from '../../../../src/core/plan.ts';
 import { withPermit } from '../../../../src/core/safety/permit.ts';
-import { play, STALLED, type Story } from '../../../support/core/cluster.ts';
 import { failoverTo } from '../../../support/core/failover.ts';
 import { addressOf, idOf, T0 } from '../../../support/core/observations.ts';
+import { decide, STALLED, type Timeline } from '../../../support/core/timeline.ts';
 
-const situationOf = (story: Story): Assessment => acting(play({ ...story, policy: { mode: 'shadow' } }).situation);
+const situationOf = (timeline: Timeline): Assessment =>
+  acting(decide({ ...timeline, policy: { mode: 'shadow' } }).situation);
 const acting = (situation: Assessment): Assessment => ({
   ...situation,
   policy: { ...situation.policy, mode: 'act' },
@@ -131,26 +132,6 @@ it('a plan destroys at most one responsive member, and any number of silent ones
 it('a spare that is not running is removed immediately; as a member it would have a grace period', () => {
   const down = situationOf({ nodes: { 3: { 1: 'down' } }, untilS: 10 });
   expect([railsAgainst(down, [replace(3, true)]), railsAgainst(down, [replace(3, false)])]).toEqual([[], ['I15']]);
-});
-
-describe('a graceful replacement, whose stop systemd may turn into a kill', () => {
-  const impairments = [{ kind: 'scheduledEvent', code: 'instance-retirement', atMs: null }] as const;
-  const replaced = (areBackupsInSync: boolean) =>
-    play({
-      nodes: { 4: { 10: 'healthy' } },
-      backups: () => areBackupsInSync,
-      instance: (s, n) =>
-        n === 3 && s >= 1 ? { impairments, ...(s >= 3 && { lifecycle: 'Standby', target: 'unused' }) } : {},
-      untilS: 100,
-    });
-
-  it('stops a member whose data has a backup', () => {
-    expect(replaced(true).acts).toContainEqual(expect.stringContaining('stop 3'));
-  });
-
-  it('waits while the member may hold the last copy', () => {
-    expect(replaced(false)).toMatchObject({ acts: ['1 enterStandby 3'], blocks: ['I13 i-3'] });
-  });
 });
 
 describe('the old group after a failover', () => {

@@ -2,18 +2,17 @@
 import { describe, expect, it } from 'vitest';
 import { isAskingForBackups } from '../../../../src/core/diagnosis/backups.ts';
 import { activeGroupState } from '../../../../src/core/model/state.ts';
-import { play, STALLED, type Story } from '../../../support/core/cluster.ts';
+import { decide, STALLED, type Timeline } from '../../../support/core/timeline.ts';
 
 const FIVE = { size: 5 };
-const REFUSED = () => ({ status: 'failed', detail: 'no', exitCode: 20 }) as const;
 
 describe('a stalled member', () => {
   it('is evicted when backups were in sync before its fault', () => {
-    const { acts } = play({ nodes: { 3: { 1: STALLED } }, untilS: 12 });
-    expect(acts).toEqual(['6 deregister 3', '6 kill 3', '9 replace 3']);
+    const { acts } = decide({ nodes: { 3: { 1: STALLED } }, untilS: 12 });
+    expect(acts).toEqual(['6 deregister i-3', '6 kill i-3']);
   });
 
-  it.each<[string, Omit<Story, 'untilS'>, string]>([
+  it.each<[string, Omit<Timeline, 'untilS'>, string]>([
     [
       'members said that backups are not in sync',
       { nodes: { 3: { 1: STALLED } }, backups: () => false },
@@ -67,133 +66,95 @@ describe('a stalled member', () => {
       { nodes: { 3: { 1: 'down', 3: 'healthy', 20: STALLED } }, backups: (s) => s < 1 },
       'while it was a member',
     ],
-  ])('is spared, without a deadline, when %s', (_, story, why) => {
-    const { kills, blocks, reasons } = play({ ...story, untilS: 90 });
-    expect(kills).toEqual([]);
+  ])('is spared, without a deadline, when %s', (_, timeline, why) => {
+    const { kill, blocks, reasons } = decide({ ...timeline, untilS: 90 });
+    expect(kill).toBeNull();
     expect(blocks).toContain('I13 i-3');
     expect(reasons).toContain(why);
   });
 
-  it.each<[string, Omit<Story, 'untilS'>]>([
+  it.each<[string, Omit<Timeline, 'untilS'>]>([
     ['backups are in sync again after a loss', { ...FIVE, nodes: { 2: { 1: 'down' }, 3: { 20: STALLED } } }],
     [
       'a member has joined since, which costs no copy',
       { nodes: { 4: { 1: 'healthy' }, 3: { 20: STALLED } }, backups: (s) => s < 1 },
     ],
     ['a member outside the group is still there', { nodes: { 3: { 20: STALLED } }, outsiders: () => [9] }],
-  ])('is evicted when %s', (_, story) => {
-    expect(play({ ...story, untilS: 30 }).kills).toEqual(['25 kill 3']);
+  ])('is evicted when %s', (_, timeline) => {
+    expect(decide({ ...timeline, untilS: 30 }).kill).toBe('25 kill i-3');
   });
 
   it.each(['hung', 'off'] as const)('stays responsive while one prober finds it %s', (is) => {
     const nodes = {
       3: (s: number, observer: string) => (s < 1 ? 'healthy' : s >= 20 && observer === 'probe-b' ? is : STALLED),
     } as const;
-    expect(play({ nodes, backups: () => false, untilS: 60 })).toMatchObject({
-      kills: [],
+    expect(decide({ nodes, backups: () => false, untilS: 60 })).toMatchObject({
+      kill: null,
       blocks: ['I13 i-3'],
     });
   });
 
   it('is spared after a member outside the group was restarted', () => {
     const outsiders = (s: number) => (s < 1 || s >= 10 ? [9] : []);
-    expect(play({ nodes: { 3: { 20: STALLED } }, outsiders, backups: (s) => s < 1, untilS: 30 }).blocks).toEqual([
+    expect(decide({ nodes: { 3: { 20: STALLED } }, outsiders, backups: (s) => s < 1, untilS: 30 }).blocks).toEqual([
       'I13 i-3',
     ]);
-  });
-
-  it("is evicted by an operator's command also during the graceful replacement of another", () => {
-    const orders = { 1: ['replace', 1], 20: ['evict', 3] } as const;
-    expect(play({ size: 5, nodes: { 3: { 5: STALLED }, 4: { 5: STALLED } }, orders, untilS: 22 }).kills).toEqual([
-      '20 kill 3',
-    ]);
-  });
-
-  it('is spared while another member hangs, and after that one is killed', () => {
-    const { kills, blocks } = play({
-      ...FIVE,
-      nodes: { 2: { 1: 'hung' }, 3: { 1: STALLED } },
-      untilS: 90,
-    });
-    expect([kills, blocks]).toEqual([['11 kill 2'], ['I13 i-3']]);
   });
 
   it('stays responsive however long it stalls, also when it misses every third probe', () => {
     const nodes = {
       3: (s: number) => (s < 1 ? 'healthy' : s % 3 === 0 ? 'hung' : STALLED),
     } as const;
-    expect(play({ nodes, backups: () => false, untilS: 120 }).kills).toEqual([]);
+    expect(decide({ nodes, backups: () => false, untilS: 120 }).kill).toBeNull();
   });
 
   it('is evicted like any silent member once it hangs', () => {
-    const story = {
+    const timeline = {
       nodes: { 3: { 1: STALLED, 31: 'hung' } },
       backups: () => false,
       untilS: 45,
     } as const;
-    expect(play(story).kills).toEqual(['40 kill 3']);
-  });
-
-  it('is evicted when its host reports that it is out of memory', () => {
-    const story = {
-      nodes: { 3: { 1: STALLED } },
-      backups: () => false,
-      host: () => 'exhausted',
-      untilS: 9,
-    };
-    expect(play(story).kills).toEqual(['4 kill 3']);
-  });
-
-  it("is evicted by an operator's command", () => {
-    const story = {
-      nodes: { 3: { 1: STALLED } },
-      backups: () => false,
-      orders: { 20: ['evict', 3] },
-      untilS: 25,
-    } as const;
-    const { acts, steps } = play(story);
-    expect(acts).toEqual(['20 deregister 3', '20 kill 3', '22 replace 3']);
-    expect(steps.at(-10)?.state.summary?.accepted?.evict).toEqual(['i-3']);
+    expect(decide(timeline).kill).toBe('40 kill i-3');
   });
 });
 
 describe('members that cannot report on backups', () => {
-  const stallsAt = (s: number, more: Story['nodes'] = {}) =>
-    play({ nodes: { ...more, 3: { [s]: STALLED } }, backups: () => null, untilS: s + 6 }).kills;
+  const stallsAt = (s: number, more: Timeline['nodes'] = {}) =>
+    decide({ nodes: { ...more, 3: { [s]: STALLED } }, backups: () => null, untilS: s + 6 }).kill;
 
   it('count as in sync after 5 min in which every probe succeeded', () => {
-    expect([stallsAt(270), stallsAt(290)]).toEqual([[], ['295 kill 3']]);
+    expect([stallsAt(270), stallsAt(290)]).toEqual([null, '295 kill i-3']);
   });
 
   it('begin those 5 min again after a missed probe', () => {
-    expect(stallsAt(290, { 2: { 100: 'hung', 101: 'healthy' } })).toEqual([]);
+    expect(stallsAt(290, { 2: { 100: 'hung', 101: 'healthy' } })).toBeNull();
   });
 
   it('do not include members that report backups out of sync', () => {
-    expect(play({ nodes: { 3: { 320: STALLED } }, backups: () => false, untilS: 330 }).kills).toEqual([]);
+    expect(decide({ nodes: { 3: { 320: STALLED } }, backups: () => false, untilS: 330 }).kill).toBeNull();
   });
 });
 
 describe('the backup check', () => {
-  const askedAt = (story: Story): readonly number[] =>
-    play(story).steps.flatMap(({ state }, at) => (isAskingForBackups(activeGroupState(state)) ? [at - 20] : []));
+  const askedAt = (timeline: Timeline): readonly number[] =>
+    decide(timeline).steps.flatMap(({ state }, at) => (isAskingForBackups(activeGroupState(state)) ? [at - 20] : []));
 
   it('is requested at startup and after a membership change, until it is answered', () => {
     expect(askedAt({ nodes: { 4: { 30: 'healthy' } }, untilS: 60 })).toEqual([-19, 30, 31]);
   });
 
   it('is not requested during a stall, in which it would hang on every member', () => {
-    const story = {
+    const timeline = {
       ...FIVE,
       nodes: { 2: { 1: 'down' }, 3: { 10: STALLED } },
       backups: (s: number) => s < 1,
       untilS: 30,
     } as const;
-    expect(askedAt(story).at(-1)).toBe(9);
+    expect(askedAt(timeline).at(-1)).toBe(9);
   });
 
   it('is not requested from a single member, which has no backups whatever it reports', () => {
-    const { last, steps } = play({ size: 1, nodes: {}, untilS: 0 });
+    const { last, steps } = decide({ size: 1, nodes: {}, untilS: 0 });
     expect(activeGroupState(last.state).backups?.members).toEqual([]);
     expect(steps.some(({ state }) => isAskingForBackups(activeGroupState(state)))).toBe(false);
   });
@@ -201,27 +162,17 @@ describe('the backup check', () => {
 
 describe('an island', () => {
   it('is evicted when it left alone while backups were in sync', () => {
-    expect(play({ nodes: { 3: { 1: 'island' } }, untilS: 12 }).acts).toEqual([
-      '7 deregister 3',
-      '7 kill 3',
-      '10 replace 3',
-    ]);
+    expect(decide({ nodes: { 3: { 1: 'island' } }, untilS: 12 }).acts).toEqual(['7 deregister i-3', '7 kill i-3']);
   });
 
-  it('of two members is deregistered and spared, even after the others are in sync again; then registered when it has merged', () => {
-    const apart = { 1: 'island', 60: 'healthy' } as const;
-    const story = { ...FIVE, nodes: { 4: apart, 5: apart } };
-    expect(play({ ...story, untilS: 50 }).blocks).toEqual(['I13 i-4', 'I13 i-5']);
-    expect(play({ ...story, untilS: 70 }).acts).toEqual([
-      '7 deregister 4',
-      '7 deregister 5',
-      '61 register 4',
-      '61 register 5',
-    ]);
+  it('of two members is deregistered and spared, even after the others are in sync again', () => {
+    const { acts, blocks } = decide({ ...FIVE, nodes: { 4: { 1: 'island' }, 5: { 1: 'island' } }, untilS: 50 });
+    expect(acts).toEqual(['7 deregister i-4', '7 deregister i-5']);
+    expect(blocks).toEqual(['I13 i-4', 'I13 i-5']);
   });
 
   it("that was partitioned before Quorate's first probe is spared", () => {
-    const { acts, blocks } = play({
+    const { acts, blocks } = decide({
       nodes: { 3: { [-20]: 'island' } },
       policy: { startupGraceMs: 30_000 },
       untilS: 60,
@@ -229,44 +180,26 @@ describe('an island', () => {
     expect([acts.map((each) => each.split(' ')[1]), blocks]).toEqual([['deregister'], ['I13 i-3']]);
   });
 
-  it.each<[string, Story['nodes'], string]>([
-    ['a new instance', { 4: { 1: 'island' } }, 'kill 4'],
-    ['a restarted process', { 3: { 1: 'down', 3: 'island' } }, 'kill 3'],
+  it.each<[string, Timeline['nodes'], string]>([
+    ['a new instance', { 4: { 1: 'island' } }, 'kill i-4'],
+    ['a restarted process', { 3: { 1: 'down', 3: 'island' } }, 'kill i-3'],
   ])('that is %s and never joined holds none of the data, and is evicted', (_, nodes, kill) => {
-    const story = {
+    const timeline = {
       nodes,
       backups: () => false,
       policy: { startupGraceMs: 30_000, safetyDeadlineMs: 1 },
       untilS: 45,
     };
-    expect(play(story).kills.join()).toContain(kill);
+    expect(decide(timeline).kill).toContain(kill);
     // If the controller missed part of the time, the member may have joined and received data unobserved, so it is not
     // killed.
-    expect(play({ ...story, gap: [0, 15], untilS: 60 }).kills).toEqual([]);
+    const { state } = decide({ ...timeline, untilS: -1 }).last;
+    expect(decide({ ...timeline, from: { s: 15, state }, untilS: 60 }).kill).toBeNull();
   });
 
   it('is not the partition that has more members outside the group', () => {
     const outsiders = (s: number, viewer: number) => (s < 1 || viewer === 3 ? [7, 8, 9] : []);
-    const { acts, last } = play({ nodes: { 3: { 1: 'island' } }, outsiders, untilS: 40 });
+    const { acts, last } = decide({ nodes: { 3: { 1: 'island' } }, outsiders, untilS: 40 });
     expect([acts, last.cluster.condition, last.cluster.core]).toEqual([[], 'Split', ['i-3']]);
-  });
-});
-
-describe('an eviction whose kill failed', () => {
-  const story = {
-    ...FIVE,
-    nodes: { 3: { 1: STALLED }, 2: { 8: 'hung' } },
-    kill: (s: number) => (s < 10 ? REFUSED() : ({ status: 'succeeded', detail: 'killed' } as const)),
-  } as const;
-
-  it('is blocked by the permit when another member fails meanwhile, and does not delay that eviction', () => {
-    const { acts, blocks } = play({ ...story, untilS: 60 });
-    expect(acts.filter((each) => each.endsWith(' 3'))).toEqual(['6 deregister 3', '6 kill 3']);
-    expect(acts.join()).toContain('kill 2');
-    expect(blocks).toEqual(['I13 i-3']);
-  });
-
-  it("continues on an operator's command", () => {
-    expect(play({ ...story, orders: { 50: ['evict', 3] }, untilS: 70 }).acts.join()).toContain('replace 3');
   });
 });

@@ -11,9 +11,9 @@ import { withGroupState } from '../../../../src/core/model/state.ts';
 import type { Failover } from '../../../../src/core/model/stored/failover.ts';
 import { tickOf } from '../../../../src/core/plan.ts';
 import type { Policy } from '../../../../src/core/policy.ts';
-import { PARTLY_STALLED, play, type Story } from '../../../support/core/cluster.ts';
 import { failoverTo } from '../../../support/core/failover.ts';
 import * as w from '../../../support/core/observations.ts';
+import { decide, PARTLY_STALLED, type Timeline } from '../../../support/core/timeline.ts';
 import { judged } from '../../../support/members/evaluated.ts';
 
 interface Change {
@@ -30,7 +30,7 @@ interface Change {
    */
   readonly second?: readonly Probe<null>[];
   readonly first?: readonly Probe<null>[];
-  readonly old?: Story['nodes'];
+  readonly old?: Timeline['nodes'];
 }
 
 const OK = w.works().application;
@@ -55,7 +55,7 @@ const verified = (change: Change): boolean => {
     previews = ['ok', 'ok'],
     routing = { side: 'blue', preview: 'green' },
   } = change;
-  const { situation } = play({
+  const { situation } = decide({
     nodes: change.old ?? {},
     policy: { mode: 'shadow', ...change.policy },
     untilS: 35,
@@ -86,7 +86,7 @@ const verified = (change: Change): boolean => {
 
 const BEHIND = { report: { lagMs: 5_000 } };
 const RESCUE = { ...BEHIND, failover: { begunBy: 'loss' } } as const;
-const allAre = (is: Story['nodes'][number]): Story['nodes'] => ({ 1: is, 2: is, 3: is });
+const allAre = (is: Timeline['nodes'][number]): Timeline['nodes'] => ({ 1: is, 2: is, 3: is });
 
 describe('through the load balancer', () => {
   it.each<[string, boolean, Change]>([
