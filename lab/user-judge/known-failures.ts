@@ -87,6 +87,13 @@ export const KNOWN_FAILURES: readonly KnownFailure[] = [
     detail: /lift .* repeats without back-off/,
   },
   {
+    id: 'hidden-eviction',
+    cause: 'The status names only the newest eviction, even if an older one still has its member in the cluster.',
+    rules: ['outage-not-stated'],
+    stories: /an eviction whose kill failed.* continues on an operator's command$/,
+    detail: /^status "replacing i-2"/,
+  },
+  {
     id: 'lone-member',
     cause: 'A new member that forms its own cluster counts as starting for its whole startup grace.',
     rules: ['outage-not-stated'],

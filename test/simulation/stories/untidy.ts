@@ -40,6 +40,12 @@ const HOSTS: readonly Story[] = [
     { ...ALWAYS, what: 'agentDown', nodes: [1] },
     hostGone(1),
   ]),
+  story("an eviction whose kill failed continues on an operator's command", 2, { nodes: 5, failover: 'tell' }, [
+    { ...ALWAYS, what: 'agentDown', nodes: [2] },
+    stall(3),
+    afterAction('kill', hang(2)),
+    command('evict')(25, 3),
+  ]),
   story('hang, and SSM reports its agent offline', 4, AS_INIT, [
     { ...ALWAYS, what: 'agentDown', nodes: [1], isReported: true },
     hang(2),
