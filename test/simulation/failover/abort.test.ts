@@ -4,155 +4,108 @@
  */
 import { describe, expect, it } from 'vitest';
 import type { FailoverPhase } from '../../../src/core/model/stored/failover.ts';
-import { T0 } from '../../support/core/observations.ts';
-import type { Balancer } from './balancer.ts';
-import type { Played, Script } from './drive.ts';
-import { ended } from './messages.ts';
-import { asks, onceIn, onceSwitched, ordered, play, rollbackReasons, strike } from './play.ts';
-import type { TwoGroups } from './two-groups.ts';
-
-const BACK = { active: 'blue', serving: 3, left: [] };
-
-const abortedIn = async (phase: FailoverPhase, story: Partial<Script> = {}): Promise<Played> =>
-  await play({
-    ...story,
-    happens: (world, store) => {
-      (story.happens ?? ordered)(world, store);
-      onceIn(phase, { world, store }, () => {
-        asks(world, store, 'abort');
-      });
-    },
-  });
+import { afterAction, event, FAULTS, failingAction, inPhase, once } from '../stories/faults.ts';
+import { actionsOf, endingOf, play, rollbackReasonsOf } from '../stories/play.ts';
+import type { Script } from '../world/drive.ts';
+import { at, type Trouble } from '../world/faults.ts';
+import {
+  ABORTED,
+  ALL_CRASH,
+  ALL_HANG,
+  abort,
+  MUTE_STANDBY,
+  ON_BLUE,
+  ON_GREEN,
+  onceSwitched,
+  recovers,
+  switchover,
+  TWO_HANG,
+} from './common.ts';
 
 describe('before the traffic switch', () => {
-  it.each<[FailoverPhase, Partial<Script>]>([
-    ['launch', {}],
-    ['form', {}],
-    ['copy', {}],
-    ['level', { policy: { lagMaxMs: 0 } }],
-    ['verify', { isMute: true }],
-  ])('keeps traffic on the active group when aborted in %s', async (phase, story) => {
-    const played = await abortedIn(phase, story);
-    expect(rollbackReasons(played)).toEqual(['aborted by ana: a test']);
-    expect(played.world.acts.some(({ act }) => act.kind === 'switch')).toBe(false);
-    expect(ended(played)).toEqual(BACK);
+  it.each<[FailoverPhase, Partial<Script>, Trouble[]]>([
+    ['launch', {}, []],
+    ['form', {}, []],
+    ['copy', {}, []],
+    ['level', { policy: { lagMaxMs: 0 } }, []],
+    ['verify', {}, [MUTE_STANDBY]],
+  ])('keeps traffic on the active group when aborted in %s', async (phase, fleet, troubles) => {
+    const played = await play(3, fleet, [...troubles, switchover(0), inPhase(phase, abort(0))]);
+    expect(rollbackReasonsOf(played)).toEqual([ABORTED]);
+    expect(actionsOf(played, 'switch')).toEqual([]);
+    expect(endingOf(played)).toEqual(ON_BLUE);
   });
 
-  it.each<[FailoverPhase, Script['happens'], Script['policy']]>([
-    ['isolate', strike(2, 'hung'), { prefer: 'data' }],
-    ['restore', strike(3, 'dead'), { vault: { everyMs: 60_000, maxAgeMs: 600_000 } }],
-  ])('does not retry an emergency failover for a while after an abort in %s', async (phase, happens, policy = {}) => {
-    const played = await abortedIn(phase, { happens, policy, untilMs: T0 + 5 * 60_000 });
-    expect(rollbackReasons(played)).toEqual(['aborted by ana: a test']);
+  it.each<[FailoverPhase, Trouble[], NonNullable<Script['policy']>]>([
+    ['isolate', TWO_HANG, { prefer: 'data' }],
+    ['restore', ALL_CRASH, { vault: { everyMs: 60_000, maxAgeMs: 600_000 } }],
+  ])('does not retry an emergency failover for a while after an abort in %s', async (phase, troubles, policy) => {
+    const played = await play(4, { policy }, [...troubles, inPhase(phase, abort(0))]);
+    expect(rollbackReasonsOf(played)).toEqual([ABORTED]);
     expect(played.state).toMatchObject({ active: 'blue', failover: null });
-    expect(played.state.failoverAfterMs).toBeGreaterThan(played.world.nowMs);
+    expect(played.state?.failoverAfterMs).toBeGreaterThan(played.truth.nowMs);
+  });
+
+  it('still uses the standby when quorum is lost right after an aborted switchover', async () => {
+    const crashes = [1, 2, 3].map((member) => FAULTS.crash(member, 5));
+    // The standby's first instances are still terminating when it is needed again.
+    const fleet = { standby: { drainMs: 30_000 } };
+    const played = await play(4, fleet, [switchover(0), inPhase('form', abort(0)), inPhase('undo', ...crashes)]);
+    const paths = played.reports.flatMap(({ failover }) => (failover?.begunBy === 'loss' ? [failover.path] : []));
+    expect(new Set(paths)).toEqual(new Set(['move']));
+    expect(endingOf(played)).toEqual(ON_GREEN);
   });
 });
-
-it('fails over to the standby when quorum is lost right after an aborted switchover, because the standby was not at fault', async () => {
-  const { reports, ...played } = await abortedIn('form', {
-    happens: (world, store) => {
-      ordered(world, store);
-      onceIn('undo', { world, store }, () => {
-        world.at(world.nowMs + 5_000, () => {
-          for (const member of world.staying('blue')) member.process = 'dead';
-        });
-      });
-    },
-  });
-  const rescues = reports.flatMap(({ failover }) => (failover?.begunBy === 'loss' ? [failover.path] : []));
-  expect(new Set(rescues)).toEqual(new Set(['move']));
-  expect(ended({ reports, ...played })).toEqual({ ...BACK, active: 'green' });
-});
-
-/**
- * Makes the load balancer accept a traffic switch without applying it.
- * @returns the original function, which really switches traffic
- */
-const withoutSwitch = ({ balancer }: TwoGroups): Balancer['lead'] => {
-  const lead = balancer.lead.bind(balancer);
-  balancer.lead = (routing, nowMs) => (routing.side === 'green' ? 'done' : lead(routing, nowMs));
-  return lead;
-};
 
 describe('after the traffic switch', () => {
-  const carriesOf = ({ world }: Played): readonly string[] =>
-    world.acts.flatMap(({ act }) => (act.kind === 'carry' ? [act.side] : []));
-
   it('fails back, sessions first, when aborted in drain', async () => {
-    const played = await abortedIn('drain');
-    expect(carriesOf(played)).toEqual(['green', 'blue']);
-    expect(played.state.orders[0]).toMatchObject({ kind: 'move', status: 'refused' });
-    expect(ended(played)).toEqual(BACK);
+    const played = await play(3, {}, [switchover(0), inPhase('drain', abort(0))]);
+    expect(actionsOf(played, 'carry', 'switch')).toEqual(['carry green', 'switch green', 'carry blue', 'switch blue']);
+    expect(played.state?.orders[0]).toMatchObject({ kind: 'move', status: 'refused' });
+    expect(endingOf(played)).toEqual(ON_BLUE);
   });
 
   it.each([
-    ['is asked for', 1_000],
-    ['has been given up', 45_000],
-  ])('fails back when aborted while the switch %s and was applied', async (_name, afterMs) => {
-    const played = await play({
-      happens: (world, store) => {
-        ordered(world, store);
-        onceSwitched(world, () => {
-          // The routing is unreadable for a minute, so the controller cannot see that traffic has switched.
-          world.hidesRoutingUntilMs = world.nowMs + 60_000;
-          world.at(world.nowMs + afterMs, () => {
-            asks(world, store, 'abort');
-          });
-        });
-      },
-    });
-    expect(rollbackReasons(played)).toContain('aborted by ana: a test');
-    expect(played.state.orders[1]).toMatchObject({ kind: 'abort', status: 'done' });
-    expect(carriesOf(played)).toEqual(['green', 'blue']);
-    expect(ended(played)).toEqual(BACK);
+    ['is awaited', 1],
+    ['has been given up', 45],
+  ])('fails back when aborted while a switch that Quorate cannot see %s', async (_, afterS) => {
+    const unreadable: Trouble = { at: at(), what: 'routingError', lastsMs: 60_000 };
+    const played = await play(5, {}, [switchover(0), onceSwitched(unreadable, abort(afterS))]);
+    expect(rollbackReasonsOf(played)).toContain(ABORTED);
+    expect(played.state?.orders[1]).toMatchObject({ kind: 'abort', status: 'done' });
+    expect(actionsOf(played, 'carry')).toEqual(['carry green', 'carry blue']);
+    expect(endingOf(played)).toEqual(ON_BLUE);
   });
 
   it('copies the sessions of users who logged in after a total loss', async () => {
-    const played = await play({
-      happens: (world, store) => {
-        strike(3, 'hung')(world);
-        onceIn('drain', { world, store }, () => {
-          for (const member of world.staying('blue')) member.process = 'good';
-          asks(world, store, 'abort');
-        });
-      },
-    });
-    expect(carriesOf(played)).toEqual(['blue']);
-    expect(ended(played)).toEqual(BACK);
+    const played = await play(4, {}, [...ALL_HANG, inPhase('drain', recovers('blue', 0), abort(0))]);
+    expect(actionsOf(played, 'carry')).toEqual(['carry blue']);
+    expect(endingOf(played)).toEqual(ON_BLUE);
+  });
+});
+
+describe('when the load balancer accepts the switch without applying it', () => {
+  const IGNORED = [failingAction('switch', 'useless'), switchover(0)];
+
+  it('does not fail back on an abort', async () => {
+    const played = await play(3, {}, [...IGNORED, afterAction('switch', abort(0))]);
+    expect(rollbackReasonsOf(played)).toEqual([ABORTED]);
+    expect(actionsOf(played, 'carry')).toEqual(['carry green']);
+    expect(endingOf(played)).toEqual(ON_BLUE);
   });
 
   it.each([
-    ['before', 0, 'green'],
-    ['after', 1_300, 'blue'],
-  ] as const)(
-    'still serves users when the switch takes effect late, %s the new group is scaled in',
-    async (_name, lateMs, active) => {
-      const played = await play({
-        happens: (world, store) => {
-          ordered(world, store);
-          const lead = withoutSwitch(world);
-          onceIn('undo', { world, store }, () => {
-            world.at(world.nowMs + lateMs, () => lead({ side: 'green' }, world.nowMs));
-          });
-        },
-      });
-      expect(ended(played)).toEqual({ active, serving: 3, left: [] });
-    },
-  );
-
-  it('does not fail back when the load balancer reports that traffic had not switched', async () => {
-    const played = await play({
-      happens: (world, store) => {
-        ordered(world, store);
-        withoutSwitch(world);
-        onceIn('switch', { world, store }, () => {
-          asks(world, store, 'abort');
-        });
-      },
-    });
-    expect(rollbackReasons(played)).toEqual(['aborted by ana: a test']);
-    expect(carriesOf(played)).toEqual(['green']);
-    expect(ended(played)).toEqual(BACK);
+    ['before', 3, ON_GREEN],
+    ['after', 0, ON_BLUE],
+  ])('still serves users if it takes effect late, %s the new group is scaled in', async (_, desired, ending) => {
+    const appliedLate = once(
+      ({ state, truth }) => state?.failover?.phase === 'undo' && truth.groups.green.desired === desired,
+      event(0, ({ truth }) => {
+        // From now on the load balancer applies every switch.
+        truth.heal();
+        truth.perform({ kind: 'switch', side: 'green' });
+      }),
+    );
+    expect(endingOf(await play(4, {}, [...IGNORED, appliedLate]))).toEqual(ending);
   });
 });

@@ -1,240 +1,194 @@
-/**
- * A loss of quorum, from the first symptom to the last restored setting: the whole controller against two simulated
- * groups.
- */
-import { describe, expect, it } from 'vitest';
-import { idOf, POLICY, T0 } from '../../support/core/observations.ts';
-import type { Script } from './drive.ts';
-import { ended, phasesOf } from './messages.ts';
-import { asks, FAULT_MS, MINUTE_MS, play, rollbackReasons, strike } from './play.ts';
+/** A loss of quorum, from the first symptom to the last restored setting. */
+import { beforeAll, describe, expect, it } from 'vitest';
+import { POLICY } from '../../support/core/observations.ts';
+import { command, FAULTS, inPhase, paused } from '../stories/faults.ts';
+import { actionsOf, endingOf, phasesOf, play, rollbackReasonsOf, secondOf } from '../stories/play.ts';
+import type { Played } from '../world/drive.ts';
+import { at, type Trouble } from '../world/faults.ts';
+import { DEFAULT_CHECK } from '../world/fleet.ts';
+import {
+  ALL_CRASH,
+  FOR_GOOD,
+  MUTE_STANDBY,
+  ON_BLUE,
+  ON_GREEN,
+  onceSwitched,
+  REBUILD_PHASES,
+  recovers,
+  switchover,
+  TWO_HANG,
+} from './common.ts';
 
-describe('when two of three hang', () => {
-  it('fails over to the standby with the sessions, and reverts all temporary changes', async () => {
-    const played = await play({ happens: strike(2, 'hung') });
+const { hang, crash } = FAULTS;
+
+describe('the failover after two of three hang', () => {
+  let played: Played;
+  beforeAll(async () => {
+    played = await play(3, {}, TWO_HANG);
+  });
+
+  it('moves the sessions and the traffic to the standby, and reverts all temporary changes', () => {
     // There is no `isolate` phase, because the unhealthy members were killed at the start. There is no `verify` phase,
     // because verification completes before the first copy pass ends.
     expect(phasesOf(played)).toEqual(['launch', 'form', 'copy', 'switch', 'drain', 'retire']);
-    expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
+    expect(endingOf(played)).toEqual(ON_GREEN);
   });
 
-  it('reports how long it waits for quorum to return, and what session replication has copied', async () => {
-    const { reports } = await play({ happens: strike(2, 'hung') });
-    const told = reports.map(({ sentence }) => sentence).join('\n');
-    expect(told).toMatch(
-      /blocked by insufficient evidence \(I2\): quorum lost; a failover is needed unless it recovers \(expected loss: about 33 % .*\), 9 s more\./,
+  it('reports how long it waits for quorum to return, and what session replication has copied', () => {
+    const sentences = played.reports.map(({ sentence }) => sentence).join('\n');
+    expect(sentences).toMatch(
+      /blocked by insufficient evidence \(I2\): quorum lost; a failover is needed unless it recovers \(expected loss: about 33 % .*\), [\d.]+ s more\./,
     );
-    expect(told).toMatch(/draining the old group.*; session replication has copied \d+00 sessions\.\n/);
+    expect(sentences).toMatch(/draining the old group.*; session replication has copied \d+00 sessions\.\n/);
   });
 
-  it('takes no action on the evidence of its own probers alone', async () => {
-    const played = await play({
-      happens: (world) => {
-        world.balancer.isBlind = true;
-        strike(2, 'hung')(world);
-      },
-    });
-    expect(played.world.acts).toEqual([]);
+  it('begins in the tick that confirms the loss, and makes its first changes in that tick', () => {
+    const lost = played.reports.find(({ cluster }) => cluster.condition === 'QuorumLost')!;
+    const begun = played.reports.find(({ failover }) => failover !== null)!;
+    expect(begun.atMs - lost.atMs).toBeLessThan(POLICY.confirmMs + POLICY.suspectTickEveryMs);
+    expect(begun.plan.kind).toBe('act');
+  });
+
+  it('observes its own changes, and requests none twice', () => {
+    // The request to end session replication is repeated until the worker reports that it has ended.
+    const requests = actionsOf(played).filter((name) => name !== 'endCarry green');
+    expect(requests).toEqual([...new Set(requests)]);
+  });
+
+  it('announces the traffic switch beforehand', () => {
+    const announced = played.reports.find(({ failover }) => failover?.phase === 'switch')!;
+    expect(announced.plan.kind).toBe('watch');
+    expect(played.acts.find(({ act }) => act.kind === 'switch')!.atMs).toBeGreaterThan(announced.atMs);
+  });
+});
+
+describe('when two of three hang', () => {
+  it('takes no action on the evidence of its probers alone, while the load balancer still finds the targets healthy', async () => {
+    const healthCheck = { ...DEFAULT_CHECK, intervalMs: 300_000 };
+    const played = await play(2, { healthCheck }, TWO_HANG);
+    expect(actionsOf(played)).toEqual([]);
     expect(played.reports.at(-1)?.sentence).toMatch(/\(I2\): only the probers see the loss of quorum/);
   });
 
   it('has the load balancer check the new group only once that can be healthy', async () => {
-    const { world } = await play({ happens: strike(2, 'hung'), bootMs: 60_000 });
-    const asked = world.acts.find(({ act }) => act.kind === 'preview')!;
-    const up = world.staying('green').map(({ launchedAtMs, bootMs }) => launchedAtMs + bootMs);
-    expect(asked.atMs).toBeGreaterThan(Math.max(...up));
-    expect(world.balancer.routing.side).toBe('green');
+    const played = await play(4, { standby: { bootMs: 60_000, healthCheck: DEFAULT_CHECK } }, TWO_HANG);
+    expect(secondOf(played, 'preview')).toBeGreaterThan(secondOf(played, 'scale green')! + 60);
+    expect(endingOf(played)).toEqual(ON_GREEN);
   });
 
-  it('begins at once when the loss is confirmed, and makes its first changes in the same tick', async () => {
-    const { reports, world } = await play({ happens: strike(2, 'hung') });
-    const lost = reports.find(({ cluster }) => cluster.condition === 'QuorumLost')!;
-    const [first] = world.acts;
-    expect(first!.atMs - lost.atMs).toBeLessThan(POLICY.confirmMs + 200);
-    expect(reports.find(({ failover }) => failover !== null)?.plan.kind).toBe('act');
+  it.each([
+    ['mitigation', 'launch'],
+    ['data', 'isolate'],
+  ] as const)('with prefer: %s, kills the unhealthy members in %s', async (prefer, phase) => {
+    const { reports } = await play(1, { policy: { prefer } }, TWO_HANG);
+    const killing = reports.find(({ plan }) => plan.kind === 'act' && plan.acts.some(({ kind }) => kind === 'kill'));
+    expect(killing?.failover?.phase).toBe(phase);
   });
 
-  it('observes its own changes, and requests none twice', async () => {
-    const { world } = await play({ happens: strike(2, 'hung') });
-    // The request to end session replication is repeated until the worker reports that it has ended.
-    const asked = world.acts.flatMap(({ act }) =>
-      'side' in act && act.kind !== 'endCarry' ? [`${act.kind} ${act.side}`] : [],
-    );
-    expect(asked).toEqual([...new Set(asked)]);
+  it('rolls back when they recover in time', async () => {
+    const played = await play(3, { bootMs: 15_000, policy: { prefer: 'data' } }, [
+      ...TWO_HANG,
+      inPhase('form', recovers('blue', 0)),
+    ]);
+    expect(rollbackReasonsOf(played)).toEqual(['the old cluster has recovered']);
+    expect(endingOf(played)).toEqual(ON_BLUE);
   });
 
-  it('announces the traffic switch beforehand', async () => {
-    const { world, reports } = await play({ happens: strike(2, 'hung') });
-    const told = reports.find(({ failover }) => failover?.phase === 'switch')!;
-    const gone = world.acts.find(({ act }) => act.kind === 'switch')!;
-    expect(told.plan.kind).toBe('watch');
-    expect(gone.atMs).toBeGreaterThan(told.atMs);
-  });
-
-  it('kills the unhealthy members at once when mitigation is preferred, otherwise after the first pass', async () => {
-    const killedIn = async (prefer: 'data' | 'mitigation') => {
-      const { reports } = await play({ happens: strike(2, 'hung'), policy: { prefer } });
-      const killing = reports.find(({ plan }) => plan.kind === 'act' && plan.acts.some(({ kind }) => kind === 'kill'));
-      return killing?.failover?.phase;
-    };
-    expect(await killedIn('mitigation')).toBe('launch');
-    expect(await killedIn('data')).toBe('isolate');
-  });
-
-  it('does not fail over when they recover in time', async () => {
-    const played = await play({
-      policy: { prefer: 'data' },
-      happens: (world) => {
-        strike(2, 'hung')(world);
-        world.at(FAULT_MS + 35_000, () => {
-          for (const member of world.staying('blue')) member.process = 'good';
-        });
-      },
-    });
-    expect(rollbackReasons(played)).toEqual(['the old cluster has recovered']);
-    expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
-  });
-
-  it('is rebuilt in place without a standby, and keeps the healthy member', async () => {
-    const policy = { standby: false };
-    const played = await play({ happens: strike(2, 'hung'), policy });
-    expect(phasesOf(played)).toEqual(['replace', 'form', 'settle']);
-    expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
-    expect(played.world.staying('blue').map(({ n }) => n)).toContain(1);
+  it('rebuilds in place without a standby, and keeps the healthy member', async () => {
+    const played = await play(3, { failover: 'rebuild' }, TWO_HANG);
+    expect(phasesOf(played)).toEqual(REBUILD_PHASES);
+    expect(actionsOf(played, 'replace')).toEqual(['replace i-2', 'replace i-3']);
+    expect(endingOf(played)).toEqual(ON_BLUE);
   });
 
   it('only reports the failover that it would start, if the fleets file says so', async () => {
-    const { world, reports } = await play({
-      happens: strike(2, 'hung'),
-      policy: { failover: 'tell' },
-    });
-    expect(world.acts).toEqual([]);
-    expect(reports.at(-1)?.sentence).toMatch(
+    const played = await play(1, { policy: { failover: 'tell' } }, TWO_HANG);
+    expect(actionsOf(played)).toEqual([]);
+    expect(played.reports.at(-1)?.sentence).toMatch(
       /\(I5\): a failover needs your approval.* \(expected loss: about 33 % of the sessions/,
     );
   });
 
-  it('does nothing while paused or in shadow mode', async () => {
-    const shadow = await play({ happens: strike(2, 'hung'), policy: { mode: 'shadow' } });
-    expect(shadow.world.acts).toEqual([]);
-    const paused = await play({
-      happens: (world, store) => {
-        strike(2, 'hung')(world);
-        store.put('api', { pause: { by: 'ana', reason: 'x', atMs: T0, untilMs: null } });
-      },
-    });
-    expect(paused.world.acts).toEqual([]);
+  it('does nothing in shadow mode or while paused', async () => {
+    expect(actionsOf(await play(2, { policy: { mode: 'shadow' } }, TWO_HANG))).toEqual([]);
+    expect(actionsOf(await play(2, {}, [paused(-10, Infinity), ...TWO_HANG]))).toEqual([]);
+  });
+
+  it('continues with the new group when the routing is unreadable for a while after the switch', async () => {
+    const played = await play(4, {}, [...TWO_HANG, onceSwitched({ at: at(), what: 'routingError', lastsMs: 60_000 })]);
+    expect(rollbackReasonsOf(played)).toEqual([]);
+    expect(endingOf(played)).toEqual(ON_GREEN);
   });
 });
 
-describe('when all are gone', () => {
+describe('when all crash', () => {
   it('fails over to the standby without session replication', async () => {
-    const played = await play({ happens: strike(3, 'dead') });
+    const played = await play(3, {}, ALL_CRASH);
     expect(phasesOf(played)).toEqual(['launch', 'form', 'switch', 'drain', 'retire']);
-    expect(played.world.courier).toBeNull();
-    expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
+    expect(actionsOf(played, 'carry')).toEqual([]);
+    expect(endingOf(played)).toEqual(ON_GREEN);
   });
 
-  it.each<[string, Partial<Script>, RegExp]>([
-    ['there is no capacity', { capacity: 1 }, /^1 of 3 instances run after 300 s/],
-    ['its members find no others', { cannotForm: true }, /^the standby cluster does not form: its 3 members/],
-    ['they do not start', { cannotStart: true }, /^the standby cluster does not form: 0 of 3 .* after 300 s/],
+  const ON_STANDBY = { ...FOR_GOOD, side: 'green' } as const;
+
+  it.each<[string, Trouble, RegExp]>([
+    ['there is no capacity', { ...ON_STANDBY, what: 'noCapacity', launches: 1 }, /^1 of 3 instances run after 300 s/],
+    [
+      'its members find no others',
+      { ...ON_STANDBY, what: 'discovery' },
+      /^the standby cluster does not form: its 3 members/,
+    ],
+    [
+      'its members do not start',
+      { at: at(), what: 'badRelease', side: 'green' },
+      /^the standby cluster does not form: 0 of 3 .* after 300 s/,
+    ],
     [
       'its members cannot be read',
-      { cannotBeRead: 'green' },
+      { ...ON_STANDBY, what: 'membersUnreadable' },
       /^the standby cluster does not form: 0 of 3 .* after 300 s: .* is HEALTH_CHECK on\?/,
     ],
-    ['it does not answer', { isMute: true }, /does not answer through the load balancer: 503/],
-  ])('is rebuilt in place when the standby is no help: %s', async (_name, story, why) => {
-    const untilMs = T0 + 25 * MINUTE_MS;
-    const played = await play({ happens: strike(3, 'dead'), untilMs, ...story });
-    expect(rollbackReasons(played)).toEqual([expect.stringMatching(why)]);
-    expect(phasesOf(played).slice(-3)).toEqual(['replace', 'form', 'settle']);
-    expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
+    ['it does not answer', MUTE_STANDBY, /does not answer through the load balancer/],
+  ])('rebuilds in place when the standby is no help: %s', async (_, trouble, reason) => {
+    const played = await play(12, {}, [trouble, ...ALL_CRASH]);
+    expect(rollbackReasonsOf(played)).toEqual([expect.stringMatching(reason)]);
+    expect(phasesOf(played).slice(-3)).toEqual(REBUILD_PHASES);
+    expect(endingOf(played)).toEqual(ON_BLUE);
+  });
+
+  it('delays a rebuild while the routing is briefly unreadable', async () => {
+    const played = await play(3, {}, [...ALL_CRASH, { at: at(), what: 'routingError', lastsMs: 25_000 }]);
+    expect(actionsOf(played, 'replace')).toEqual([]);
+    expect(endingOf(played)).toEqual(ON_GREEN);
+  });
+
+  it('suspends a rebuild while paused', async () => {
+    const played = await play(2, { failover: 'rebuild' }, [...ALL_CRASH, inPhase('replace', paused(0, Infinity))]);
+    expect(actionsOf(played, 'replace')).toEqual([]);
   });
 });
 
-describe('once the switch was requested', () => {
-  it('continues with the new group when the load balancer accepted the switch and was unreadable for a while', async () => {
-    const played = await play({
-      happens: (world) => {
-        strike(2, 'hung')(world);
-        const hide = (): void => {
-          const isThere = world.balancer.routing.side === 'green';
-          if (isThere) world.hidesRoutingUntilMs = world.nowMs + 60_000;
-          else world.at(world.nowMs + 500, hide);
-        };
-        world.at(FAULT_MS, hide);
-      },
-    });
-    expect(rollbackReasons(played)).toEqual([]);
-    expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
-  });
-});
-
-it('delays a rebuild while the standby or the routing is briefly unreadable', async () => {
-  const played = await play({
-    happens: (world) => {
-      strike(3, 'dead')(world);
-      world.at(FAULT_MS, () => {
-        world.hidesRoutingUntilMs = FAULT_MS + 25_000;
-      });
-    },
-  });
-  expect(played.world.acts.some(({ act }) => act.kind === 'replace')).toBe(false);
-  expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
-});
-
-it('suspends a rebuild while paused', async () => {
-  const played = await play({
-    policy: { standby: false },
-    happens: (world, store) => {
-      strike(3, 'dead')(world);
-      const pause = (): void => {
-        const isThere = store.row('api').state?.failover?.phase === 'replace';
-        if (!isThere) world.at(world.nowMs + 200, pause);
-        else store.put('api', { pause: { by: 'ana', reason: 'x', atMs: T0, untilMs: null } });
-      };
-      world.at(FAULT_MS, pause);
-    },
-  });
-  expect(played.world.acts.filter(({ act }) => act.kind === 'replace')).toEqual([]);
-});
-
-it('replaces lost members one by one while the remaining ones serve', async () => {
-  const played = await play({ size: 5, happens: strike(3, 'dead'), untilMs: T0 + 30 * MINUTE_MS });
+it('replaces three crashed members of five one by one while the remaining ones serve', async () => {
+  const played = await play(10, { nodes: 5 }, [crash(3), crash(4), crash(5)]);
   expect(phasesOf(played)).toEqual([]);
-  expect(ended(played)).toEqual({ active: 'blue', serving: 5, left: [] });
+  expect(endingOf(played)).toEqual({ ...ON_BLUE, serving: 5 });
 });
 
-describe('requested by an operator', () => {
-  it('switches a healthy cluster over, isolates no member, and answers the command', async () => {
-    const played = await play({
-      happens: (world, store) => {
-        world.at(T0 + 40_000, () => {
-          asks(world, store, 'move');
-        });
-      },
-    });
-    expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
-    expect(played.world.acts.some(({ act }) => act.kind === 'kill')).toBe(false);
-    expect(played.state.orders).toMatchObject([{ kind: 'move', status: 'done' }]);
+describe("on an operator's command", () => {
+  it('switches a healthy cluster over, kills no member, and answers the command', async () => {
+    const played = await play(3, {}, [switchover(0)]);
+    expect(actionsOf(played, 'kill')).toEqual([]);
+    expect(played.state?.orders).toMatchObject([{ kind: 'move', status: 'done' }]);
+    expect(endingOf(played)).toEqual(ON_GREEN);
   });
 
   it.each(['data', 'mitigation'] as const)(
-    'killing the unhealthy members in a failover, preferring %s: their sessions become readable',
+    'a failover with prefer: %s kills the hung member, so that its sessions become readable',
     async (prefer) => {
-      const played = await play({
-        policy: { prefer },
-        happens: (world, store) => {
-          strike(1, 'hung')(world);
-          world.at(FAULT_MS + 3_000, () => {
-            asks(world, store, 'failover');
-          });
-        },
-      });
-      const killed = played.world.acts.flatMap(({ act }) => (act.kind === 'kill' ? [act.target.instanceId] : []));
-      expect(killed).toEqual([idOf(3)]);
-      expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
+      const played = await play(3, { policy: { prefer } }, [hang(3), command('failover')(3)]);
+      expect(actionsOf(played, 'kill')).toEqual(['kill i-3']);
+      expect(played.users.lostShare).toBe(0);
+      expect(endingOf(played)).toEqual(ON_GREEN);
     },
   );
 });

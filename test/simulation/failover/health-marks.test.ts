@@ -3,108 +3,71 @@
  * their grace period.
  */
 import { describe, expect, it } from 'vitest';
-import { T0 } from '../../support/core/observations.ts';
-import { ended } from './messages.ts';
-import { asks, FAULT_MS, MINUTE_MS, onceIn, play, strike } from './play.ts';
-import type { Story } from './story.ts';
+import { event, failingAction, inPhase } from '../stories/faults.ts';
+import { actionsOf, endingOf, play } from '../stories/play.ts';
+import type { Played } from '../world/drive.ts';
+import { FASTEST_CHECK } from '../world/fleet.ts';
+import { ALL_CRASH, abort, FOR_GOOD, ON_BLUE, switchover } from './common.ts';
 
-/** Members take 90 s to boot, which is longer than Auto Scaling's health check grace period of one minute. */
-const SLOW: Story = { isCheckedByBalancer: true, bootMs: 90_000 };
-const IN_PLACE = { failover: 'act', standby: false } as const;
+const MARKED = event(0, ({ truth }) => {
+  for (const node of truth.staying()) node.isMarkedUnhealthy = true;
+});
+
+const inServiceOf = ({ truth }: Played) => truth.staying().map(({ instanceId }) => instanceId);
 
 describe('a cluster that was rebuilt in place and booted slowly', () => {
-  it('survives when the health checks resume', async () => {
-    const played = await play({
-      ...SLOW,
-      untilMs: T0 + 30 * MINUTE_MS,
-      isBrief: false,
-      policy: IN_PLACE,
-      happens: strike(3, 'dead'),
-    });
-    const serving = played.world.serving().map(({ n }) => n);
-    expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
-    expect(played.world.members.slice(-3).map(({ n }) => n)).toEqual(serving);
-    // No member was ever marked unhealthy, so Quorate had no mark to clear.
-    expect(played.world.acts.some(({ act }) => act.kind === 'markHealthy')).toBe(false);
+  const SLOW = {
+    failover: 'rebuild',
+    hasElbChecks: true,
+    healthCheck: FASTEST_CHECK,
+    bootMs: 90_000,
+    graceMs: 60_000,
+    calmMs: 120_000,
+  } as const;
+  const REBUILT = ['i-4', 'i-5', 'i-6'];
+
+  it('survives when the health checks resume, and has no mark to clear', async () => {
+    const played = await play(10, SLOW, ALL_CRASH);
+    expect(actionsOf(played, 'markHealthy')).toEqual([]);
+    expect(inServiceOf(played)).toEqual(REBUILT);
+    expect(endingOf(played)).toEqual(ON_BLUE);
   });
 
   it('survives although its members were marked before the health checks were suspended', async () => {
-    const { world, ...played } = await play({
-      ...SLOW,
-      untilMs: T0 + 30 * MINUTE_MS,
-      isBrief: false,
-      policy: IN_PLACE,
-      happens: (there, store) => {
-        strike(3, 'dead')(there);
-        onceIn('form', { world: there, store }, () => {
-          for (const member of there.staying('blue')) member.isMarkedUnhealthy = true;
-        });
-      },
-    });
-    expect(ended({ world, ...played })).toEqual({ active: 'blue', serving: 3, left: [] });
-    expect(world.members.slice(-3).every(({ isMarkedUnhealthy }) => !isMarkedUnhealthy)).toBe(true);
-    const marked = world.acts.flatMap(({ act }) => (act.kind === 'markHealthy' ? [act.node.instanceId] : []));
-    expect(new Set(marked)).toEqual(new Set(world.serving().map(({ n }) => `i-${n}`)));
+    const played = await play(10, SLOW, [...ALL_CRASH, inPhase('form', MARKED)]);
+    expect(actionsOf(played, 'markHealthy')).toEqual(REBUILT.map((id) => `markHealthy ${id}`));
+    expect(inServiceOf(played)).toEqual(REBUILT);
+    expect(endingOf(played)).toEqual(ON_BLUE);
   });
 
   it('survives although it cannot be read: the load balancer finds its members healthy', async () => {
-    const { world, state } = await play({
-      ...SLOW,
-      cannotBeRead: 'blue',
-      untilMs: T0 + 30 * MINUTE_MS,
-      isBrief: false,
-      policy: IN_PLACE,
-      happens: (there, store) => {
-        strike(3, 'dead')(there);
-        onceIn('form', { world: there, store }, () => {
-          for (const member of there.staying('blue')) member.isMarkedUnhealthy = true;
-        });
-      },
-    });
-    expect(state.failover).toBeNull();
-    expect(world.groups.blue.suspended).toEqual([]);
-    expect(world.serving()).toEqual(world.members.slice(-3));
-    // The six members are the three that died and their three replacements.
-    expect(world.members).toHaveLength(6);
+    const played = await play(15, SLOW, [
+      ...ALL_CRASH,
+      inPhase('form', MARKED, { ...FOR_GOOD, what: 'membersUnreadable' }),
+    ]);
+    expect(played.state?.failover).toBeNull();
+    expect(played.truth.aws.suspended()).toEqual([]);
+    expect(inServiceOf(played)).toEqual(REBUILT);
   });
 
   it('survives although its marks cannot be cleared: replacement stays suspended, and that is reported', async () => {
-    const { world, state, reports } = await play({
-      ...SLOW,
-      isMarkingDenied: true,
-      untilMs: T0 + 40 * MINUTE_MS,
-      isBrief: false,
-      policy: IN_PLACE,
-      happens: (there, store) => {
-        strike(3, 'dead')(there);
-        onceIn('form', { world: there, store }, () => {
-          for (const member of there.staying('blue')) member.isMarkedUnhealthy = true;
-        });
-      },
-    });
-    expect(state).toMatchObject({ failover: null, sides: { blue: { cluster: 'Quorate' } } });
-    expect(world.serving()).toHaveLength(3);
-    expect(world.groups.blue.suspended).toContain('ReplaceUnhealthy');
+    const played = await play(28, { ...SLOW, calmMs: Infinity }, [
+      failingAction('markHealthy'),
+      ...ALL_CRASH,
+      inPhase('form', MARKED),
+    ]);
+    expect(inServiceOf(played)).toEqual(REBUILT);
+    expect(endingOf(played)).toEqual({ ...ON_BLUE, left: ['processes are suspended'] });
+    expect(played.truth.aws.suspended()).toContain('ReplaceUnhealthy');
     // Quorate must keep postponing the scheduled resume, which would otherwise turn `ReplaceUnhealthy` back on.
-    expect(state?.still?.untilMs).toBeGreaterThan(world.nowMs);
-    expect(reports.flatMap(({ outcome }) => (outcome?.kind === 'acted' ? outcome.outcomes : []))).toContainEqual(
-      expect.objectContaining({ kind: 'markHealthy', outcome: 'failed' }),
-    );
+    expect(played.state?.still?.untilMs).toBeGreaterThan(played.truth.nowMs);
+    const outcomes = played.reports.flatMap(({ outcome }) => (outcome?.kind === 'acted' ? outcome.outcomes : []));
+    expect(outcomes).toContainEqual(expect.objectContaining({ kind: 'markHealthy', outcome: 'failed' }));
   });
 });
 
 it('spares members that failed and recovered during a failover that is aborted', async () => {
-  const played = await play({
-    untilMs: T0 + 20 * MINUTE_MS,
-    isBrief: false,
-    happens: (world, store) => {
-      world.at(FAULT_MS, () => asks(world, store, 'move'));
-      onceIn('form', { world, store }, () => {
-        for (const member of world.staying('blue')) member.isMarkedUnhealthy = true;
-        asks(world, store, 'abort');
-      });
-    },
-  });
-  expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
-  expect(played.world.serving().map(({ n }) => n)).toEqual([1, 2, 3]);
+  const played = await play(3, {}, [switchover(0), inPhase('form', MARKED, abort(0))]);
+  expect(inServiceOf(played)).toEqual(['i-1', 'i-2', 'i-3']);
+  expect(endingOf(played)).toEqual(ON_BLUE);
 });

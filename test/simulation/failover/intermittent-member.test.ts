@@ -3,92 +3,63 @@
  * (ADR 0011).
  */
 import { describe, expect, it } from 'vitest';
-import { T0 } from '../../support/core/observations.ts';
-import type { Script } from './drive.ts';
-import { ended } from './messages.ts';
-import { FAULT_MS, MINUTE_MS, play } from './play.ts';
-import type { TwoGroups } from './two-groups.ts';
+import { event, FAULTS, processFault } from '../stories/faults.ts';
+import { actionsOf, endingOf, phasesOf, play, rollbackReasonsOf, secondOf } from '../stories/play.ts';
+import type { Script } from '../world/drive.ts';
+import { at } from '../world/faults.ts';
+import { turn } from '../world/node.ts';
+import { ALL_HANG, ON_BLUE, ON_GREEN } from './common.ts';
 
-/** One member hangs. Another alternates between hanging and responding, until it is killed or `untilMs`. */
-const struck =
-  (hungMs: number, wellMs: number, untilMs = Infinity) =>
-  (world: TwoGroups): void => {
-    const turn = (): void => {
-      const [, fickle] = world.members;
-      if (fickle === undefined || fickle.process === 'dead') return;
-      const isOver = world.nowMs >= untilMs;
-      fickle.process = fickle.process === 'good' && !isOver ? 'hung' : 'good';
-      if (!isOver) world.at(world.nowMs + (fickle.process === 'hung' ? hungMs : wellMs), turn);
-    };
-    world.at(FAULT_MS, () => {
-      const [, , silent] = world.members;
-      if (silent !== undefined) silent.process = 'hung';
-      turn();
-    });
-  };
+const { flap, hang } = FAULTS;
 
 describe('a quorum that depends on an intermittent member', () => {
   it('is lost nevertheless, and the failover begins in a round that shows the loss', async () => {
-    const played = await play({ happens: struck(2_500, 1_700) });
-    expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
-    const begun = played.reports.find(({ failover }) => failover !== null)!;
+    const played = await play(3, {}, [flap(2), hang(3)]);
     // A member must fail for 10 s, and confirming the loss of quorum takes another 10 s. Only about six rounds in ten
     // count, because the member responds in the others. The limit allows a few more rounds.
-    expect(begun.atMs - FAULT_MS).toBeLessThan(50_000);
-    expect(begun.cluster.condition).toBe('QuorumLost');
+    expect(secondOf(played, 'scale green')).toBeLessThan(50);
+    expect(played.reports.find(({ failover }) => failover !== null)?.cluster.condition).toBe('QuorumLost');
+    expect(endingOf(played)).toEqual(ON_GREEN);
   });
 
   it('returns when the member responds for long enough, and then the silent member is evicted', async () => {
-    const healMs = FAULT_MS + 24_000;
-    const played = await play({
-      happens: struck(2_500, 1_700, healMs),
-      untilMs: T0 + 4 * MINUTE_MS,
-    });
-    expect(played.reports.every(({ failover }) => failover === null)).toBe(true);
-    expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
+    const steadies = event(24, ({ truth }) => turn(truth.find('i-2')!, 'up', truth.nowMs));
+    const played = await play(4, {}, [flap(2), hang(3), steadies]);
+    expect(played.reports.map(({ cluster }) => cluster.condition)).toContain('QuorumLost');
+    expect(phasesOf(played)).toEqual([]);
+    expect(actionsOf(played, 'kill')).toEqual(['kill i-3']);
+    expect(endingOf(played)).toEqual(ON_BLUE);
   });
 
   it('is not lost when the member pauses less than half of the time, and the silent member is evicted', async () => {
-    const played = await play({ happens: struck(1_200, 6_500), untilMs: T0 + 4 * MINUTE_MS });
-    expect(played.reports.every(({ failover }) => failover === null)).toBe(true);
-    expect(played.world.members[1]?.terminatedAtMs).toBe(Infinity);
-    expect(played.world.members[2]?.terminatedAtMs).toBeLessThan(T0 + 2 * MINUTE_MS);
+    const played = await play(3, {}, [processFault({ kind: 'waves', pauseMs: 1_700, everyMs: 7_700 })(2), hang(3)]);
+    expect(phasesOf(played)).toEqual([]);
+    expect(actionsOf(played, 'kill', 'replace')).toEqual(['kill i-3', 'replace i-3']);
+    expect(secondOf(played, 'replace')).toBeLessThan(90);
   });
 });
 
 describe('an old group that recovers at the last moment', () => {
-  /** All three members hang; `count` of them recover right after the last probe round before the switch. */
-  const healedLate = async (count: number, policy: NonNullable<Script['policy']>) => {
-    const hang = (world: TwoGroups): void => {
-      world.at(FAULT_MS, () => {
-        for (const each of world.staying('blue')) each.process = 'hung';
-      });
-    };
-    const lost = await play({ happens: hang, policy });
-    const switchMs = lost.world.acts.find(({ act }) => act.kind === 'switch')!.atMs;
-    const healMs = lost.reports.filter(({ atMs }) => atMs < switchMs - 200).at(-1)!.atMs + 1;
-    return await play({
-      policy,
-      happens: (world) => {
-        hang(world);
-        const blue = world.staying('blue').slice(0, count);
-        world.at(healMs, () => {
-          for (const each of blue) if (each.process === 'hung') each.process = 'good';
-        });
-      },
-    });
+  /** All three members hang; `count` of them resume right after the last probe round before the switch is decided. */
+  const resumedLate = async (count: number, fleet: Partial<Script>) => {
+    const { reports } = await play(1, fleet, ALL_HANG);
+    const resumesAtMs = reports.findLast(({ failover }) => failover?.phase === 'form')!.atMs + 100;
+    const pause = processFault({ kind: 'pause', lastsMs: resumesAtMs - at() });
+    return await play(
+      4,
+      fleet,
+      [1, 2, 3].map((member) => (member <= count ? pause : hang)(member)),
+    );
   };
 
-  it.each([{ prefer: 'mitigation' }, { prefer: 'data' }] as const)('keeps its traffic: %o', async (policy) => {
-    const played = await healedLate(3, policy);
-    expect(played.world.acts.map(({ act }) => act.kind)).not.toContain('switch');
-    expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
+  it.each(['mitigation', 'data'] as const)('keeps its traffic with prefer: %s', async (prefer) => {
+    const played = await resumedLate(3, { policy: { prefer } });
+    expect(rollbackReasonsOf(played)).toEqual(['the old cluster has recovered']);
+    expect(actionsOf(played, 'switch')).toEqual([]);
+    expect(endingOf(played)).toEqual(ON_BLUE);
   });
 
   it('has its sessions read before the switch if it has no quorum', async () => {
-    const { world } = await healedLate(1, {});
-    const kinds = world.acts.map(({ act }) => act.kind);
-    expect(kinds).toContain('carry');
-    expect(kinds.indexOf('carry')).toBeLessThan(kinds.indexOf('switch'));
+    expect(actionsOf(await resumedLate(1, {}), 'carry', 'switch')).toEqual(['carry green', 'switch green']);
   });
 });

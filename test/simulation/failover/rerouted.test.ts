@@ -1,59 +1,33 @@
-/** Somebody changes the load balancer during a failover. No group that may have traffic is scaled in, and the failover still ends. */
+/**
+ * Somebody changes the load balancer during a failover. No group that may have traffic is scaled in, and the failover
+ * still ends.
+ */
 import { expect, it } from 'vitest';
-import { RETAINED_GROUP } from '../../../src/core/model/observed/commands.ts';
-import { T0 } from '../../support/core/observations.ts';
-import type { Script } from './drive.ts';
-import { phasesOf } from './messages.ts';
-import { MINUTE_MS, onceIn, ordered, play, rollbackReasons, strike } from './play.ts';
+import { command, event, inPhase, once } from '../stories/faults.ts';
+import { phasesOf, play, rollbackReasonsOf } from '../stories/play.ts';
+import { at, type Trouble } from '../world/faults.ts';
+import { ALL_CRASH, REBUILD_PHASES, switchover } from './common.ts';
 
-const untilMs = T0 + 25 * MINUTE_MS;
-
-const putBack: Script['happens'] = (world, store) => {
-  ordered(world, store);
-  onceIn('drain', { world, store }, () => {
-    world.balancer.lead({ side: 'blue' }, world.nowMs);
-  });
-};
-
-it('the old group is retained when the listener is put back after the switch', async () => {
-  const played = await play({ untilMs, isBrief: true, happens: putBack });
-  expect(played.world.groups.blue.desired).toBe(3);
-  expect(played.state).toMatchObject({ failover: null, retained: { side: 'blue' } });
-});
-
-it('retire is refused while one tagged rule still forwards to the old group', async () => {
-  const played = await play({
-    untilMs,
-    happens: (world, store) => {
-      putBack(world, store);
-      world.at(T0 + 22 * MINUTE_MS, () => {
-        world.balancer.lead({ side: 'green', isHalf: true }, world.nowMs);
-      });
-      world.at(T0 + 23 * MINUTE_MS, () => {
-        const retire = { id: 'retire', kind: 'replace', instanceId: RETAINED_GROUP } as const;
-        store.put('api', { orders: [{ ...retire, by: 'ana', reason: '', atMs: world.nowMs }] });
-      });
-    },
-  });
-  expect(played.world.groups.blue.desired).toBe(3);
-  expect(played.state.orders.at(-1)).toMatchObject({
+it('a listener that is put back retains the old group, and retire is refused while one rule forwards to it', async () => {
+  const halfSwitch: Trouble = { at: at(), what: 'listener', side: 'green', isHalf: true };
+  const { truth, state } = await play(20, {}, [
+    switchover(0),
+    inPhase('drain', { at: at(), what: 'listener', side: 'blue' }),
+    once((stage) => stage.state?.retained !== undefined && !stage.state.failover, halfSwitch, command('retire')(10)),
+  ]);
+  expect(truth.groups.blue.desired).toBe(3);
+  expect(state).toMatchObject({ failover: null, retained: { side: 'blue' } });
+  expect(state?.orders.at(-1)).toMatchObject({
     status: 'refused',
     detail: expect.stringContaining('does not route all traffic to the green group'),
   });
 });
 
 it('a rollback behind a maintenance page leaves the standby, and the fleet is rebuilt', async () => {
-  const played = await play({
-    untilMs,
-    isBrief: true,
-    happens: (world, store) => {
-      strike(3, 'dead')(world);
-      onceIn('form', { world, store }, () => {
-        world.balancer.lead({ side: null }, world.nowMs);
-      });
-    },
-  });
-  expect(rollbackReasons(played).at(-1)).toMatch(/green is left as it is: .* not route all traffic/);
-  expect(played.world.groups.green.desired).toBe(3);
-  expect(phasesOf(played).slice(-3)).toEqual(['replace', 'form', 'settle']);
+  const maintenancePage = event(0, ({ truth }) => truth.balancer.route({ side: null }));
+  const pageRemoved = inPhase('replace', { at: at(), what: 'listener', side: 'blue' });
+  const played = await play(8, {}, [...ALL_CRASH, inPhase('form', maintenancePage), pageRemoved]);
+  expect(rollbackReasonsOf(played).at(-1)).toMatch(/green is left as it is: .* not route all traffic/);
+  expect(played.truth.groups.green.desired).toBe(3);
+  expect(phasesOf(played).slice(-3)).toEqual(REBUILD_PHASES);
 });

@@ -1,33 +1,18 @@
 /** A group that is deleted or no longer managed does not keep the other group's processes from being resumed. */
 import { expect, it } from 'vitest';
-import { ended } from './messages.ts';
-import { asks, onceIn, ordered, play } from './play.ts';
+import { inPhase } from '../stories/faults.ts';
+import { endingOf, play } from '../stories/play.ts';
+import { abort, deleted, FOR_GOOD, ON_GREEN, switchover } from './common.ts';
 
 it("resumes the new group's processes although the old group is deleted before it is retired", async () => {
-  const played = await play({
-    happens: (world, store) => {
-      ordered(world, store);
-      onceIn('drain', { world, store }, () => {
-        Object.assign(world, { hides: 'deleted', hidden: 'blue' });
-        for (const member of world.staying('blue')) member.terminatedAtMs = world.nowMs;
-        Object.assign(world.groups.blue, { min: 0, desired: 0, suspended: [] });
-      });
-    },
-  });
-  expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
+  const played = await play(4, {}, [switchover(0), inPhase('drain', ...deleted('blue'))]);
+  expect(endingOf(played)).toEqual(ON_GREEN);
 });
 
 it("resumes the active group's processes although the standby is no longer managed", async () => {
-  const { world } = await play({
-    happens: (there, store) => {
-      ordered(there, store);
-      onceIn('copy', { world: there, store }, () => {
-        there.disowned = 'green';
-        asks(there, store, 'abort');
-      });
-    },
-  });
-  expect(world.groups.blue.suspended).toEqual([]);
-  expect(world.balancer.routing.preview).toBeNull();
-  expect(world.word()?.phase).toBe('ended');
+  const untagged = { ...FOR_GOOD, what: 'groupUntagged', side: 'green' } as const;
+  const { truth } = await play(2, {}, [switchover(0), inPhase('copy', untagged, abort(0))]);
+  expect(truth.groups.blue.suspended).toEqual([]);
+  expect(truth.balancer.routing.preview).toBeNull();
+  expect(truth.sessions.report()?.phase).toBe('ended');
 });
