@@ -43,6 +43,16 @@ it('an island is evicted when it left alone while backups were in sync', async (
   expect(actionsOf(played)).toEqual(['deregister i-3', 'kill i-3', 'replace i-3']);
 });
 
+it('a new instance that never joined is evicted, and counts as a failed launch until its successor joins', async () => {
+  const played = await play(1.2, { policy: { startupGraceMs: 15_000 } }, [
+    { at: at(), what: 'discovery', lastsMs: 28_000 },
+    { at: at(), what: 'scaleOut', size: 4 },
+    once(({ state }) => state?.failedLaunches?.count === 1),
+  ]);
+  expect(actionsOf(played, 'kill', 'replace')).toEqual(['kill i-4', 'replace i-4']);
+  expect(played.state?.failedLaunches).toBeUndefined();
+});
+
 it('two islands are deregistered and spared, and registered when they have merged', async () => {
   const played = await play(1.2, { ...FIVE, heartbeatMs: 1_000 }, [severed(4, 0, 40), severed(5, 0, 40)]);
   expect(actionsOf(played)).toEqual(['deregister i-4', 'deregister i-5', 'register i-4', 'register i-5']);
