@@ -111,7 +111,12 @@ export type Trouble =
    * The application fails while the members are healthy. With `everyone`, its health page fails too, as when its
    * database is down. With `users`, its health page stays green. With `probers`, only Quorate's requests fail.
    */
-  | (OnGroup & { readonly what: 'application'; readonly seenBy: 'everyone' | 'users' | 'probers' })
+  | (OnGroup & {
+      readonly what: 'application';
+      readonly seenBy: 'everyone' | 'users' | 'probers';
+      /** All members if absent. */
+      readonly nodes?: readonly number[];
+    })
   /** The members reach no peer, but the probers reach them. After the heartbeat timeout each runs alone. */
   | (OnMembers & { readonly what: 'severed' })
   /** The instances lack the opt-in tag, or have the `keep` tag. */

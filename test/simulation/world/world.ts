@@ -219,7 +219,9 @@ export class Truth {
 
   /** Whether an `application` fault fails the requests of this kind of caller. */
   failsApplication(node: Node, caller: 'users' | 'probers' | 'balancer'): boolean {
-    return this.lastingOn(node.side, 'application').some(({ seenBy }) => seenBy === 'everyone' || seenBy === caller);
+    return this.lastingOn(node.side, 'application').some(
+      (each) => ['everyone', caller].includes(each.seenBy) && (each.nodes === undefined || this.hit(each, node)),
+    );
   }
 
   /** The time until which AWS omits the instance from its responses, so that Quorate does not probe it. */
