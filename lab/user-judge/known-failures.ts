@@ -38,7 +38,7 @@ export const KNOWN_FAILURES: readonly KnownFailure[] = [
     cause:
       'A tick adds nothing to the outage clock if it has no finding for a member, as when the inventory is outdated.',
     rules: ['no-message'],
-    stories: /^EC2 ends all three$|^late replies of other partitions/,
+    stories: /^EC2 ends all three$|relaunches all of it|^late replies of other partitions/,
     detail: /came [1-3] s late/,
   },
   {
@@ -98,6 +98,19 @@ export const KNOWN_FAILURES: readonly KnownFailure[] = [
     cause: 'A new member that forms its own cluster counts as starting for its whole startup grace.',
     rules: ['outage-not-stated'],
     stories: /^a new member forms its own cluster$/,
+  },
+  {
+    id: 'blocked-targets',
+    cause: 'Targets that all fail the health check while the probers reach them are reported only after 3 min.',
+    rules: ['no-message', 'no-page', 'outage-not-stated'],
+    stories: /a security group blocks the load balancer/,
+  },
+  {
+    id: 'unknown-loss',
+    cause: 'Members that are all new after a rare tick may have had a handover, so their lost sessions page nobody.',
+    rules: ['loss-not-paged'],
+    stories: /all restart between two rare ticks/,
+    detail: /only a message that pages nobody/,
   },
   {
     id: 'assumed-backup',

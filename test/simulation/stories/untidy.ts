@@ -150,6 +150,15 @@ const ORDINARY: readonly Story[] = [
     AS_INIT,
     [1, 2, 3].map((member) => serviceFault('restart', 0)(member)),
   ),
+  story(
+    'all restart between two rare ticks',
+    8,
+    { ...AS_INIT, ticksRarely: true, calmMs: 120_000 },
+    [1, 2, 3].map((member) => serviceFault('restart', 0, 1_000)(member, 120)),
+  ),
+  story('a security group blocks the load balancer', 4, AS_INIT, [
+    { at: at(), what: 'targetsBlocked', lastsMs: Infinity },
+  ]),
   story('an overload spreads, ELB checks', 5, { ...ELB, healthCheck: FASTEST_CHECK }, [
     threadFault({ on: 'all', delayMs: 3_000, staggerMs: 40_000, lastsMs: 200_000 })(1),
   ]),
