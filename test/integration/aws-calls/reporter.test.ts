@@ -1,11 +1,11 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { createReporter } from '../../../src/aws/telemetry/reporter.ts';
 import type { TickReport } from '../../../src/controller/ports.ts';
+import { shadowReports } from '../../simulation/stories/shadow.ts';
 import { BLOCKED, ENDED, QUIET, STARTING } from '../../support/aws/reports.ts';
 import { useWire } from '../../support/aws/use-wire.ts';
 import { FLEET, SETTINGS } from '../../support/aws/wire-fleet.ts';
 import { json, jsonError, type WireAnswer } from '../../support/aws/wire-server.ts';
-import { reportsOf, SHADOW } from '../../support/messages.ts';
 
 interface Line {
   readonly level: 'info' | 'warn';
@@ -64,7 +64,7 @@ const metricsSent = (index: number) => {
 
 describe('a page', () => {
   it("has the runbook among PagerDuty's links, if the fleets file names it", async () => {
-    const page = (await reportsOf(SHADOW)).find(({ message }) => message?.moment === 'person')!;
+    const page = (await shadowReports()).find(({ message }) => message?.moment === 'person')!;
     for (const fleet of [{ ...FLEET, runbookUrl: 'https://wiki.example.com/runbook' }, FLEET]) {
       await makeReporter(fleet).report(page, new AbortController().signal);
     }

@@ -2,7 +2,7 @@
 import { PutEventsCommand } from '@aws-sdk/client-eventbridge';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { messageEvents, testEvent } from '../../../src/aws/telemetry/report-events.ts';
-import { reportsOf, SHADOW } from '../../support/messages.ts';
+import { shadowReports } from '../../simulation/stories/shadow.ts';
 import { deployFleets } from '../../support/region/deployed-fleets.ts';
 import { type Bench, clientsOf, skipWithoutMoto, until } from '../../support/region/region-fixture.ts';
 
@@ -31,7 +31,7 @@ describe.skipIf(skipWithoutMoto)('operators', () => {
   });
 
   it('get an email with a subject and body for each message, and none for other events', async () => {
-    const events = (await reportsOf(SHADOW)).flatMap((each) => messageEvents(each, SENDER));
+    const events = (await shadowReports()).flatMap((each) => messageEvents(each, SENDER));
     const Entries = [...events, { name: 'ActHeld', detail: { fleet: 'api' } }].map((each) => ({
       EventBusName: 'quorate-test',
       Source: 'quorate',

@@ -1,10 +1,13 @@
 /** Checks that the messages and command output in the manual match the real ones. `WRITE=1` regenerates them. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import type { SeenMessage } from '../../../lab/user-judge/view.ts';
 import { statusLines } from '../../../src/cli/inspect/status-lines.ts';
 import { statusOf } from '../../../src/views/status.ts';
+import { FAULTS } from '../../simulation/stories/faults.ts';
+import { play as playStory } from '../../simulation/stories/play.ts';
 import { POLICY, play, quorate, type Scene, T0 } from '../../support/core/observations.ts';
-import { appliesActions, HUNG, LOST, messagesFor } from '../../support/messages.ts';
+import { LOST } from '../../support/messages.ts';
 
 const RUNBOOK = 'docs/runbook.md';
 const TERMINAL = { out: () => {}, error: () => {}, colours: false, nowMs: () => 0, ask: null };
@@ -33,7 +36,7 @@ const expectShown = (file: string, name: string, text: string): void => {
 };
 
 describe('the messages', () => {
-  const expectSent = (name: string, told: Awaited<ReturnType<typeof messagesFor>>): void =>
+  const expectSent = (name: string, told: readonly SeenMessage[]): void =>
     expectShown(
       'docs/notifications.md',
       name,
@@ -43,12 +46,14 @@ describe('the messages', () => {
     );
 
   it('of an eviction match the manual', async () => {
-    expectSent('eviction', await messagesFor({ scene: HUNG, onAct: appliesActions }));
+    const { messages } = await playStory(2, { failover: 'tell' }, [FAULTS.hang(3)]);
+
+    expectSent('eviction', messages);
   });
 
   it('of a quorum loss include the page that the manual shows', async () => {
-    const told = await messagesFor({ scene: LOST, policy: { failover: 'tell' }, minutes: 2 });
-    const pages = told.filter(({ subject }) => subject.includes('needs you'));
+    const { messages } = await playStory(1, { failover: 'tell' }, [FAULTS.hang(2), FAULTS.hang(3)]);
+    const pages = messages.filter(({ kind }) => kind === 'page');
 
     expect(pages).toHaveLength(1);
     expectSent('lost majority', pages);

@@ -1,6 +1,6 @@
 /**
  * Tests controller invocations that start, overlap and crash at arbitrary times, on machines whose clocks differ by up
- * to a second.
+ * to a second. The simulated world runs one invocation at a time, so this test stubs the loop's ports instead.
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';

@@ -64,6 +64,14 @@ export const paused = (fromS: number, forS: number): Trouble => ({
 /** Runs code of the story, for a change that no fault describes. */
 export const event = (atS: number, happen: (stage: Stage) => void): Trouble => ({ at: at(atS), what: 'event', happen });
 
+/** An operator puts the member's instance in Standby, and Auto Scaling launches no replacement. */
+export const putInStandby: FaultInjector = (member, atS = 0) =>
+  event(atS, ({ truth }) => {
+    const node = truth.nodes[member - 1]!;
+    Object.assign(node, { lifecycle: 'Standby', deregisteredAtMs: truth.nowMs });
+    truth.groups[node.side].desired -= 1;
+  });
+
 /** Injects the faults as soon as the condition holds. Their times count from that moment. */
 export const once = (isDue: (stage: Stage) => boolean, ...troubles: readonly Trouble[]): Trouble => ({
   at: T0,

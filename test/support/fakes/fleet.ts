@@ -1,5 +1,7 @@
 /**
- * A fake fleet for controller tests. A scene defines the members' responses, and the controller's actions are recorded.
+ * A stub of the loop's ports: a scene defines the members' responses, and the controller's actions are recorded. It
+ * serves the unit tests of the controller and the API, and tests of overlapping invocations, which the simulated world
+ * cannot run. It does not model how a cluster reacts; a test that needs that is a story in test/simulation/world.
  */
 
 import type { Clock, Deps, TickReport } from '../../../src/controller/ports.ts';
