@@ -1,9 +1,9 @@
-/** Properties of `step` and `settle` alone, which hold for every decision and any observation. */
+/** Properties of `step` and `recordOutcome` alone, which hold for every decision and any observation. */
 
 import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { ActionOutcome, Plan, PlanOutcome } from '../../../src/core/model/actions.ts';
+import type { Plan } from '../../../src/core/model/actions.ts';
 import { inFlightOf } from '../../../src/core/model/evictions.ts';
 import type { Instance } from '../../../src/core/model/observed/inventory.ts';
 import { activeGroupState, evictionsOf, INITIAL_STATE, type State } from '../../../src/core/model/state.ts';
@@ -11,6 +11,7 @@ import { recordOutcome } from '../../../src/core/record-outcome.ts';
 import type { StepResult } from '../../../src/core/step.ts';
 import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import * as w from '../../support/core/observations.ts';
+import { settle } from '../../support/core/settle.ts';
 import type { Observation, Round } from '../../support/members/evaluated.ts';
 import { step } from '../../support/members/evaluated.ts';
 
@@ -109,31 +110,18 @@ const observationOf = (
   });
 };
 
-const outcomeOf = (
-  plan: Extract<Plan, { kind: 'act' }>,
-  was: Story['outcomes'][number],
-  untouched: boolean,
-  nowMs: number,
-): PlanOutcome | null => {
-  if (was === 'died') return null;
-  if (was === 'works' && plan.lastLook) return { kind: 'stoodDown', reason: 'works', untouched };
-  if (was === 'works' || was === 'prevented') {
-    return { kind: 'prevented', rail: 'I2', reason: 'unclear', untouched };
+/** The state after the plan's actions, if it has any, have had the generated outcome. */
+const stateAfter = (decision: w.Decision, was: Story['outcomes'][number], untouched: boolean): State => {
+  const { plan, state, nowMs } = decision;
+  if (was === 'died' || plan.kind !== 'act') return state;
+  if (was === 'works' && plan.lastLook) {
+    return recordOutcome(POLICY, state, { kind: 'stoodDown', reason: 'works', untouched }, nowMs);
   }
-  const outcomes = plan.acts.map(
-    (act): ActionOutcome => ({
-      kind: act.kind,
-      instanceId: w.instanceOf(act),
-      fence: 'fence' in act ? act.fence : null,
-      hosts: 'hosts' in act ? act.hosts : [],
-      startedAtMs: nowMs,
-      finishedAtMs: nowMs,
-      outcome: was,
-      detail: was,
-      commandId: null,
-    }),
-  );
-  return { kind: 'acted', confirmed: plan.lastLook, outcomes };
+  if (was === 'works' || was === 'prevented') {
+    return recordOutcome(POLICY, state, { kind: 'prevented', rail: 'I2', reason: 'unclear', untouched }, nowMs);
+  }
+  const result = { outcome: was, detail: was, commandId: null };
+  return settle(decision, Object.fromEntries(plan.acts.map(({ kind }) => [kind, result])));
 };
 
 interface Moved {
@@ -158,13 +146,12 @@ const stepsOfStory = ({ moments, illnesses, outcomes }: Story): readonly Moved[]
     const before = state;
     const observation = observationOf(nowMs, index, { moment: each, illnesses });
     const decision = step(POLICY, before, observation);
-    state = decision.state;
-    if (decision.plan.kind === 'act') {
-      const was = outcomes[acts % outcomes.length] ?? 'done';
-      const came = outcomeOf(decision.plan, was, isNew(before, decision.state), nowMs);
-      acts += 1;
-      if (came !== null) state = recordOutcome(POLICY, state, came, nowMs);
-    }
+    state = stateAfter(
+      { ...decision, nowMs },
+      outcomes[acts % outcomes.length] ?? 'done',
+      isNew(before, decision.state),
+    );
+    if (decision.plan.kind === 'act') acts += 1;
     return { before, observation, decision };
   });
 };

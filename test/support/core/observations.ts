@@ -188,6 +188,16 @@ export const withActiveGroup = (state: State, change: Partial<GroupState>): Stat
 export const actionKindsOf = (plan: Plan | undefined): string[] =>
   plan?.kind === 'act' ? plan.acts.map(({ kind }) => kind) : [];
 
+export interface Decision extends StepResult {
+  readonly nowMs: number;
+}
+
+/** Runs one tick on the scene. */
+export const stepAt = (state: State, nowMs: number, scene: Scene, policy = POLICY): Decision => ({
+  ...step(policy, state, observationAt(nowMs, scene)),
+  nowMs,
+});
+
 /** Runs one tick per second until `untilMs`. Each scene applies from its `fromMs` until the next scene begins. */
 export const play = (
   scenes: readonly { readonly fromMs: number; readonly scene: Scene }[],
@@ -197,14 +207,14 @@ export const play = (
     state = INITIAL_STATE,
     everyMs = 1_000,
   }: { policy?: Policy; state?: State; everyMs?: number } = {},
-): readonly (StepResult & { nowMs: number })[] => {
-  const steps: (StepResult & { nowMs: number })[] = [];
+): readonly Decision[] => {
+  const steps: Decision[] = [];
   let current = state;
   for (let nowMs = scenes[0]?.fromMs ?? T0; nowMs <= untilMs; nowMs += everyMs) {
     const { scene } = scenes.findLast(({ fromMs }) => fromMs <= nowMs) ?? scenes[0]!;
-    const decision = step(policy, current, observationAt(nowMs, scene));
+    const decision = stepAt(current, nowMs, scene, policy);
     current = decision.state;
-    steps.push({ ...decision, nowMs });
+    steps.push(decision);
   }
   return steps;
 };

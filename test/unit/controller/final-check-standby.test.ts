@@ -3,13 +3,15 @@ import { describe, expect, it } from 'vitest';
 import { refusalFor } from '../../../src/controller/preconditions.ts';
 import type { Instance } from '../../../src/core/model/observed/inventory.ts';
 import type { State } from '../../../src/core/model/state.ts';
-import { play } from '../../support/core/graceful-replacement.ts';
 import * as w from '../../support/core/observations.ts';
 
 const third = (more: Partial<Instance>) => [w.instance(1), w.instance(2), w.instance(3, more)];
 const order = { id: 'o', kind: 'replace', instanceId: 'i-3', by: 'a', reason: 'b' } as const;
 /** The third member is being replaced gracefully. */
-const replacing = play(() => ({ ...w.HEALTHY_THREE, more: { orders: [{ ...order, atMs: w.T0 }] } }), [1, 1]).state;
+const replacing = w.stepAt(w.quorate(), w.T0 + 1_000, {
+  ...w.HEALTHY_THREE,
+  more: { orders: [{ ...order, atMs: w.T0 }] },
+}).state;
 
 describe('the check just before an action', () => {
   it.each<[string, Partial<Instance>, State, string | null]>([

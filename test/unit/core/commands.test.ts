@@ -3,11 +3,10 @@ import { describe, expect, it } from 'vitest';
 import type { OperatorCommand } from '../../../src/core/model/observed/commands.ts';
 import type { State } from '../../../src/core/model/state.ts';
 import type { Policy } from '../../../src/core/policy.ts';
-import { play } from '../../support/core/graceful-replacement.ts';
 import * as w from '../../support/core/observations.ts';
-import { step } from '../../support/members/evaluated.ts';
+import { settle } from '../../support/core/settle.ts';
 
-const { T0, POLICY } = w;
+const { T0, POLICY, actionKindsOf } = w;
 
 const order = (more: Partial<OperatorCommand> = {}): OperatorCommand => ({
   id: 'order-1',
@@ -22,47 +21,49 @@ const withOrders = (...orders: readonly OperatorCommand[]): w.Scene => ({
   ...w.HEALTHY_THREE,
   more: { orders },
 });
+const decide = (command: OperatorCommand, state = w.quorate()) => w.stepAt(state, T0 + 1_000, withOrders(command));
 
 describe("an operator's command", () => {
   it('to evict runs immediately, without a final check, and is reported when done', () => {
-    const { words, state } = play(() => withOrders(order()), [1, 2]);
-    expect(words).toEqual(['1 deregister', '1 kill']);
-    expect(state.orders).toMatchObject([{ id: 'order-1', status: 'accepted' }]);
-    const gone = (s: number): w.Scene => ({
-      ...withOrders(order()),
-      sights: { 1: w.works(1, 2), 2: w.works(1, 2) },
-      instances: [1, 2].map((n) => w.instance(n)),
-      inventory: { desired: 3, departed: s > 4 ? ['i-3'] : [] },
+    const decision = decide(order());
+    expect(decision.plan).toMatchObject({ lastLook: false, acts: [{ kind: 'deregister' }, { kind: 'kill' }] });
+    expect(decision.state.orders).toMatchObject([{ id: 'order-1', status: 'accepted' }]);
+    const gone = (s: number, departed: readonly string[]) => ({
+      fromMs: T0 + s * 1_000,
+      scene: {
+        ...withOrders(order()),
+        sights: { 1: w.works(1, 2), 2: w.works(1, 2) },
+        inventory: { desired: 3, departed },
+      },
     });
-    const over = play(gone, [3, 8], { state });
-    expect(over.state).toMatchObject({ evictions: [], orders: [{ status: 'done' }] });
-    expect(over.words).toEqual([]);
+    const steps = w.play([gone(3, []), gone(5, ['i-3'])], T0 + 8_000, { state: settle(decision) });
+    expect(steps.at(-1)?.state).toMatchObject({ evictions: [], orders: [{ status: 'done' }] });
+    expect(steps.flatMap(({ plan }) => actionKindsOf(plan))).toEqual([]);
   });
 
   it("bypasses the fleet's rate limit, because the operator is responsible", () => {
     const kills = [1, 2, 3].map((n) => ({ atMs: T0 - n * 60_000, seat: 9, instanceId: `i-x${n}` }));
     const state = { ...w.quorate(), kills };
-    expect(play(() => withOrders(order()), [1, 2], { state }).words).toContain('1 kill');
-    const asked = order({ kind: 'replace' });
-    expect(play(() => withOrders(asked), [1, 1], { state }).words).toEqual(['1 enterStandby']);
+    expect(actionKindsOf(decide(order(), state).plan)).toContain('kill');
+    expect(actionKindsOf(decide(order({ kind: 'replace' }), state).plan)).toEqual(['enterStandby']);
   });
 
   it('to replace a healthy member begins with a standby', () => {
-    const { words, state } = play(() => withOrders(order({ kind: 'replace' })), [1, 1]);
-    expect(words).toEqual(['1 enterStandby']);
+    const { plan, state } = decide(order({ kind: 'replace' }));
+    expect(actionKindsOf(plan)).toEqual(['enterStandby']);
     expect(state.retirement).toMatchObject({ because: 'asked for by ops: it looks odd' });
   });
 
   it('is refused when it was not decided for more than a minute: the caller has given up by then', () => {
-    const old = order({ atMs: T0 - 60_000 });
-    const { words, state } = play(() => withOrders(old), [1, 4]);
-    expect(words).toEqual([]);
+    const { plan, state } = decide(order({ atMs: T0 - 60_000 }));
+    expect(actionKindsOf(plan)).toEqual([]);
     expect(state.orders).toMatchObject([{ status: 'refused', detail: expect.stringContaining('too old to run') }]);
   });
 
   it('is decided once for each request id', () => {
-    const { words, state } = play(() => withOrders(order(), order()), [1, 4]);
-    expect(words).toEqual(['1 deregister', '1 kill']);
+    const twice = withOrders(order(), order());
+    const { plan, state } = w.stepAt(settle(w.stepAt(w.quorate(), T0 + 1_000, twice)), T0 + 2_000, twice);
+    expect(actionKindsOf(plan)).toEqual([]);
     expect(state.orders).toHaveLength(1);
   });
 
@@ -101,7 +102,7 @@ describe("an operator's command", () => {
       /^one action at a time \(I1\): i-3 is being removed/,
       () => ({
         scene: withOrders(order({ id: 'order-2', instanceId: 'i-2' })),
-        state: play(() => withOrders(order()), [1, 1]).state,
+        state: settle(decide(order())),
       }),
     ],
     [
@@ -111,7 +112,7 @@ describe("an operator's command", () => {
     ],
   ])('%s is refused, with the safety rule', (_, detail, given) => {
     const { scene, state = w.quorate(), policy = POLICY } = given(w.quorate());
-    const decision = step(policy, state, w.observationAt(T0 + 2_000, scene));
+    const decision = w.stepAt(state, T0 + 2_000, scene, policy);
     expect(decision.state.orders.at(-1)).toMatchObject({
       status: 'refused',
       detail: expect.stringMatching(detail),
@@ -120,12 +121,10 @@ describe("an operator's command", () => {
   });
 
   it('waits briefly when no prober has results, and is refused if that persists', () => {
-    const blind = (s: number): w.Scene => {
-      const scene = withOrders(order());
-      const rounds = [{ observer: 'probe-a', failed: 'timed out' }];
-      return s < 99 ? { ...scene, more: { ...scene.more, rounds } } : scene;
-    };
-    expect(play(blind, [1, 10]).state.orders).toEqual([]);
-    expect(play(blind, [1, 22]).state.orders).toMatchObject([{ status: 'refused' }]);
+    const rounds = [{ observer: 'probe-a', failed: 'timed out' }];
+    const scene = { ...w.HEALTHY_THREE, more: { orders: [order()], rounds } };
+    const steps = w.play([{ fromMs: T0 + 1_000, scene }], T0 + 22_000, { state: w.quorate() });
+    expect(steps[9]?.state.orders).toEqual([]);
+    expect(steps.at(-1)?.state.orders).toMatchObject([{ status: 'refused' }]);
   });
 });

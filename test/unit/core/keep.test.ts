@@ -6,14 +6,12 @@
 import { describe, expect, it } from 'vitest';
 import { finishingOf, inFlightOf } from '../../../src/core/model/evictions.ts';
 import type { KeepProtection } from '../../../src/core/model/observed/inventory.ts';
-import { recordOutcome } from '../../../src/core/record-outcome.ts';
-
 import { describeProtectedInstances } from '../../../src/views/caveats.ts';
 import * as w from '../../support/core/observations.ts';
+import { settle } from '../../support/core/settle.ts';
 import type { Observation } from '../../support/members/evaluated.ts';
-import { step } from '../../support/members/evaluated.ts';
 
-const { T0, POLICY } = w;
+const { T0 } = w;
 
 const KEPT: KeepProtection = { reason: 'ana@desk: heap dump', untilMs: T0 + 3_600_000 };
 
@@ -85,13 +83,7 @@ describe('a protected member', () => {
 
 describe('an eviction in flight when its victim becomes protected', () => {
   /** Returns the state after SSM has accepted a kill of member 5 that had no effect. */
-  const killing = () => {
-    const begun = outcomeAfter(11, [1, scene([5], null)]).at(-1)!;
-    const done = { startedAtMs: 0, finishedAtMs: 0, outcome: 'done', detail: '' } as const;
-    const about = { instanceId: 'i-5', fence: 1, hosts: [], commandId: 'c-1' } as const;
-    const outcomes = [{ ...done, ...about, kind: 'kill' } as const];
-    return recordOutcome(POLICY, begun.state, { kind: 'acted', confirmed: true, outcomes }, T0 + 11_000);
-  };
+  const killing = () => settle(outcomeAfter(11, [1, scene([5], null)]).at(-1)!);
   const play = (seconds: number, each: w.Scene) =>
     w.play([{ fromMs: T0 + 12_000, scene: each }], T0 + seconds * 1_000, { state: killing() });
 
@@ -118,7 +110,7 @@ describe('an operator command', () => {
       atMs: T0,
     } as const;
     const more: Partial<Observation> = { orders: [order] };
-    const { state } = step(POLICY, five(), w.observationAt(T0 + 1_000, { ...scene([], 5), more }));
+    const { state } = w.stepAt(five(), T0 + 1_000, { ...scene([], 5), more });
 
     expect(state.orders).toMatchObject([
       { status: 'refused', detail: 'operator control (I5): i-5 is kept (ana@desk: heap dump)' },

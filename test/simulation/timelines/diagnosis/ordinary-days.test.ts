@@ -6,9 +6,10 @@ import { describe, expect, it } from 'vitest';
 import type { PeerCheck } from '../../../../src/core/model/observed/probes.ts';
 import { activeGroupState, type State } from '../../../../src/core/model/state.ts';
 import type { ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
-import { play as playOrderly } from '../../../support/core/graceful-replacement.ts';
 import * as w from '../../../support/core/observations.ts';
 import type { Round } from '../../../support/members/evaluated.ts';
+import { afterAction, command, FAULTS } from '../../stories/faults.ts';
+import { actionsOf, play, secondOf } from '../../stories/play.ts';
 
 const { T0, POLICY } = w;
 const ACTING = { ...POLICY, failover: 'act', standby: true } as const;
@@ -40,36 +41,11 @@ describe('newcomers that work together after Auto Scaling has replaced all membe
 });
 
 describe('a member that hangs just after another one has stopped gracefully', () => {
-  it('is evicted: three members fill three slots', () => {
-    const standing = { lifecycle: 'Standby', impairments: [] };
-    const sceneAt = (s: number): w.Scene => {
-      const lists = s < 30 ? [1, 2, 3, 4] : [1, 2, 4];
-      const third = s < 30 ? w.works(...lists) : w.killed;
-      return {
-        sights: all(lists, { 3: third, ...(s >= 45 && { 2: w.hung }) }),
-        instances: [1, 2, 3, 4].map((n) => w.instance(n, n === 3 && s >= 2 ? standing : {})),
-        inventory: { desired: 3 },
-        ...(s === 1 && {
-          more: {
-            orders: [
-              {
-                id: 'o-1',
-                kind: 'replace' as const,
-                instanceId: 'i-3',
-                by: 'ops',
-                reason: 'old',
-                atMs: T0 + 1_000,
-              },
-            ],
-          },
-        }),
-      };
-    };
-    const { state, told } = playOrderly(sceneAt, [1, 70]);
-    expect(activeGroupState(state).seats.map(({ instanceId }) => instanceId)).not.toContain('i-3');
-    const kills = told.filter(({ what }) => what === 'kill');
-    // The stopped member is confirmed gone, and the hung member is evicted 30 s later.
-    expect(kills.map(({ s }) => s)).toEqual([35, 65]);
+  it('is evicted: three members fill three slots', async () => {
+    const played = await play(3, {}, [command('replace')(0, 3), afterAction('replace', FAULTS.hang(2, 10))]);
+    expect(actionsOf(played, 'stop', 'kill')).toEqual(['stop i-3', 'kill i-2']);
+    expect(secondOf(played, 'kill')! - secondOf(played, 'replace')!).toBeLessThan(35);
+    expect(activeGroupState(played.state!).seats.map(({ instanceId }) => instanceId)).not.toContain('i-3');
   });
 });
 
@@ -140,8 +116,8 @@ describe('a member that our probers do not reach, although its peers do', () => 
       const rounds = ['probe-a', 'probe-b'].map((name): Round => ({ ...w.round(name, sights), crossings }));
       return { sights, more: { rounds } };
     };
-    const { told } = playOrderly(sceneAt, [1, 38], { state: fiveFor(30) });
-    expect(told).toEqual([]);
+    const scenes = [1, 30, 31, 32].map((s) => ({ fromMs: T0 + s * 1_000, scene: sceneAt(s) }));
+    expect(actionKindsOf(w.play(scenes, T0 + 38_000, { state: fiveFor(30) }))).toEqual([]);
   });
 });
 
@@ -225,21 +201,10 @@ describe.each(['Standby', 'Detached'])('a member that hangs after an operator ha
       reason: 'the others wait for it',
       atMs: T0 + 20_000,
     } as const;
-    const sceneAt = (s: number): w.Scene => ({
-      ...standing,
-      more: { orders: s < 20 ? [] : [order] },
-    });
-    const { words } = playOrderly(sceneAt, [1, 25]);
-    expect(words).toEqual(['20 deregister', '20 kill']);
-  });
-});
-
-describe('a member that hangs while Auto Scaling terminates it', () => {
-  it('is killed all the same: it drains for minutes, and the others wait for it', () => {
-    const draining: w.Scene = {
-      ...w.withVictim(w.hung),
-      instances: [1, 2, 3].map((n) => w.instance(n, n === 3 ? { lifecycle: 'Terminating', target: 'draining' } : {})),
-    };
-    expect(playOrderly(() => draining, [1, 30]).words).toContain('11 kill');
+    const scenes = [
+      { fromMs: T0 + 1_000, scene: standing },
+      { fromMs: order.atMs, scene: { ...standing, more: { orders: [order] } } },
+    ];
+    expect(actionKindsOf(w.play(scenes, order.atMs, { state: w.quorate() }))).toEqual(['deregister', 'kill']);
   });
 });

@@ -1,27 +1,17 @@
 import { describe, expect, it } from 'vitest';
-import type { ActionOutcome, Plan } from '../../../../src/core/model/actions.ts';
+import type { ActionOutcome } from '../../../../src/core/model/actions.ts';
 import { inFlightOf } from '../../../../src/core/model/evictions.ts';
 import { evictionsOf, type State } from '../../../../src/core/model/state.ts';
 import { recordOutcome } from '../../../../src/core/record-outcome.ts';
 import type { StepResult } from '../../../../src/core/step.ts';
 import { describeTick } from '../../../../src/text/tick.ts';
 import * as w from '../../../support/core/observations.ts';
-import { step } from '../../../support/members/evaluated.ts';
+import { settle } from '../../../support/core/settle.ts';
+import { FAULTS } from '../../stories/faults.ts';
+import { actionsOf, play } from '../../stories/play.ts';
+import { at } from '../../world/faults.ts';
 
-const { T0, POLICY, actionKindsOf: acts, firstActionStep, withVictim } = w;
-
-const done = (kind: ActionOutcome['kind'], more: Partial<ActionOutcome> = {}): ActionOutcome => ({
-  kind,
-  startedAtMs: T0 + 11_000,
-  finishedAtMs: T0 + 11_000,
-  outcome: 'done',
-  detail: '',
-  commandId: kind === 'kill' ? 'command-1' : null,
-  instanceId: 'i-3',
-  fence: 1,
-  hosts: [],
-  ...more,
-});
+const { T0, POLICY, actionKindsOf: acts, firstActionStep, stepAt: next, withVictim } = w;
 
 const describeProgress = ({ nodes, cluster, symptoms, plan, state }: StepResult): string =>
   describeTick({
@@ -38,9 +28,7 @@ const describeProgress = ({ nodes, cluster, symptoms, plan, state }: StepResult)
 
 describe('the eviction sequence', () => {
   const start = () => firstActionStep(withVictim(w.hung))!;
-  const confirmed = (outcomes: ActionOutcome[] = [done('deregister'), done('kill')]): State =>
-    recordOutcome(POLICY, start().state, { kind: 'acted', confirmed: true, outcomes }, T0 + 12_000);
-  const next = (state: State, atMs: number, scene: w.Scene) => step(POLICY, state, w.observationAt(atMs, scene));
+  const confirmed = (kill: Partial<ActionOutcome> = {}): State => settle(start(), { kill });
 
   it('begins with a final check, deregistration and kill under a new fencing token', () => {
     const { plan, state } = start();
@@ -54,7 +42,7 @@ describe('the eviction sequence', () => {
   });
 
   const killed = {
-    commands: [w.result(3, 'command-1', { status: 'succeeded', detail: 'killed' })],
+    commands: [w.result(3, 'kill', { status: 'succeeded', detail: 'killed' })],
   };
 
   it("waits for the host's answer before it replaces, until the kill's deadline", () => {
@@ -81,42 +69,21 @@ describe('the eviction sequence', () => {
     expect(inFlightOf(steps.at(-1)!.state)?.evictedAtMs).toBeNull();
   });
 
-  /** Plays the scene at one tick a second, and returns every action. AWS accepts each action. */
-  const actionsFrom = (state: State, [fromS, toS]: readonly [number, number], scene: w.Scene) => {
-    const told: { readonly s: number; readonly kind: string; readonly plan: Plan }[] = [];
-    let current = state;
-    for (let s = fromS; s <= toS; s += 1) {
-      const { plan, state: planned } = next(current, T0 + s * 1_000, scene);
-      current = planned;
-      if (plan.kind !== 'act') continue;
-      told.push(...plan.acts.map(({ kind }) => ({ s, kind, plan })));
-      const outcomes = plan.acts.map((act) =>
-        done(act.kind, {
-          commandId: `command-${s}`,
-          hosts: 'hosts' in act ? act.hosts : [],
-        }),
-      );
-      const outcome = { kind: 'acted', confirmed: plan.lastLook, outcomes } as const;
-      current = recordOutcome(POLICY, current, outcome, T0 + s * 1_000);
-    }
-    return told;
-  };
-  const kindsOf = (told: readonly { readonly s: number; readonly kind: string }[]) =>
-    told.map(({ s, kind }) => `${s} ${kind}`);
-
-  it('waits for proof, asks its peers, twice when they are silent, undoes that and replaces without proof', () => {
-    const told = actionsFrom(confirmed(), [13, 24], withVictim(w.hung));
-    expect(kindsOf(told)).toEqual(['15 fence', '20 fence', '22 replace', '22 lift']);
-    expect(told.at(-1)?.plan).toMatchObject({
+  it('waits for proof, asks its peers, twice when they are silent, undoes that and replaces without proof', async () => {
+    const played = await play(0.5, {}, [
+      { at: at(-20), what: 'agentDown', nodes: [0, 1, 2], lastsMs: Infinity },
+      FAULTS.hang(3),
+    ]);
+    const steps = ['kill i-3', 'fence i-3', 'fence i-3', 'replace i-3', 'lift i-3'];
+    expect(actionsOf(played, 'kill', 'fence', 'replace', 'lift')).toEqual(steps);
+    const replacing = played.reports.find(({ plan }) => acts(plan).includes('replace'));
+    expect(replacing?.plan).toMatchObject({
       reason: expect.stringMatching(/not confirmed .* its peers could not fence it/),
     });
   });
 
   it('continues at once when the host has no agent, and reports it', () => {
-    const state = confirmed([
-      done('deregister'),
-      done('kill', { outcome: 'failed', detail: 'InvalidInstanceId', commandId: null }),
-    ]);
+    const state = confirmed({ outcome: 'failed', detail: 'InvalidInstanceId', commandId: null });
     const { plan } = next(state, T0 + 13_000, withVictim(w.hung));
     expect(acts(plan)).toEqual(['fence']);
     expect(plan).toMatchObject({ reason: expect.stringContaining('InvalidInstanceId') });
@@ -126,7 +93,7 @@ describe('the eviction sequence', () => {
     const scene = {
       ...withVictim(w.hung),
       more: {
-        commands: [w.result(3, 'command-1', { status: 'failed', detail: 'refused: late by 3 s' })],
+        commands: [w.result(3, 'kill', { status: 'failed', detail: 'refused: late by 3 s' })],
       },
     };
     const { plan } = next(confirmed(), T0 + 14_000, scene);
@@ -135,7 +102,7 @@ describe('the eviction sequence', () => {
   });
 
   it.each(['unknown', 'deferred'] as const)('retries under the same fencing token when the kill was %s', (outcome) => {
-    const state = confirmed([done('deregister'), done('kill', { outcome, commandId: null })]);
+    const state = confirmed({ outcome, commandId: null });
     const { plan } = next(state, T0 + 13_000, withVictim(w.hung));
     expect(acts(plan)).toEqual(['kill']);
     expect(plan).toMatchObject({ lastLook: false, acts: [{ fence: 1 }] });
@@ -143,13 +110,8 @@ describe('the eviction sequence', () => {
 
   const replacing = (outcome: ActionOutcome['outcome'] = 'done'): State => {
     const gone = { ...withVictim(w.killed, [1, 2]), more: killed };
-    const planned = next(next(confirmed(), T0 + 13_000, gone).state, T0 + 14_000, gone).state;
-    return recordOutcome(
-      POLICY,
-      planned,
-      { kind: 'acted', confirmed: false, outcomes: [done('replace', { outcome })] },
-      T0 + 14_000,
-    );
+    const planned = next(next(confirmed(), T0 + 13_000, gone).state, T0 + 14_000, gone);
+    return settle(planned, { replace: { outcome } });
   };
   const going = (more: Parameters<typeof w.instance>[1]): w.Scene => ({
     ...withVictim(w.killed, [1, 2]),
@@ -166,10 +128,8 @@ describe('the eviction sequence', () => {
   });
 
   it('leaves the instance alone when an operator has detached it meanwhile', () => {
-    const afterKill = confirmed([done('deregister'), done('kill', { commandId: 'command-1' })]);
-    const results = [w.result(3, 'command-1', { status: 'succeeded', detail: 'killed' })];
-    const detached = { ...going({ lifecycle: 'Detached' }), more: { commands: results } };
-    const first = next(afterKill, T0 + 13_000, detached);
+    const detached = { ...going({ lifecycle: 'Detached' }), more: killed };
+    const first = next(confirmed(), T0 + 13_000, detached);
     const { plan, state } = next(first.state, T0 + 14_000, detached);
     expect([acts(first.plan), acts(plan), inFlightOf(state)]).toEqual([[], [], null]);
   });
@@ -193,9 +153,7 @@ describe('the eviction sequence', () => {
     const ghost = next(confirmed(), T0 + 14_000, scene([1, 2, 3, 4]));
     const orders = [{ hosts: ['i-1'] }, { hosts: ['i-2'] }];
     expect(ghost.plan).toMatchObject({ acts: orders });
-    const outcomes = orders.map((hosts) => done('fence', { ...hosts, commandId: 'c' }));
-    const told = { kind: 'acted', confirmed: false, outcomes } as const;
-    const asked = recordOutcome(POLICY, ghost.state, told, T0 + 14_000);
+    const asked = settle(ghost);
     const waiting = next(asked, T0 + 15_000, scene([1, 2, 4]));
     expect(inFlightOf(waiting.state)).not.toBeNull();
     expect(describeProgress(waiting)).toContain('eviction 1 of i-3 is waiting for its peers to fence it');
@@ -241,19 +199,13 @@ describe('the eviction sequence', () => {
   });
 
   it('registers a recovered member again after a crash between commit and action', () => {
-    const { plan, state } = next(start().state, T0 + 13_000, w.HEALTHY_THREE);
-    expect(acts(plan)).toEqual(['register']);
-    const answered = (outcome: ActionOutcome['outcome']) =>
-      recordOutcome(
-        POLICY,
-        state,
-        { kind: 'acted', confirmed: false, outcomes: [done('register', { outcome })] },
-        T0 + 14_000,
-      );
+    const undoing = next(start().state, T0 + 13_000, w.HEALTHY_THREE);
+    expect(acts(undoing.plan)).toEqual(['register']);
+    const answered = (outcome: ActionOutcome['outcome']) => settle(undoing, { register: { outcome } });
     expect(inFlightOf(answered('done'))).toBeNull();
     // The registration is repeated until AWS confirms it.
     expect(acts(next(answered('deferred'), T0 + 14_000, w.HEALTHY_THREE).plan)).toEqual(['register']);
-    expect(acts(next(state, T0 + 14_000, w.HEALTHY_THREE).plan)).toEqual(['register']);
+    expect(acts(next(undoing.state, T0 + 14_000, w.HEALTHY_THREE).plan)).toEqual(['register']);
   });
 
   it('blocks an eviction in flight while paused', () => {

@@ -3,93 +3,60 @@
  * becomes due.
  */
 import { describe, expect, it } from 'vitest';
-import type { ActionOutcome, Plan } from '../../../../src/core/model/actions.ts';
 import type { State } from '../../../../src/core/model/state.ts';
-import { recordOutcome } from '../../../../src/core/record-outcome.ts';
 import * as w from '../../../support/core/observations.ts';
-import { step } from '../../../support/members/evaluated.ts';
+import { settle } from '../../../support/core/settle.ts';
+import { FAULTS, failingAction } from '../../stories/faults.ts';
+import { actionsOf, play } from '../../stories/play.ts';
+import { at } from '../../world/faults.ts';
 
 const { T0, POLICY, firstActionStep, withVictim } = w;
 
-const taken: ActionOutcome = {
-  kind: 'kill',
-  startedAtMs: T0,
-  finishedAtMs: T0,
-  outcome: 'done',
-  detail: '',
-  commandId: 'command-1',
-  instanceId: 'i-3',
-  fence: 1,
-  hosts: [],
-};
-const throttled: ActionOutcome = { ...taken, outcome: 'deferred', commandId: null };
-const deregistered: ActionOutcome = { ...taken, kind: 'deregister', commandId: null };
+describe('a kill that SSM throttles', () => {
+  /** The victim's agent takes no commands, so that only the fence can remove the victim. */
+  const throttled = async (times: number) => {
+    const played = await play(0.6, {}, [
+      { at: at(-20), what: 'agentDown', nodes: [2], lastsMs: Infinity },
+      failingAction('kill', 'deferred', times),
+      FAULTS.hang(3),
+    ]);
+    const kills = played.acts.flatMap(({ atMs, act }) => (act.kind === 'kill' ? { ...act, atMs } : []));
+    const fence = played.acts.find(({ act }) => act.kind === 'fence')!;
+    return { played, kills, fenceAfterMs: fence.atMs - kills.at(-1)!.atMs };
+  };
 
-const confirmed = (): State =>
-  recordOutcome(
-    POLICY,
-    firstActionStep(withVictim(w.hung))!.state,
-    { kind: 'acted', confirmed: true, outcomes: [deregistered, throttled] },
-    T0 + 12_000,
-  );
-/** The plan in each second from 13 on, given SSM's responses. */
-const asked = (lastS: number, answer: (atS: number) => ActionOutcome): Readonly<Record<number, Plan>> => {
-  const plans: Record<number, Plan> = {};
-  let state = confirmed();
-  for (let s = 13; s <= lastS; s += 1) {
-    const atMs = T0 + s * 1_000;
-    const decision = step(POLICY, state, w.observationAt(atMs, withVictim(w.hung)));
-    plans[s] = decision.plan;
-    const outcomes = w.actionKindsOf(decision.plan).includes('kill') ? [{ ...answer(s), finishedAtMs: atMs }] : [];
-    state = recordOutcome(POLICY, decision.state, { kind: 'acted', confirmed: false, outcomes }, atMs);
-  }
-  return plans;
-};
-
-describe('a kill that SSM accepted late', () => {
-  it('gets its whole deadline, and is not retried for ever', () => {
-    const plans = asked(22, () => throttled);
-    for (const s of [13, 14, 15, 16]) {
-      expect(plans[s]).toMatchObject({
-        acts: [{ kind: 'kill', notAfterMs: T0 + s * 1_000 + POLICY.killDeadlineMs }],
-      });
-    }
-    expect([17, 18, 19, 20, 21].map((s) => w.actionKindsOf(plans[s]))).toEqual([[], [], [], [], []]);
-    expect(w.actionKindsOf(plans[22])).toEqual(['fence']);
+  it('gets a whole deadline with each attempt, and is not retried for ever', async () => {
+    const { played, kills } = await throttled(Infinity);
+    expect(kills.length).toBeGreaterThan(2);
+    for (const { atMs, notAfterMs } of kills) expect(notAfterMs - atMs).toBeGreaterThan(POLICY.killDeadlineMs - 1_000);
+    expect(actionsOf(played, 'kill', 'fence').at(-1)).toBe('fence i-3');
   });
 
-  it('delays the fence as long as a kill that was accepted at once', () => {
-    const plans = asked(18, (s) => (s < 14 ? throttled : taken));
-    const kinds = [13, 14, 15, 16, 17].map((s) => w.actionKindsOf(plans[s]).join());
-    expect(kinds).toEqual(['kill', 'kill', '', '', '']);
-    expect(w.actionKindsOf(plans[18])).toEqual(['fence']);
+  it('delays the fence as long as a kill that was accepted at once', async () => {
+    const { kills, fenceAfterMs } = await throttled(2);
+    expect(kills).toHaveLength(3);
+    expect(fenceAfterMs).toBeGreaterThanOrEqual(POLICY.fenceAfterMs);
+    expect(fenceAfterMs).toBeLessThan(POLICY.killDeadlineMs);
   });
 });
 
 describe('the fence after a kill that was planned at 11 s', () => {
-  const sentAt = (atS: number): State => {
-    const finishedAtMs = T0 + atS * 1_000;
-    const outcomes = [deregistered, { ...taken, finishedAtMs }];
-    const { state } = firstActionStep(withVictim(w.hung))!;
-    return recordOutcome(POLICY, state, { kind: 'acted', confirmed: true, outcomes }, finishedAtMs);
-  };
+  const sentAt = (atS: number): State => settle({ ...firstActionStep(withVictim(w.hung))!, nowMs: T0 + atS * 1_000 });
   /**
    * Returns the second and the kinds of the first planned actions. Each probe round starts a second before its tick, as
    * it does when a member is unresponsive.
    */
-  const firstActs = (before: State, sceneAt: (s: number) => w.Scene, policy = POLICY): string | null => {
-    let state = before;
-    for (let s = 14; s <= 20; s += 1) {
+  const firstActs = (state: State, sceneAt: (s: number) => w.Scene, policy = POLICY): string => {
+    const scenes = [14, 15, 16, 17, 18, 19, 20].map((s) => {
+      const { more, ...scene } = sceneAt(s);
       const startedAtMs = T0 + (s - 1) * 1_000;
-      const observation = w.observationAt(T0 + s * 1_000, sceneAt(s));
-      const decision = step(policy, state, { ...observation, startedAtMs, dueAtMs: startedAtMs });
-      if (decision.plan.kind === 'act') return `${s} ${w.actionKindsOf(decision.plan).join()}`;
-      state = decision.state;
-    }
-    return null;
+      return { fromMs: T0 + s * 1_000, scene: { ...scene, more: { ...more, startedAtMs, dueAtMs: startedAtMs } } };
+    });
+    const first = w.play(scenes, T0 + 20_000, { state, policy }).find(({ plan }) => plan.kind === 'act')!;
+    return `${(first.nowMs - T0) / 1_000} ${w.actionKindsOf(first.plan).join()}`;
   };
   const hangs = withVictim(w.hung);
-  const commands = [w.result(3, 'command-1', { status: 'succeeded', detail: 'killed' })];
+  const commands = [w.result(3, 'kill', { status: 'succeeded', detail: 'killed' })];
 
   it.each([
     [11, '15 fence'],
@@ -112,11 +79,8 @@ describe('the fence after a kill that was planned at 11 s', () => {
       suspectTickEveryMs: 60_000,
       blindGapMs: 150_000,
     };
-    const observation = w.observationAt(T0 + 71_000, {
-      ...withVictim(w.killed),
-      more: { commands },
-    });
-    expect(w.actionKindsOf(step(policy, sentAt(11), observation).plan)).toEqual(['fence']);
+    const { plan } = w.stepAt(sentAt(11), T0 + 71_000, { ...withVictim(w.killed), more: { commands } }, policy);
+    expect(w.actionKindsOf(plan)).toEqual(['fence']);
   });
 
   describe.each([

@@ -1,36 +1,20 @@
 /** How a later tick handles an interrupted eviction, seconds or days afterwards. */
 
 import { describe, expect, it } from 'vitest';
-import type { ActionOutcome, PlanOutcome } from '../../../../src/core/model/actions.ts';
+import type { PlanOutcome } from '../../../../src/core/model/actions.ts';
 import { inFlightOf } from '../../../../src/core/model/evictions.ts';
 import { activeGroupState, evictionsOf, type State } from '../../../../src/core/model/state.ts';
 import { recordOutcome } from '../../../../src/core/record-outcome.ts';
-import { hostsThat } from '../../../support/core/hosts.ts';
+import { withQueryCommandIds } from '../../../../src/core/remediation/host-queries.ts';
 import * as w from '../../../support/core/observations.ts';
-import { step } from '../../../support/members/evaluated.ts';
+import { settle } from '../../../support/core/settle.ts';
 
-const { T0, POLICY, actionKindsOf: acts, firstActionStep, withVictim } = w;
-
-const done = (kind: ActionOutcome['kind']): ActionOutcome => ({
-  kind,
-  startedAtMs: T0 + 11_000,
-  finishedAtMs: T0 + 11_000,
-  outcome: 'done',
-  detail: '',
-  commandId: kind === 'kill' ? 'command-1' : null,
-  instanceId: 'i-3',
-  fence: 1,
-  hosts: [],
-});
+const { T0, POLICY, actionKindsOf: acts, firstActionStep, stepAt: next, withVictim } = w;
 
 /** An eviction that was decided at T0 + 11 s. Whether any action was performed is unknown. */
 const committed = (): State => firstActionStep(withVictim(w.hung))!.state;
-/** The same eviction after its final check, at T0 + 12 s. */
-const confirmed = (): State => {
-  const outcomes = [done('deregister'), done('kill')];
-  return recordOutcome(POLICY, committed(), { kind: 'acted', confirmed: true, outcomes }, T0 + 12_000);
-};
-const next = (state: State, atMs: number, scene: w.Scene) => step(POLICY, state, w.observationAt(atMs, scene));
+/** The same eviction after its final check, its deregistration and its kill. */
+const confirmed = (): State => settle(firstActionStep(withVictim(w.hung))!);
 /** Ticks once a second until a tick acts or the time is over. */
 const until = (state: State, [fromS, toS]: readonly [number, number], scene: w.Scene) =>
   w.play([{ fromMs: T0 + fromS * 1_000, scene }], T0 + toS * 1_000, { state }).find(({ plan }) => plan.kind === 'act');
@@ -94,17 +78,13 @@ describe('an eviction that was committed and perhaps not begun', () => {
 
 describe('an eviction that was perhaps begun, of a member whose process is gone by now', () => {
   const gone = withVictim(w.killed, [1, 2]);
-  const actsWhenHostSays = (word: string): readonly string[] => {
-    const hosts = hostsThat(() => word);
-    let state = committed();
-    return Array.from({ length: 15 }, (_, n) => 60 + n).flatMap((s) => {
-      const decision = next(state, T0 + s * 1_000, {
-        ...gone,
-        more: { commands: hosts.answersAt(s) },
-      });
-      state = hosts.asked(decision, s);
-      return acts(decision.plan);
-    });
+  const actsWhenHostSays = (detail: string): readonly string[] => {
+    const asking = w.play([{ fromMs: T0 + 60_000, scene: gone }], T0 + 70_000, { state: committed() });
+    const { state, nowMs } = asking.find(({ questions }) => questions.length > 0)!;
+    const scene = { ...gone, more: { commands: [w.result(3, 'ask', { status: 'succeeded', detail })] } };
+    return w
+      .play([{ fromMs: nowMs + 1_000, scene }], T0 + 75_000, { state: withQueryCommandIds(state, { 'i-3': 'ask' }) })
+      .flatMap(({ plan }) => acts(plan));
   };
 
   it('only deregisters it while the host reports that it is starting', () => {
@@ -118,7 +98,7 @@ describe('an eviction that was perhaps begun, of a member whose process is gone 
 
 describe('an eviction whose host finds another process', () => {
   const detail = 'refused: pid 7 started 4500 ms after the member misbehaved';
-  const commands = [w.result(3, 'command-1', { status: 'failed', detail, exitCode: 14 })];
+  const commands = [w.result(3, 'kill', { status: 'failed', detail, exitCode: 14 })];
   const told = (scene: w.Scene) => ({ ...scene, more: { commands } });
   const heard = () => next(confirmed(), T0 + 13_000, told(withVictim(w.hung))).state;
 
@@ -184,16 +164,7 @@ describe('an eviction that was interrupted after the final check', () => {
   });
 
   it('skips the final check once peers were asked to fence the victim: the eviction must continue', () => {
-    const fenced = recordOutcome(
-      POLICY,
-      unpaused(withVictim(w.hung)).state,
-      {
-        kind: 'acted',
-        confirmed: true,
-        outcomes: [{ ...done('fence'), commandId: 'command-2', hosts: ['i-1'] }],
-      },
-      later,
-    );
+    const fenced = settle(unpaused(withVictim(w.hung)));
     const back = next(w.withActiveGroup(fenced, { lastTickMs: later + 59_000 }), later + 60_000, {
       ...w.HEALTHY_THREE,
       sights: { 1: w.works(1, 2), 2: w.works(1, 2), 3: w.works(3) },
@@ -234,20 +205,15 @@ describe('an instance that the inventory leaves out', () => {
 });
 
 describe('an eviction step that AWS refuses', () => {
-  const commands = [w.result(3, 'command-1', { status: 'succeeded', detail: 'killed' })];
+  const commands = [w.result(3, 'kill', { status: 'succeeded', detail: 'killed' })];
   const gone = { ...withVictim(w.killed, [1, 2]), more: { commands } };
   const refused = (): State => {
     const proven = until(confirmed(), [13, 16], gone)!;
     expect(acts(proven.plan)).toEqual(['replace']);
-    const no = (kind: 'replace' | 'terminate'): PlanOutcome => ({
-      kind: 'acted',
-      confirmed: false,
-      outcomes: [{ ...done(kind), outcome: 'failed', detail: 'protected' }],
-    });
-    const replaced = recordOutcome(POLICY, proven.state, no('replace'), proven.nowMs);
-    const forced = next(replaced, proven.nowMs + 1_000, gone);
+    const no = { outcome: 'failed', detail: 'protected' } as const;
+    const forced = next(settle(proven, { replace: no }), proven.nowMs + 1_000, gone);
     expect(acts(forced.plan)).toEqual(['terminate']);
-    return recordOutcome(POLICY, forced.state, no('terminate'), proven.nowMs + 1_000);
+    return settle(forced, { terminate: no });
   };
 
   it('is planned again, so that the back-off paces and reports it', () => {

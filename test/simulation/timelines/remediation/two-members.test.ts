@@ -5,8 +5,11 @@
 import { describe, expect, it } from 'vitest';
 import type { PeerCheck } from '../../../../src/core/model/observed/probes.ts';
 import type { ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
-import { play } from '../../../support/core/graceful-replacement.ts';
 import * as w from '../../../support/core/observations.ts';
+import { processFault } from '../../stories/faults.ts';
+import { actionsOf, play, secondOf } from '../../stories/play.ts';
+import { reporting } from '../../stories/reporting.ts';
+import { at } from '../../world/faults.ts';
 
 const { T0 } = w;
 const BOTH = [1, 2];
@@ -76,31 +79,21 @@ describe('one of two members', () => {
       reason: 'hangs',
     } as const;
     const { more, ...scene } = sceneOf({ second: w.hung, peer: 'none' });
-    const ordered = (s: number): w.Scene => ({
-      ...scene,
-      more: { ...more, orders: s < 30 ? [] : [{ ...order, atMs: T0 + 30_000 }] },
-    });
-    const { words } = play(ordered, [1, 31], { state: established });
-    expect(words).toEqual(['30 deregister', '30 kill']);
+    const orders = [{ ...order, atMs: T0 + 30_000 }];
+    const scenes = [
+      { fromMs: T0 + 1_000, scene: { ...scene, more: { ...more } } },
+      { fromMs: T0 + 30_000, scene: { ...scene, more: { ...more, orders } } },
+    ];
+    const steps = w.play(scenes, T0 + 30_000, { state: established });
+    expect(steps.flatMap(({ plan }) => w.actionKindsOf(plan))).toEqual(['deregister', 'kill']);
   });
 
-  it('that AWS will retire is replaced gracefully, and stopped only once the spare works', () => {
+  it('that AWS will retire is replaced gracefully, and stopped only once the spare works', async () => {
     const impairments = [{ kind: 'scheduledEvent', code: 'retire', atMs: T0 + 9e8 }] as const;
-    const scene = (s: number): w.Scene => {
-      const lists = s < 60 ? BOTH : [1, 2, 3];
-      const sight = { ...w.inSync(...lists), canary: AT_WORK };
-      const lifecycle = s < 2 ? 'InService' : 'Standby';
-      const standing = w.instance(2, { impairments, lifecycle, target: 'unknown' });
-      const spare = s < 60 ? [] : [w.instance(3, { launchedAtMs: T0 + 2_000 })];
-      return {
-        sights: Object.fromEntries(lists.map((n) => [n, sight])),
-        instances: [w.instance(1), standing, ...spare],
-        inventory: { desired: 2 },
-      };
-    };
-    const { words } = play(scene, [1, 130], { state: established });
-    expect(words[0]).toBe('1 enterStandby');
-    expect(words[1]).toMatch(/^([789]\d|1\d\d) stop$/);
+    const retiring = reporting({ instance: ({ instanceId }, s) => instanceId === 'i-2' && s > 0 && { impairments } });
+    const played = await play(2, { nodes: 2, bootMs: 40_000, ...retiring }, []);
+    expect(actionsOf(played)).toEqual(['enterStandby i-2', 'stop i-2', 'replace i-2']);
+    expect(secondOf(played, 'stop')).toBeGreaterThan(50);
   });
 
   it.each<[string, Pair]>([
@@ -114,10 +107,12 @@ describe('one of two members', () => {
     expect(actionKindsOf(pair)).toEqual([]);
   });
 
-  it('is registered again when it recovers and the kill had no effect', () => {
-    const scene = (s: number): w.Scene => sceneOf(s < 13 ? { second: w.hung } : { second: well, peer: 'ok' });
-    const { words } = play(scene, [1, 40], { state: established, isMute: true });
-    expect([words[0], words.at(-1)]).toEqual(['11 deregister', '21 register']);
+  it('is registered again when it recovers and the kill had no effect', async () => {
+    const played = await play(1, { nodes: 2 }, [
+      { at: at(-20), what: 'agentDown', nodes: [1], lastsMs: Infinity },
+      processFault({ kind: 'pause', lastsMs: 15_000 })(2),
+    ]);
+    expect(actionsOf(played, 'kill', 'register', 'replace')).toEqual(['kill i-2', 'register i-2']);
   });
 
   it('is never fenced by its peer: hosts refuse that in so small a cluster', () => {
