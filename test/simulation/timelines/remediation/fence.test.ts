@@ -1,233 +1,128 @@
 /** Eviction step 3: peers fence a victim whose own host does not respond. */
 
 import { describe, expect, it } from 'vitest';
-import type { ActionOutcome, Plan } from '../../../../src/core/model/actions.ts';
-import { finishingOf, inFlightOf } from '../../../../src/core/model/evictions.ts';
-import type { CommandResult, CommandStatus } from '../../../../src/core/model/observed/commands.ts';
-import type { Instance } from '../../../../src/core/model/observed/inventory.ts';
-import type { State } from '../../../../src/core/model/state.ts';
+import { inFlightOf } from '../../../../src/core/model/evictions.ts';
 import type { FencedHost } from '../../../../src/core/model/stored/eviction.ts';
-import { recordOutcome } from '../../../../src/core/record-outcome.ts';
 import { commandBatchesOf } from '../../../../src/core/remediation/fence.ts';
-import type { ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
 import * as w from '../../../support/core/observations.ts';
-import { step } from '../../../support/members/evaluated.ts';
+import { settle } from '../../../support/core/settle.ts';
+import { afterAction, command, FAULTS, failingAction, paused, processFault } from '../../stories/faults.ts';
+import { actionsOf, play, secondOf } from '../../stories/play.ts';
+import { reporting } from '../../stories/reporting.ts';
+import { story } from '../../stories/story.ts';
+import { drive, failuresOf, type Played } from '../../world/drive.ts';
+import { at, type Trouble } from '../../world/faults.ts';
 
-const { T0, POLICY } = w;
+const { T0 } = w;
+const { hang, 'host-gone': hostGone } = FAULTS;
+const SHORT_FENCE = { fenceMs: 60_000 };
 
-/** The hosts' results for commands of one kind, by instance id. A host without an entry is silent. */
-type Answers = Readonly<Record<string, CommandStatus>>;
-const DONE: CommandStatus = { status: 'succeeded', detail: 'refuses it' };
-const REFUSED: CommandStatus = { status: 'failed', detail: 'refused: late by 3 s' };
-const ALL: Answers = { 'i-1': DONE, 'i-2': DONE, 'i-3': DONE };
+/** The fences and lifts in order, each with the hosts that it was sent to. */
+const commandsOf = ({ acts }: Played): readonly string[] =>
+  acts.flatMap(({ act }) => ('hosts' in act ? [act.kind, ...act.hosts].join(' ') : []));
 
-interface PlannedAction {
-  readonly s: number;
-  readonly what: string;
-}
+/** Why the fence step ended, as the eviction records it. */
+const fenceStepOf = ({ reports }: Played) =>
+  reports.flatMap(({ inFlight }) => inFlight?.rungs ?? []).findLast(({ rung }) => rung === 'fence');
 
-interface Played {
-  readonly told: readonly PlannedAction[];
-  readonly state: State;
-  readonly plans: readonly Plan[];
-}
+const agentsDown = (members: readonly number[], forS = Infinity) =>
+  ({ at: at(), what: 'agentDown', nodes: members.map((n) => n - 1), lastsMs: forS * 1_000 }) satisfies Trouble;
 
-/** Plays one tick a second. AWS accepts every command, and hosts answer 3 s later. */
-const play = (
-  scene: (s: number) => w.Scene,
-  [fromS, toS]: readonly [number, number],
-  { answers = ALL, state = w.quorate() }: { answers?: Answers; state?: State } = {},
-): Played => {
-  const told: PlannedAction[] = [];
-  const plans: Plan[] = [];
-  const orders: { readonly atS: number; readonly commandId: string; readonly kind: string }[] = [];
-  let current = state;
-  for (let s = fromS; s <= toS; s += 1) {
-    const results = orders
-      .filter(({ atS, kind }) => s >= atS + 3 && kind !== 'kill')
-      .flatMap(({ commandId }) =>
-        Object.entries(answers).map(([instanceId, status]): CommandResult => ({ commandId, instanceId, ...status })),
-      );
-    const observation = w.observationAt(T0 + s * 1_000, scene(s));
-    const { plan, state: next } = step(POLICY, current, { ...observation, commands: results });
-    plans.push(plan);
-    current = next;
-    if (plan.kind !== 'act') continue;
-    const outcomes = plan.acts.map((act, index): ActionOutcome => {
-      const commandId = `${s}-${index}`;
-      const hosts = 'hosts' in act ? act.hosts : [];
-      orders.push({ atS: s, commandId, kind: act.kind });
-      told.push({ s, what: [act.kind, ...hosts].join(' ') });
-      return {
-        kind: act.kind,
-        instanceId: w.instanceOf(act),
-        startedAtMs: observation.nowMs,
-        finishedAtMs: observation.nowMs,
-        outcome: 'done',
-        detail: '',
-        commandId,
-        fence: 'fence' in act ? act.fence : null,
-        hosts,
-      };
-    });
-    const outcome = { kind: 'acted', confirmed: plan.lastLook, outcomes } as const;
-    current = recordOutcome(POLICY, current, outcome, T0 + s * 1_000);
-  }
-  return { told, plans, state: current };
-};
-
-const wordsOf = ({ told }: Played): readonly string[] => told.map(({ s, what }) => `${s} ${what}`);
-
-/** Member `victim` is unreachable from 1 s on. The others list it until `outAtS`. */
-const vanishing =
-  (victim: number, outAtS: number, sight: ProbeResponses = w.vanished) =>
-  (s: number): w.Scene => {
-    const others = [1, 2, 3].filter((n) => n !== victim);
-    const lists = s >= outAtS ? others : [1, 2, 3];
-    return {
-      sights: Object.fromEntries([1, 2, 3].map((n) => [n, n === victim ? sight : w.works(...lists)])),
-      instances: [1, 2, 3].map((n) => w.instance(n, n === victim ? { target: 'unhealthy', agentOnline: false } : {})),
-    };
-  };
+/** These hosts report that they have refused each fence. With `agentsDown`, they also apply none. */
+const refusing = (hosts: readonly string[], untilS = Infinity) =>
+  reporting({
+    command: ({ kind }, { instanceId }, s) =>
+      kind === 'fence' &&
+      hosts.includes(instanceId) &&
+      s < untilS && { status: 'failed', detail: 'refused: late by 3 s' },
+  });
 
 describe('the fence by peers', () => {
-  it('begins beside the kill when nothing can be run on the host: the master alone, the others after it', () => {
-    expect(wordsOf(play(vanishing(3, 13), [1, 15]))).toEqual([
-      '11 deregister',
-      '11 kill',
-      '11 fence i-1',
-      '14 replace',
-      '14 fence i-2',
-    ]);
-    expect(wordsOf(play(vanishing(3, 99), [1, 15])).slice(2)).toEqual(['11 fence i-1', '14 fence i-2']);
+  it('begins beside the kill when nothing can be run on the host: the master alone, the others after it', async () => {
+    const played = await play(0.4, {}, [hostGone(3)]);
+    expect(commandsOf(played)).toEqual(['fence i-1', 'fence i-2']);
+    const [first, second] = played.acts.filter(({ act }) => act.kind === 'fence');
+    expect(secondOf(played, 'fence')! - secondOf(played, 'kill')!).toBeLessThan(1);
+    expect(second!.atMs - first!.atMs).toBeGreaterThan(2_000);
   });
 
   it('includes the partition of a split that waits for the victim before it drops the master', () => {
-    const split = (s: number): w.Scene => {
-      const scene = vanishing(3, 99)(s);
-      return { ...scene, sights: { ...scene.sights, 1: w.works(1, 3) } };
+    const split: w.Scene = {
+      sights: { 1: w.works(1, 3), 2: w.works(1, 2, 3), 3: w.vanished },
+      instances: [w.instance(1), w.instance(2), w.instance(3, { target: 'unhealthy', agentOnline: false })],
     };
-    expect(wordsOf(play(split, [1, 15])).slice(2)).toEqual(['11 fence i-1', '14 fence i-2']);
+    const first = w.firstActionStep(split)!;
+    const commands = [w.result(1, 'fence', { status: 'succeeded', detail: 'done' })];
+    const { plan } = w.stepAt(settle(first), first.nowMs + 3_000, { ...split, more: { commands } });
+    expect(plan).toMatchObject({ acts: [{ kind: 'fence', hosts: ['i-2'] }] });
   });
 
-  it('asks all others at once when the victim is the master', () => {
-    expect(wordsOf(play(vanishing(1, 14), [1, 15])).slice(2)).toEqual(['11 fence i-2', '11 fence i-3', '15 replace']);
+  it('asks all others at once when the victim is the master', async () => {
+    const { reports } = await play(0.3, {}, [hostGone(1)]);
+    const { plan } = reports.find((each) => w.actionKindsOf(each.plan).includes('fence'))!;
+    expect(plan).toMatchObject({ acts: [{}, { kind: 'kill' }, { hosts: ['i-2'] }, { hosts: ['i-3'] }] });
   });
 
-  it('is completed, not undone, once a peer has dropped the master', () => {
-    const half = play(vanishing(1, 99), [1, 22], { answers: { ...ALL, 'i-3': REFUSED } });
-    expect(wordsOf(half).slice(2)).toEqual([
-      '11 fence i-2',
-      '11 fence i-3',
-      '16 fence i-3',
-      // The eviction continues while the fence is being retried.
-      '18 replace',
-      '21 fence i-3',
+  it('is completed, not undone, once a peer has dropped the master', async () => {
+    const patient = { drainMs: 300_000, policy: { replaceUnprovenDeadlineMs: 60_000 } };
+    const played = await play(0.7, { ...patient, ...refusing(['i-3'], 25) }, [agentsDown([3], 25), hostGone(1)]);
+    expect(commandsOf(played).slice(0, 5)).toEqual(['fence i-2', ...Array(4).fill('fence i-3')]);
+    // The eviction continues while the fence is being retried.
+    expect(secondOf(played, 'replace')).toBeLessThan(25);
+    expect(fenceStepOf(played)?.detail).toMatch(/^i-3: refused.*; existing fences stay/);
+    expect(played.state?.evictions[0]?.evictedAtMs).toBeGreaterThan(T0 + 25_000);
+  });
+
+  it.each([
+    ['every peer refuses it', refusing(['i-2', 'i-3']), [agentsDown([2, 3]), hostGone(1)], ['lift i-2', 'lift i-3']],
+    ['the hosts are silent', {}, [agentsDown([2, 3]), hostGone(1)], ['lift i-2', 'lift i-3']],
+    ['it does not help', {}, [failingAction('fence', 'useless'), hostGone(3)], ['lift i-1', 'lift i-2']],
+  ])('is undone everywhere when %s', async (_, fleet, faults, lifts) => {
+    const played = await play(0.4, fleet, faults);
+    expect(commandsOf(played)).toEqual(expect.arrayContaining(lifts));
+    expect(actionsOf(played, 'replace')).toHaveLength(1);
+  });
+
+  it('is not begun when it could only be half applied', async () => {
+    const played = await play(0.3, {}, [{ ...agentsDown([1, 3]), isReported: true }, hostGone(1)]);
+    expect(actionsOf(played, 'kill', 'fence')).toEqual(['kill i-1']);
+    expect(fenceStepOf(played)).toMatchObject({ outcome: 'skipped', detail: expect.stringContaining('i-3') });
+  });
+
+  it('is not begun for a master that another member would go on following', async () => {
+    const played = await play(0.25, { nodes: 5 }, [hostGone(1), hang(5, 5)]);
+    expect(actionsOf(played, 'kill', 'fence')).toEqual(['kill i-1']);
+    expect(inFlightOf(played.state!)?.rungs.at(-1)?.detail).toContain('10.0.0.5 would go on following it');
+  });
+
+  it('stays while the victim may be alive, is renewed, and is lifted when its instance is gone', async () => {
+    const played = await play(1.7, { drainMs: 70_000, policy: SHORT_FENCE }, [hostGone(3)]);
+    expect(commandsOf(played).slice(-4)).toEqual(['fence i-1 i-2 i-4', 'lift i-1', 'lift i-2', 'lift i-4']);
+    expect(secondOf(played, 'lift')).toBeGreaterThan(secondOf(played, 'replace')! + 70);
+    expect(played.state).toMatchObject({ fences: [], evictions: [] });
+  });
+
+  it('is lifted although the fleet is paused', async () => {
+    const played = await play(0.7, {}, [hostGone(3), afterAction('replace', paused(1, 60))]);
+    expect(actionsOf(played).slice(-2)).toEqual(['lift i-3', 'lift i-3']);
+    expect(played.truth.fenced()).toEqual([]);
+  });
+
+  it('is lifted also on a host that the inventory leaves out for a moment', async () => {
+    const leftOut = afterAction('replace', { at: at(6), what: 'leftOut', node: 1, lastsMs: 8_000 });
+    const played = await play(0.8, {}, [hostGone(3), leftOut]);
+    expect(commandsOf(played).slice(-3)).toEqual(['lift i-1', 'lift i-4', 'lift i-2']);
+    expect(played.truth.fenced()).toEqual([]);
+  });
+
+  it('is forgotten once it has expired on hosts that never confirm the lift', async () => {
+    const played = await play(2, { policy: SHORT_FENCE, calmMs: 60_000 }, [
+      hostGone(3),
+      afterAction('replace', { ...agentsDown([1, 2]), at: at(5) }),
     ]);
-    const { detail } = inFlightOf(half.state)?.rungs.find(({ rung }) => rung === 'fence') ?? {};
-    expect(detail).toMatch(/^not all of its peers answered in time.*; existing fences stay/);
-    const whole = play(vanishing(1, 27), [23, 30], { state: half.state });
-    expect(finishingOf(whole.state)[0]?.evictedAtMs).toBe(T0 + 28_000);
-  });
-
-  it('is undone everywhere while no peer has dropped the master', () => {
-    const allRefused = { 'i-2': REFUSED, 'i-3': REFUSED };
-    expect(wordsOf(play(vanishing(1, 99), [1, 17], { answers: allRefused })).slice(2)).toEqual([
-      '11 fence i-2',
-      '11 fence i-3',
-      '15 lift i-2',
-      '15 lift i-3',
-      '17 replace',
-    ]);
-  });
-
-  it('is undone when hosts are silent, or it does not help', () => {
-    const silent = play(vanishing(1, 99), [1, 18], { answers: {} });
-    expect(wordsOf(silent)).toContain('18 lift i-2');
-    const vain = play(vanishing(3, 99), [1, 18]);
-    expect(wordsOf(vain)).toEqual(expect.arrayContaining(['18 lift i-1', '18 lift i-2']));
-  });
-
-  it('is not begun when it could only be half applied', () => {
-    const scene = (s: number): w.Scene => ({
-      ...vanishing(1, 99)(s),
-      instances: [1, 2, 3].map((n) => w.instance(n, n === 2 ? {} : { target: 'unhealthy', agentOnline: false })),
-    });
-    const { told, state } = play(scene, [1, 13]);
-    expect(told.map(({ what }) => what)).toEqual(['deregister', 'kill']);
-    expect(inFlightOf(state)?.rungs.at(-1)).toMatchObject({
-      rung: 'fence',
-      outcome: 'skipped',
-      detail: expect.stringContaining('i-3'),
-    });
-  });
-
-  it('is not begun for a master that another member would go on following', () => {
-    const five = [1, 2, 3, 4, 5];
-    const healthy: w.Scene = {
-      sights: Object.fromEntries(five.map((n) => [n, w.works(...five)])),
-    };
-    const state = w.play([{ fromMs: T0 - 20_000, scene: healthy }], T0).at(-1)!.state;
-    const scene = (s: number): w.Scene => ({
-      sights: { ...healthy.sights, 1: w.vanished, ...(s > 4 ? { 5: w.hung } : {}) },
-      instances: five.map((n) => w.instance(n, n === 1 ? { agentOnline: false, target: 'unhealthy' } : {})),
-    });
-    const played = play(scene, [1, 12], { state });
-    expect(played.told.map(({ what }) => what)).toEqual(['deregister', 'kill']);
-    expect(inFlightOf(played.state)?.rungs.at(-1)?.detail).toContain('10.0.0.5 would go on following it');
-  });
-
-  it('stays while the victim may be alive, is renewed, and is lifted when its instance is gone', () => {
-    const { state } = play(vanishing(3, 13), [1, 20]);
-    const alive = play(vanishing(3, 13), [21, 340], { state });
-    expect(alive.told.filter(({ what }) => what.startsWith('fence'))).toEqual([{ s: 311, what: 'fence i-1 i-2' }]);
-    const gone = (s: number): w.Scene => {
-      const { sights } = vanishing(3, 13)(s);
-      const instances = [1, 2].map((n) => w.instance(n));
-      return {
-        sights,
-        instances: [...instances, w.instance(3, { ec2State: 'terminated', address: '' })],
-      };
-    };
-    const lifted = play(gone, [341, 350], { state: alive.state });
-    expect(lifted.told.map(({ what }) => what)).toEqual(['lift i-1', 'lift i-2']);
-    expect(lifted.state).toMatchObject({ fences: [], evictions: [] });
-  });
-
-  it('is lifted although the fleet is paused, and nothing else is done then', () => {
-    const { state } = play(vanishing(3, 13), [1, 20]);
-    const pause = { by: 'ops', reason: 'stop', atMs: T0, untilMs: null };
-    const scene = (s: number): w.Scene => ({
-      ...vanishing(3, 13)(s),
-      instances: [1, 2].map((n) => w.instance(n)),
-      inventory: { desired: 3, departed: ['i-3'] },
-      more: { pause },
-    });
-    const played = play(scene, [21, 30], { state });
-    expect(played.told.map(({ what }) => what)).toEqual(['lift i-1', 'lift i-2']);
-  });
-
-  it('is lifted also on a host that one reading of the inventory leaves out', () => {
-    const { state } = play(vanishing(3, 13), [1, 20]);
-    const gone = (s: number): w.Scene => ({
-      ...vanishing(3, 13)(s),
-      instances: (s === 21 ? [1] : [1, 2]).map((n) => w.instance(n)),
-      inventory: { desired: 3, departed: ['i-3'] },
-    });
-    const { told } = play(gone, [21, 30], { state });
-    expect(told.map(({ s, what }) => `${s} ${what}`)).toEqual(['21 lift i-1', '22 lift i-2']);
-  });
-
-  it('is forgotten once it has expired on the hosts', () => {
-    const { state } = play(vanishing(3, 13), [1, 20]);
-    const gone = (s: number): w.Scene => ({
-      ...vanishing(3, 13)(s),
-      instances: [1, 2].map((n) => w.instance(n)),
-      inventory: { desired: 3, departed: ['i-3'] },
-    });
-    const played = play(gone, [21, 640], { state, answers: {} });
-    expect(played.state.fences).toEqual([]);
-    expect(played.plans.at(-1)?.kind).toBe('watch');
+    expect(actionsOf(played, 'lift').length).toBeGreaterThan(2);
+    expect(played.state?.fences).toEqual([]);
+    expect(played.reports.at(-1)?.plan.kind).toBe('watch');
   });
 });
 
@@ -254,58 +149,43 @@ it('is sent to no more hosts at once than SSM accepts', () => {
   expect(ofMaster(20, true)).toHaveLength(1);
 });
 
-it('covers every address that EC2 gives the victim, as long as no other instance has it', () => {
-  const addressed = (s: number): w.Scene => {
-    const { sights, instances = [] } = vanishing(3, 13)(s);
-    const [first, second, third] = instances as [Instance, Instance, Instance];
-    // A public address moves to another instance while the fence is in place.
-    const heir = s < 12 ? second : { ...second, otherAddresses: ['54.0.0.4'] };
-    const victim = { ...third, otherAddresses: ['54.0.0.3', '54.0.0.4'] };
-    return { sights, instances: [first, heir, victim] };
-  };
-  const fences = play(addressed, [1, 15]).plans.flatMap((plan) =>
-    plan.kind === 'act' ? plan.acts.filter((act) => act.kind === 'fence') : [],
-  );
-  expect(fences.map(({ otherAddresses }) => otherAddresses)).toEqual([['54.0.0.3', '54.0.0.4'], ['54.0.0.3']]);
+it('covers every address that EC2 gives the victim, as long as no other instance has it', async () => {
+  // A public address moves to another instance between the two commands.
+  const addresses = reporting({
+    instance: ({ instanceId }, s) =>
+      instanceId === 'i-3'
+        ? { otherAddresses: ['54.0.0.3', '54.0.0.4'] }
+        : instanceId === 'i-2' && s > 14 && { otherAddresses: ['54.0.0.4'] },
+  });
+  const { acts } = await play(0.4, addresses, [hostGone(3)]);
+  const fenced = acts.flatMap(({ act }) => (act.kind === 'fence' ? [act.otherAddresses] : []));
+  expect(fenced).toEqual([['54.0.0.3', '54.0.0.4'], ['54.0.0.3']]);
 });
 
-describe('a victim that an operator detaches at 12 s', () => {
-  const detached = (scene: w.Scene, s: number): w.Scene => ({
-    ...scene,
-    instances: (scene.instances ?? []).map((each) =>
-      each.instanceId === 'i-3' && s >= 12 ? { ...each, lifecycle: 'Detached' } : each,
-    ),
-  });
-  const refusing = { answers: { 'i-1': REFUSED, 'i-2': REFUSED } };
-  const kinds = (played: Played) => played.told.map(({ what }) => what.split(' ')[0]);
+describe('a victim without an agent that an operator detaches after the kill', () => {
+  const detached = [
+    { ...agentsDown([3]), isReported: true } as const,
+    afterAction('kill', { at: at(), what: 'detach', node: 2 }),
+  ];
+  const pause = (forS: number) => processFault({ kind: 'pause', lastsMs: forS * 1_000 })(3);
 
-  it('stays fenced when it wakes up as its peers drop it', () => {
-    const waking = (s: number) => vanishing(3, 13, s >= 13 ? w.works(1, 2, 3) : w.vanished)(s);
-    const played = play((s) => detached(waking(s), s), [1, 40]);
-    expect(kinds(played)).toEqual(['deregister', 'kill', 'fence', 'fence']);
+  it('stays fenced when it wakes up as its peers drop it', async () => {
+    const played = await play(0.7, {}, [...detached, pause(15)]);
+    expect(actionsOf(played, 'lift', 'replace')).toEqual([]);
+    expect(played.truth.fenced()).toContain('i-1 10.0.0.3');
   });
 
-  it('is left alone when it recovers after a fence that failed', () => {
-    const waking = (s: number) => vanishing(3, 99, s >= 30 ? w.works(1, 2, 3) : w.vanished)(s);
-    const played = play((s) => detached(waking(s), s), [1, 60], refusing);
-    expect(kinds(played)).not.toContain('replace');
-    expect(played.state.evictions).toEqual([]);
+  it('is left alone when it recovers after a fence that failed', async () => {
+    const played = await play(1, refusing(['i-1', 'i-2']), [...detached, agentsDown([1, 2]), pause(17)]);
+    expect(actionsOf(played, 'kill', 'replace')).toEqual(['kill i-3']);
+    expect(played.state?.evictions).toEqual([]);
   });
 
-  it('is terminated only when an operator requests it', () => {
-    const order = {
-      id: 'o',
-      kind: 'evict',
-      instanceId: 'i-3',
-      atMs: T0 + 40_000,
-      by: 'a',
-      reason: 'b',
-    } as const;
-    const scene = (s: number): w.Scene => ({
-      ...vanishing(3, 99)(s),
-      more: { orders: s >= 40 ? [order] : [] },
-    });
-    const { told } = play((s) => detached(scene(s), s), [1, 45], refusing);
-    expect(told.filter(({ what }) => what === 'replace')).toEqual([{ s: 41, what: 'replace' }]);
+  it('is terminated only when an operator requests it', async () => {
+    const faults = [...detached, failingAction('fence'), hang(3), command('evict')(40, 3)];
+    const played = await drive(story('evict a detached member', 0.8, {}, faults).script);
+    expect(secondOf(played, 'replace i-3')).toBeGreaterThan(40);
+    // The harm check rejects every action on a detached instance, even one that an operator has asked for.
+    expect(failuresOf(played)).toMatchObject([{ detail: expect.stringContaining('replace i-3: is no member') }]);
   });
 });

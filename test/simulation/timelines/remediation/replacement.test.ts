@@ -1,229 +1,164 @@
 /** The graceful replacement of working members, and the wait for backups after a loss. */
 
 import { describe, expect, it } from 'vitest';
-import { inFlightOf } from '../../../../src/core/model/evictions.ts';
-import type { Impairment } from '../../../../src/core/model/observed/inventory.ts';
+import type { Instance } from '../../../../src/core/model/observed/inventory.ts';
 import { activeGroupState } from '../../../../src/core/model/state.ts';
+import type { GracefulReplacement } from '../../../../src/core/model/stored/eviction.ts';
+import { recordOutcome } from '../../../../src/core/record-outcome.ts';
 import type { ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
-import { play } from '../../../support/core/graceful-replacement.ts';
 import * as w from '../../../support/core/observations.ts';
-import { step } from '../../../support/members/evaluated.ts';
+import { settle } from '../../../support/core/settle.ts';
+import { afterAction, command, FAULTS, failingAction, once } from '../../stories/faults.ts';
+import { actionsOf, play, secondOf } from '../../stories/play.ts';
+import { reporting } from '../../stories/reporting.ts';
+import { at, type Trouble } from '../../world/faults.ts';
 
 const { T0, POLICY } = w;
+const { hang } = FAULTS;
+const DATA_FIRST = { ...POLICY, prefer: 'data' } as const;
 
-const RETIREMENT: Impairment = {
-  kind: 'scheduledEvent',
-  code: 'instance-retirement',
-  atMs: T0 + 3_600_000,
-};
+const impairments = [{ kind: 'scheduledEvent', code: 'instance-retirement', atMs: T0 + 3_600_000 }] as const;
+const REPLACE = command('replace')(0, 3);
+const GRACEFULLY = ['enterStandby i-3', 'stop i-3', 'replace i-3'];
 
-const SAFE: ProbeResponses['safe'] = { answer: 'ok', value: true, tookMs: 5 };
-const UNSAFE = { answer: 'ok', value: false, tookMs: 5 } as const;
+const inStep = (phase: GracefulReplacement['phase'], ...troubles: readonly Trouble[]): Trouble =>
+  once(({ state }) => state?.retirement?.phase === phase, ...troubles);
 
-interface Course {
-  /** When AWS moves the third instance to Standby, and when it has drained. */
-  readonly standbyS?: number;
-  readonly drainedS?: number;
-  readonly spareS?: number;
-  readonly safeS?: number;
-  readonly outS?: number;
-}
-
-/**
- * Builds the scenes in which the third instance is scheduled for retirement. Its replacement is healthy from `spareS`,
- * backups are in sync from `safeS`, and the third member is gone from `outS`.
- */
-const retiring =
-  ({ standbyS = 2, drainedS = 12, spareS = 5, safeS = 20, outS = 999 }: Course) =>
-  (s: number): w.Scene => {
-    const members = [1, 2, ...(s < outS ? [3] : []), ...(s >= spareS ? [4] : [])];
-    const safe = s >= safeS ? SAFE : UNSAFE;
-    const sights = members.map((n): [number, ProbeResponses] => [n, { ...w.works(...members), safe }]);
-    const third = s < outS ? sights : [...sights, [3, w.killed] as const];
-    const lifecycle = s < standbyS ? 'InService' : s < drainedS ? 'EnteringStandby' : 'Standby';
-    return {
-      sights: Object.fromEntries(third),
-      instances: [1, 2, 3, ...(s >= standbyS ? [4] : [])].map((n) =>
-        w.instance(n, {
-          lifecycle: n === 3 ? lifecycle : 'InService',
-          impairments: n === 3 ? [RETIREMENT] : [],
-          launchedAtMs: n === 4 ? T0 + 2_000 : T0 - 3_600_000,
-        }),
-      ),
-      inventory: { desired: 3 },
-    };
-  };
+/** Three healthy members, of which AWS will retire the third. */
+const retiring = (third: Partial<Instance> = {}): w.Scene => ({
+  ...w.HEALTHY_THREE,
+  instances: [w.instance(1), w.instance(2), w.instance(3, { impairments, ...third })],
+});
 
 describe('an instance that AWS will retire', () => {
-  it('is replaced gracefully: standby, spare, backups in sync, drained, stopped, replaced', () => {
-    const { words, last } = play(retiring({ outS: 28 }), [1, 32]);
-    expect(words).toEqual([
-      '1 enterStandby',
-      // The replacement counts as an expected member after 10 s in the cluster. The stop then waits for two
-      // confirmations that backups are in sync, which they are from 20 s on.
-      '23 stop',
-      // Two probe rounds confirm that no member lists the stopped member. The desired capacity is not lowered, because
-      // an instance in Standby does not count towards it.
-      '29 replace i-3',
-    ]);
-    expect(last.state).toMatchObject({ evictions: [{ begunBy: 'retirement', isFinishing: true }] });
+  it('is replaced gracefully, keeps its slot until it is stopped, and leaves the cluster quorate', async () => {
+    const scheduled = reporting({ instance: ({ instanceId }, s) => instanceId === 'i-3' && s > 0 && { impairments } });
+    const played = await play(2, scheduled, []);
+    expect(actionsOf(played)).toEqual(GRACEFULLY);
+    // The desired capacity is not lowered, because an instance in Standby does not count towards it.
+    expect(played.truth.groups.blue.desired).toBe(3);
+    const stopping = played.reports.find(({ plan }) => w.actionKindsOf(plan).includes('stop'));
+    expect(stopping).toMatchObject({
+      seats: 4,
+      cluster: { condition: 'Quorate' },
+      nodes: [{}, {}, { condition: 'Retiring' }, {}],
+    });
   });
 
-  it('is called Impaired, then Retiring, and the cluster stays quorate', () => {
-    const first = step(POLICY, w.quorate(), w.observationAt(T0 + 1_000, retiring({})(1)));
-    expect(first.nodes[2]).toMatchObject({
+  it('is called Impaired', () => {
+    expect(w.stepAt(w.quorate(), T0 + 1_000, retiring()).nodes[2]).toMatchObject({
       condition: 'Impaired',
       because: expect.stringMatching(/AWS says instance-retirement is scheduled/),
     });
-    for (const untilS of [7, 14, 22]) {
-      const { last } = play(retiring({}), [1, untilS]);
-      expect(last.nodes[2]?.condition).toBe('Retiring');
-      expect(last.cluster.condition).toBe('Quorate');
-      expect(activeGroupState(last.state).seats).toContainEqual(expect.objectContaining({ instanceId: 'i-3' }));
-    }
   });
 
   it('counts as leaving when others put it in standby', () => {
-    const scene = retiring({ standbyS: 0 })(1);
-    const { last, words } = play(() => scene, [1, 3]);
-    expect(last.nodes[2]).toMatchObject({
+    const { nodes, plan } = w.stepAt(w.quorate(), T0 + 1_000, retiring({ lifecycle: 'EnteringStandby' }));
+    expect(nodes[2]).toMatchObject({
       condition: 'Unknown',
       because: 'is leaving the group (EnteringStandby, running)',
     });
-    expect(words).toEqual([]);
-  });
-
-  it('keeps its slot beside those that Auto Scaling counts, as does a member that is lost meanwhile', () => {
-    const { state } = play(retiring({}), [1, 22]);
-    const lost = (s: number): w.Scene => {
-      const scene = retiring({})(s);
-      const instances = scene.instances!.filter(({ instanceId }) => instanceId !== 'i-2');
-      return { ...scene, instances, inventory: { desired: 3, departed: ['i-2'] } };
-    };
-    const held = activeGroupState(play(lost, [23, 30], { state }).state).seats.map(({ instanceId }) => instanceId);
-    expect(held).toEqual(['i-1', null, 'i-3', 'i-4']);
-  });
-
-  it('gets 15 s to finish its requests when Auto Scaling does not report it as drained', () => {
-    const { words } = play(retiring({ drainedS: 999 }), [1, 40]);
-    expect(words).toEqual(['1 enterStandby', '37 stop']);
-  });
-
-  it('retries until AWS accepts the request, and not afterwards', () => {
-    const policy = { ...POLICY, spareDeadlineMs: 100_000 };
-    const never = retiring({ standbyS: 999, spareS: 999 });
-    expect(play(never, [1, 5], { policy, refused: ['enterStandby'] }).words).toEqual(
-      [1, 2, 3, 4, 5].map((s) => `${s} enterStandby`),
-    );
-    // Once AWS has accepted the request, no further action follows until the inventory shows the instance in Standby,
-    // even if other members join.
-    expect(play(never, [1, 60], { policy }).words).toEqual(['1 enterStandby']);
-  });
-
-  it('keeps no other member from being evicted while its instance drains, 300 s by default', () => {
-    const drains = (s: number): w.Scene => {
-      const scene = retiring({ drainedS: 320, outS: 40 })(s);
-      return s < 80 ? scene : { ...scene, sights: { ...scene.sights, 2: w.hung } };
-    };
-    const { words } = play(drains, [1, 91]);
-    expect(words.slice(2)).toEqual(['41 replace i-3', '90 deregister', '90 kill']);
-  });
-
-  it('is killed when it does not stop in time', () => {
-    const patient = play(retiring({}), [1, 180], { isMute: true });
-    expect(patient.words.slice(1, 4)).toEqual(['23 stop', '152 deregister', '152 kill']);
-  });
-
-  it('stays until backups are in sync, without a deadline when data is preferred', () => {
-    const never = retiring({ safeS: 9_999 });
-    expect(play(never, [1, 60], { isMute: true }).words.slice(1)).toEqual(['47 stop']);
-    const policy = { ...POLICY, prefer: 'data' } as const;
-    expect(play(never, [1, 120], { policy }).words.slice(1)).toEqual([]);
+    expect(plan.kind).toBe('watch');
   });
 
   it('waits while others change the group', () => {
-    const actor = { kind: 'instanceRefresh', detail: 'refresh 0815' } as const;
-    const scene = { ...retiring({})(1), inventory: { desired: 3, otherActors: [actor] } };
-    const refreshing = play(() => scene, [1, 5]);
-    expect(refreshing.words).toEqual([]);
-    expect(refreshing.last.plan).toMatchObject({ holds: [{ rail: 'I5' }] });
-  });
-
-  it('is waited for when one reading leaves it out', () => {
-    const torn = (s: number): w.Scene => {
-      const scene = retiring({})(s);
-      const instances = scene.instances!.filter(({ instanceId }) => instanceId !== 'i-3');
-      return s === 8 ? { ...scene, instances } : scene;
-    };
-    const { words } = play(torn, [1, 25]);
-    expect(words).toEqual(['1 enterStandby', '23 stop']);
+    const otherActors = [{ kind: 'instanceRefresh', detail: 'refresh 0815' }] as const;
+    const { plan } = w.stepAt(w.quorate(), T0 + 1_000, { ...retiring(), inventory: { otherActors } });
+    expect(plan).toMatchObject({ kind: 'hold', holds: [{ rail: 'I5' }] });
   });
 });
 
-describe('a retiring member that fails', () => {
-  it('waits for the eviction of an unhealthy member, and is evicted itself when it fails', () => {
-    const scene = (s: number): w.Scene => {
-      const usual = retiring({})(s);
-      return s < 18 ? usual : { ...usual, sights: { ...usual.sights, 3: w.hung } };
-    };
-    const { words, state } = play(scene, [1, 30]);
-    expect(words.slice(0, 3)).toEqual(['1 enterStandby', '28 deregister', '28 kill']);
-    expect(state).toMatchObject({ evictions: [{ begunBy: 'tolerance' }] });
+describe('a member that is replaced gracefully', () => {
+  it('keeps its slot beside those that Auto Scaling counts, as does a member that is lost meanwhile', async () => {
+    const lost = inStep('safe', { at: at(), what: 'console', node: 1 });
+    const { state } = await play(0.5, { backupCount: 2, resyncMs: 60_000 }, [REPLACE, lost]);
+    expect(activeGroupState(state!).seats.map(({ instanceId }) => instanceId)).toEqual(['i-1', null, 'i-3', 'i-4']);
   });
 
-  /** The member fails at 18 s. From 40 s on EC2 has terminated it, and Auto Scaling may still list it. */
-  const failsThenTerminates =
-    (lifecycle: string | null) =>
-    (s: number): w.Scene => {
-      const usual = retiring({ outS: s < 38 ? 999 : 38 })(s);
-      const sick = s < 18 ? usual : { ...usual, sights: { ...usual.sights, 3: w.hung } };
-      if (s < 40) return sick;
-      const gone = { ec2State: 'terminated', address: '' };
-      const third = lifecycle === null ? [] : [w.instance(3, { ...gone, lifecycle })];
-      const instances = [w.instance(1), w.instance(2), w.instance(4), ...third];
-      return { ...sick, instances, inventory: { desired: 3, departed: ['i-3'] } };
-    };
-
-  it('ends with its eviction, because the group already has the replacement', () => {
-    expect(play(failsThenTerminates(null), [1, 39]).state.retirement).not.toBeNull();
-    const { state, words } = play(failsThenTerminates(null), [1, 45]);
-    expect(state).toMatchObject({ retirement: null, evictions: [], retireAfterMs: 0 });
-    expect(words.filter((word) => word.includes('resize') || word.includes('shrink'))).toEqual([]);
+  it('gets 15 s to finish its requests when Auto Scaling does not report it as drained', async () => {
+    const draining = reporting({
+      instance: ({ lifecycle }) => lifecycle === 'Standby' && { lifecycle: 'EnteringStandby' },
+    });
+    const [drained, undrained] = [await play(0.8, {}, [REPLACE]), await play(0.8, draining, [REPLACE])];
+    expect(secondOf(undrained, 'stop')! - secondOf(drained, 'stop')!).toBeGreaterThan(POLICY.drainMs / 1_000 - 2);
   });
 
-  it('is removed from the group when EC2 has ended it and Auto Scaling keeps it in Standby', () => {
-    const { state, told } = play(failsThenTerminates('Standby'), [1, 45]);
-    expect(inFlightOf(state)).toBeNull();
-    expect(told.filter(({ s }) => s >= 42)).toContainEqual({ s: 43, what: 'replace i-3' });
+  it('is put in standby again until AWS accepts the request, and not afterwards', async () => {
+    const answers = [failingAction('enterStandby', 'failed', 1), failingAction('enterStandby', 'useless', 1)];
+    const played = await play(0.5, {}, [...answers, REPLACE]);
+    expect(actionsOf(played)).toEqual(Array(2).fill('enterStandby i-3'));
   });
 
-  it('continues gracefully when it has recovered by the final check', () => {
-    const moment = (s: number): w.Scene => {
-      const usual = retiring({})(s);
-      return s < 18 || s > 28 ? usual : { ...usual, sights: { ...usual.sights, 3: w.hung } };
-    };
-    const { state, words } = play(moment, [1, 33], { isWellAtLast: true });
-    expect(inFlightOf(state)).toBeNull();
-    const acts = words.map((word) => word.split(' ')[1]);
-    expect(acts).toEqual(['enterStandby', 'stop']);
+  it('keeps no other member from being evicted while its instance drains', async () => {
+    const played = await play(1.7, { drainMs: 300_000 }, [REPLACE, hang(2, 80)]);
+    expect(actionsOf(played, 'replace', 'kill').slice(0, 2)).toEqual(['replace i-3', 'kill i-2']);
+    expect(secondOf(played, 'kill')).toBeLessThan(95);
   });
 
-  it('is not registered again when a probe finds it healthy midway', () => {
-    const sick = (s: number): w.Scene => {
-      const usual = retiring({})(s);
-      return s < 18 || s > 28 ? usual : { ...usual, sights: { ...usual.sights, 3: w.hung } };
+  it('is killed when it does not stop in time', async () => {
+    const noAgent: Trouble = { at: at(), what: 'agentDown', nodes: [2], lastsMs: Infinity };
+    const played = await play(1.1, { policy: { stopDeadlineMs: 20_000 } }, [REPLACE, noAgent]);
+    expect(secondOf(played, 'kill')! - secondOf(played, 'stop')!).toBeGreaterThan(20);
+  });
+
+  it.each([
+    ['is stopped after the deadline when mitigation', 'mitigation', ['stop i-3']],
+    ['stays without a deadline when data', 'data', []],
+  ] as const)('waits for backups to be in sync, and %s is preferred', async (_, prefer, stops) => {
+    const played = await play(1.2, { resyncMs: 300_000, policy: { prefer } }, [REPLACE]);
+    expect(actionsOf(played, 'stop')).toEqual(stops);
+    expect(secondOf(played, 'stop') ?? Infinity).toBeGreaterThan(20 + POLICY.safetyDeadlineMs / 1_000);
+  });
+
+  it('is waited for when the inventory leaves it out for a moment', async () => {
+    const played = await play(0.8, {}, [REPLACE, { at: at(8), what: 'leftOut', node: 2, lastsMs: 3_000 }]);
+    expect(actionsOf(played)).toEqual(GRACEFULLY);
+  });
+});
+
+describe('a member that fails while it is replaced gracefully', () => {
+  it('is evicted, which ends the replacement, because the group already has the spare', async () => {
+    const played = await play(2, {}, [REPLACE, hang(3, 8)]);
+    expect(actionsOf(played)).toEqual(['enterStandby i-3', 'deregister i-3', 'kill i-3', 'replace i-3']);
+    expect(played.state).toMatchObject({ retirement: null, evictions: [], retireAfterMs: 0 });
+    expect(played.truth.groups.blue.desired).toBe(3);
+  });
+
+  it('is removed from the group when EC2 has ended it and Auto Scaling keeps it in Standby', async () => {
+    const played = await play(1, {}, [
+      REPLACE,
+      hang(3, 8),
+      afterAction('kill', { at: at(), what: 'ended', nodes: [2] }),
+    ]);
+    expect(actionsOf(played, 'replace', 'resize')).toEqual(['replace i-3']);
+    expect(played.state?.evictions).toEqual([]);
+  });
+
+  describe('and recovers once its eviction is planned', () => {
+    const standing = retiring({ lifecycle: 'Standby' });
+    const planned = () => {
+      const state = settle(w.stepAt(w.quorate(), T0 + 1_000, retiring()));
+      const scene = { ...standing, sights: w.withVictim(w.hung).sights };
+      return w.play([{ fromMs: T0 + 2_000, scene }], T0 + 12_000, { state }).at(-1)!;
     };
-    const before = play(sick, [1, 28]);
-    const doubted = { ...inFlightOf(before.state)!, confirmedAtMs: null, rungs: [] };
-    const state = { ...before.state, evictions: [doubted] };
-    const { words, state: after } = play(sick, [29, 32], { state });
-    expect(words.filter((word) => word.includes('register'))).toEqual([]);
-    expect(after).toMatchObject({ evictions: [], retirement: { instanceId: 'i-3' } });
+    const stoodDown = { kind: 'stoodDown', reason: 'works again', untouched: true } as const;
+
+    it.each([
+      ['the final check', ({ state, nowMs }: w.Decision) => recordOutcome(POLICY, state, stoodDown, nowMs)],
+      ['a later probe', ({ state }: w.Decision) => state],
+    ])('stays out of the load balancer, and is replaced gracefully, when %s finds it healthy', (_, stateAfter) => {
+      const decision = planned();
+      expect(w.actionKindsOf(decision.plan)).toContain('kill');
+      const steps = w.play([{ fromMs: T0 + 13_000, scene: standing }], T0 + 17_000, { state: stateAfter(decision) });
+      expect(steps.flatMap(({ plan }) => w.actionKindsOf(plan))).toEqual([]);
+      expect(steps.at(-1)?.state).toMatchObject({ evictions: [], retirement: { instanceId: 'i-3' } });
+    });
   });
 });
 
 describe('after a loss (I4)', () => {
-  const DATA_FIRST = { ...POLICY, prefer: 'data' } as const;
+  const SAFE: ProbeResponses['safe'] = { answer: 'ok', value: true, tookMs: 5 };
+  const UNSAFE = { answer: 'ok', value: false, tookMs: 5 } as const;
   const five = [1, 2, 3, 4, 5];
   const all = (lists: readonly number[], safe: ProbeResponses['safe']): Record<number, ProbeResponses> =>
     Object.fromEntries(lists.map((n) => [n, { ...w.works(...lists), safe }]));
@@ -243,25 +178,30 @@ describe('after a loss (I4)', () => {
       ),
       inventory: { desired: 5 },
     });
-  const killsFrom = (safeS: number, { policy = POLICY, sick = w.zombie, safe = SAFE } = {}) =>
-    play(scene(safeS, sick, safe), [1, 80], { state: established, policy }).told.filter(({ what }) => what === 'kill');
+  /** The second of the kill, given that backups are in sync from `safeS`. */
+  const killedS = (safeS: number, { policy = POLICY, sick = w.zombie, safe = SAFE } = {}) => {
+    const scenes = [1, 2, safeS].map((s) => ({ fromMs: T0 + s * 1_000, scene: scene(safeS, sick, safe)(s) }));
+    const steps = w.play(scenes, T0 + 40_000, { state: established, policy });
+    const killing = steps.find(({ plan }) => w.actionKindsOf(plan).includes('kill'));
+    return killing && (killing.nowMs - T0) / 1_000;
+  };
 
   it('checks backups until they are in sync, and the next kill waits for that', () => {
-    expect(killsFrom(18)).toMatchObject([{ s: 19 }]);
+    expect(killedS(18)).toBe(19);
   });
 
   it('does not count what members measured before the loss', () => {
-    expect(killsFrom(3)).toMatchObject([{ s: 7 }]);
-    expect(killsFrom(3, { safe: { answer: 'ok', value: true, tookMs: 15_000 } })).toMatchObject([{ s: 18 }]);
+    expect(killedS(3)).toBe(7);
+    expect(killedS(3, { safe: { answer: 'ok', value: true, tookMs: 15_000 } })).toBe(18);
   });
 
   it('goes on after the deadline when mitigation is preferred, and never when data is', () => {
-    expect(killsFrom(999)).toMatchObject([{ s: 32 }]);
-    expect(killsFrom(999, { policy: DATA_FIRST })).toEqual([]);
+    expect(killedS(999)).toBe(32);
+    expect(killedS(999, { policy: DATA_FIRST })).toBeUndefined();
   });
 
   it('does not wait for a member that cannot hand over its data, unless data is preferred', () => {
-    expect(killsFrom(18, { sick: w.hung })).toMatchObject([{ s: 12 }]);
-    expect(killsFrom(18, { sick: w.hung, policy: DATA_FIRST })).toMatchObject([{ s: 19 }]);
+    expect(killedS(18, { sick: w.hung })).toBe(12);
+    expect(killedS(18, { sick: w.hung, policy: DATA_FIRST })).toBe(19);
   });
 });
