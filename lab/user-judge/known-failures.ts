@@ -102,8 +102,9 @@ export const KNOWN_FAILURES: readonly KnownFailure[] = [
   {
     id: 'blocked-targets',
     cause: 'Targets that all fail the health check while the probers reach them are reported only after 3 min.',
-    rules: ['no-message', 'no-page', 'outage-not-stated'],
-    stories: /a security group blocks the load balancer/,
+    rules: ['no-message', 'no-page', 'outage-not-stated', 'repeated-page'],
+    stories:
+      /a security group blocks the load balancer|two of the unreachable standby$|^new targets that are unhealthy .* pauses/,
   },
   {
     id: 'unknown-loss',
@@ -111,6 +112,12 @@ export const KNOWN_FAILURES: readonly KnownFailure[] = [
     rules: ['loss-not-paged'],
     stories: /all restart between two rare ticks/,
     detail: /only a message that pages nobody/,
+  },
+  {
+    id: 'planned-loss',
+    cause: 'A switchover that turns into an emergency failover still announces "Expected loss: no sessions".',
+    rules: ['loss-not-paged'],
+    stories: /^move, and two old members hang$|^a planned switchover .*(when quorum is lost|no member can be read)$/,
   },
   {
     id: 'assumed-backup',

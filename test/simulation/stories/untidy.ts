@@ -111,6 +111,13 @@ const TRAFFIC: readonly Story[] = [
     switchover(0),
     inPhase('drain', { at: at(), what: 'listener', side: 'blue', isHalf: true }),
   ]),
+  story('move, and two old members hang', 3, {}, [switchover(0), inPhase('copy', hang(2), hang(3))]),
+  story('two hang, and two of the unreachable standby', 4, { policy: { verifyBy: 'nodes' } }, [
+    { ...ALWAYS, what: 'targetsBlocked', side: 'green' },
+    hang(2),
+    hang(3),
+    afterAction('switch', hang(5, 90), hang(6, 90)),
+  ]),
   story('move, and fail back', 9, {}, [switchover(0), switchover(200)]),
   story('move, rolled back: the standby does not start', 12, {}, [
     { at: at(), what: 'badRelease', side: 'green' },
