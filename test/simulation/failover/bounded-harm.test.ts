@@ -1,274 +1,189 @@
-/**
- * Tests faults that only resemble a lost cluster while automatic failover is on (`failover: act`). The whole controller
- * loop runs against a simulated Auto Scaling and load balancer.
- */
+/** Faults that only resemble a lost cluster cost no member, although automatic failover is on (`failover: act`). */
 import { describe, expect, it } from 'vitest';
-import { RETAINED_GROUP } from '../../../src/core/model/observed/commands.ts';
-import { T0 } from '../../support/core/observations.ts';
-import type { MemoryStore } from '../../support/fakes/memory-store.ts';
-import type { Played, Script } from './drive.ts';
-import { asks, FAULT_MS, MINUTE_MS, onceIn, ordered, play, strike } from './play.ts';
-import type { Member, TwoGroups } from './two-groups.ts';
+import {
+  command,
+  event,
+  FAULTS,
+  inPhase,
+  once,
+  paused,
+  processFault,
+  serviceFault,
+  threadFault,
+} from '../stories/faults.ts';
+import { actionsOf, endingOf, phasesOf, play, secondOf } from '../stories/play.ts';
+import type { Played } from '../world/drive.ts';
+import { at, type Trouble } from '../world/faults.ts';
+import { NEVER } from '../world/node.ts';
 
-const NO_STANDBY = { standby: false, sessions: false };
+const { hang, crash, stall } = FAULTS;
+const ALWAYS = { at: at(), lastsMs: Infinity };
+const ALL_STALL = [stall(1), stall(2), stall(3)];
+const DATABASE_DOWN: Trouble = { ...ALWAYS, what: 'application', seenBy: 'everyone', side: 'blue' };
+const SILENT_STANDBY: Trouble = { ...ALWAYS, what: 'application', seenBy: 'probers', side: 'green' };
+const SWITCHOVER = command('move')(0);
 
-const playFor = async (minutes: number, script: Partial<Script>): Promise<Played> =>
-  await play({ untilMs: T0 + minutes * MINUTE_MS, isBrief: false, ...script });
+const NO_STANDBY = { failover: 'rebuild' } as const;
+const ELB = { hasElbChecks: true };
+const FAILS_OVER_SOON = { policy: { stallFailoverMs: 20_000 } };
 
-/** Members of the original cluster that were killed or terminated, by Quorate or by Auto Scaling. */
-const destroyed = ({ world }: Played, size = 3): readonly number[] =>
-  world.members
-    .filter(({ n, process, terminatedAtMs }) => n <= size && (process === 'dead' || terminatedAtMs < Infinity))
-    .map(({ n }) => n);
+const pausesFor = (seconds: number) => processFault({ kind: 'pause', lastsMs: seconds * 1_000 });
 
-const timesOf = ({ world }: Played, kind: string): readonly number[] =>
-  world.acts.filter(({ act }) => act.kind === kind).map(({ atMs }) => atMs - FAULT_MS);
+/** The members that were killed or terminated, by Quorate or by Auto Scaling. */
+const destroyed = ({ truth }: Played): readonly string[] =>
+  truth.nodes.filter((node) => node.isMasked || node.terminatedAtMs !== NEVER).map(({ instanceId }) => instanceId);
+const OLD_GROUP = ['i-1', 'i-2', 'i-3'];
 
-const becomes = (world: TwoGroups, afterS: number, process: Member['process'], ...ns: number[]): void =>
-  world.at(FAULT_MS + afterS * 1_000, () => {
-    for (const member of world.members) if (ns.includes(member.n)) member.process = process;
-  });
-
-const retires = (world: TwoGroups, store: MemoryStore): void => {
-  const order = {
-    id: 'retire',
-    kind: 'replace',
-    instanceId: RETAINED_GROUP,
-    by: 'ana',
-    reason: 'done',
-    atMs: world.nowMs,
-  } as const;
-  store.put('api', { orders: [order] });
-};
-
-describe('15 minutes under health checks of type ELB', () => {
-  const databaseDown = (world: TwoGroups): void =>
-    world.at(FAULT_MS, () => {
-      world.isDatabaseDown = true;
-    });
-
+describe('under health checks of type ELB', () => {
   it.each([
-    ['a stall of all members', strike(3, 'stalled')],
-    ['a database that is down', databaseDown],
-  ])('of %s cost no member, and operators are paged and reminded', async (_, happens) => {
-    const played = await playFor(17, { happens, isCheckedByBalancer: true, policy: NO_STANDBY });
-
-    expect(destroyed(played)).toEqual([]);
-    expect(played.reports.every(({ failover }) => failover === null)).toBe(true);
-    expect(timesOf(played, 'unsuspend')).toEqual([]);
+    ['a stall of all members', ALL_STALL],
+    ['a database that is down', [DATABASE_DOWN]],
+  ])('15 minutes of %s cost no member, and operators are paged and reminded', async (_, troubles) => {
+    const played = await play(16, { ...ELB, ...NO_STANDBY }, troubles);
+    expect([destroyed(played), phasesOf(played)]).toEqual([[], []]);
     // Each `suspend` schedules an automatic resume of the health checks 10 min later. Quorate repeats the action every
     // 4 min to postpone that resume.
-    expect(timesOf(played, 'suspend')).toHaveLength(5);
-    const moments = played.reports.flatMap(({ message }) => message?.moment ?? []);
-    expect(moments).toEqual(expect.arrayContaining(['person', 'reminder']));
+    expect(actionsOf(played, 'suspend', 'unsuspend')).toEqual(Array(4).fill('suspend blue'));
+    expect(played.messages.map(({ kind }) => kind)).toEqual(expect.arrayContaining(['page', 'reminder']));
   });
 
-  it('of a stall cost no member while Quorate is paused', async () => {
-    const happens: Script['happens'] = (world, store) => {
-      strike(3, 'stalled')(world);
-      const pause = { by: 'ana', reason: 'looks', atMs: FAULT_MS, untilMs: null };
-      world.at(FAULT_MS + 30_000, () => store.put('api', { pause }));
-    };
-    const played = await playFor(7, { happens, isCheckedByBalancer: true, policy: NO_STANDBY });
-    expect(timesOf(played, 'suspend')).toHaveLength(2);
+  it('a stall costs no member while Quorate is paused', async () => {
+    const played = await play(7, { ...ELB, ...NO_STANDBY }, [...ALL_STALL, paused(30, 600)]);
+    expect(actionsOf(played, 'suspend')).toHaveLength(2);
+    expect(destroyed(played)).toEqual([]);
+  });
+
+  it.each([
+    ['stalls', ALL_STALL],
+    ['loses its database', [DATABASE_DOWN]],
+  ])('a rollback hands no member to Auto Scaling if the old group %s meanwhile', async (_, troubles) => {
+    const played = await play(9, ELB, [SILENT_STANDBY, SWITCHOVER, inPhase('form', ...troubles)]);
+    expect(phasesOf(played)).toContain('undo');
+    expect(destroyed(played).filter((id) => OLD_GROUP.includes(id))).toEqual([]);
+    expect(played.state?.failover).toBeNull();
+  });
+
+  it('the end of a failover hands no member to Auto Scaling if the new group stalls meanwhile', async () => {
+    // Auto Scaling checks an instance only after a grace period of 5 min, which the long drain outlasts.
+    const fleet = { ...ELB, policy: { drainMs: 300_000 } };
+    const played = await play(8, fleet, [SWITCHOVER, inPhase('retire', stall(4), stall(5), stall(6))]);
+    expect([destroyed(played), played.state?.failover]).toEqual([OLD_GROUP, null]);
   });
 });
 
-describe('a stalled cluster with a standby', () => {
+describe('a stalled cluster', () => {
   it('is left alone when the stall ends within 5 min', async () => {
-    const happens = (world: TwoGroups): void => {
-      strike(3, 'stalled')(world);
-      becomes(world, 60, 'good', 1, 2, 3);
-    };
-    const played = await playFor(7, { happens });
-    expect(played.world.acts).toEqual([]);
-    expect(played.reports.at(-1)?.cluster.condition).toBe('Quorate');
+    const played = await play(
+      7,
+      {},
+      [1, 2, 3].map((member) => threadFault({ lastsMs: 60_000 })(member)),
+    );
+    expect(actionsOf(played)).toEqual([]);
     expect(played.reports.map(({ sentence }) => sentence).join()).toContain('all members respond and all are waiting');
+    expect(endingOf(played)).toEqual({ active: 'blue', serving: 3, left: [] });
   });
 
   it.each([2, 3])('of %i members fails over after 5 min, and the old group runs until it is retired', async (count) => {
-    const seen: unknown[] = [];
-    const happens: Script['happens'] = (world, store) => {
-      strike(count, 'stalled')(world);
-      world.at(T0 + 10 * MINUTE_MS, () => {
-        const { failover, retained } = store.row('api').state!;
-        seen.push(failover, retained?.side, world.staying('blue').length, [...world.groups.blue.suspended].sort());
-        retires(world, store);
-      });
-    };
-    const played = await playFor(12, { happens, unreachable: 40, isCheckedByBalancer: true });
-
-    expect(timesOf(played, 'scale')[0]).toBeGreaterThanOrEqual(5 * MINUTE_MS);
-    expect(timesOf(played, 'kill')).toEqual([]);
-    expect(seen).toEqual([null, 'blue', 3, ['AZRebalance', 'HealthCheck', 'ReplaceUnhealthy']]);
-    expect(played.world.serving().map(({ side }) => side)).toEqual(['green', 'green', 'green']);
-    expect(played.world.groups.blue).toMatchObject({ desired: 0, suspended: [] });
-    expect(played.state.retained).toBeUndefined();
-    expect(played.state.orders).toMatchObject([{ id: 'retire', status: 'done' }]);
+    const isRetained = event(570, ({ state, truth }) => {
+      expect(state).toMatchObject({ failover: null, retained: { side: 'blue' } });
+      expect(truth.groups.blue.staying(truth.nowMs)).toHaveLength(3);
+      expect(truth.groups.blue.suspended.toSorted()).toEqual(['AZRebalance', 'HealthCheck', 'ReplaceUnhealthy']);
+    });
+    const played = await play(11, ELB, [...ALL_STALL.slice(-count), isRetained, command('retire')(571)]);
+    expect(secondOf(played, 'scale')).toBeGreaterThanOrEqual(300);
+    expect(actionsOf(played, 'kill')).toEqual([]);
+    expect(endingOf(played)).toEqual({ active: 'green', serving: 3, left: [] });
+    expect([played.state?.retained, played.state?.orders]).toMatchObject([undefined, [{ status: 'done' }]]);
   });
 
   it('is not rebuilt when the standby fails verification', async () => {
-    const played = await playFor(11, { happens: strike(3, 'stalled'), isMute: true });
-    expect(played.reports.some(({ failover }) => failover?.phase === 'undo')).toBe(true);
-    expect([destroyed(played), played.state.failover]).toEqual([[], null]);
-  });
-});
-
-describe('a failover that ends under health checks of type ELB hands no member to Auto Scaling', () => {
-  it.each<[string, (world: TwoGroups) => void]>([
-    ['stalls', (world) => becomes(world, 0, 'stalled', 1, 2, 3)],
-    ['loses its database', (world) => Object.assign(world, { isDatabaseDown: true })],
-  ])('when it is rolled back, and the old group %s meanwhile', async (_, fault) => {
-    const happens: Script['happens'] = (world, store) => {
-      ordered(world, store);
-      world.at(FAULT_MS + 5_000, () => fault(world));
-    };
-    const played = await playFor(9, { happens, isCheckedByBalancer: true, isMute: true });
-    expect([destroyed(played), played.state.failover]).toEqual([[], null]);
+    const played = await play(5, FAILS_OVER_SOON, [...ALL_STALL, SILENT_STANDBY]);
+    expect(phasesOf(played).at(-1)).toBe('undo');
+    expect([destroyed(played), played.state?.failover]).toEqual([['i-101', 'i-102', 'i-103'], null]);
   });
 
-  it('when the new group stalls while the old one is retired', async () => {
-    const happens: Script['happens'] = (world, store) => {
-      ordered(world, store);
-      onceIn('retire', { world, store }, () => becomes(world, 0, 'stalled', 4, 5, 6));
-    };
-    expect(destroyed(await playFor(4, { happens, isCheckedByBalancer: true }), 6)).toEqual([1, 2, 3]);
+  it('is retained when an abort cannot fail back to it', async () => {
+    const played = await play(8, { ...ELB, ...FAILS_OVER_SOON }, [...ALL_STALL, inPhase('drain', command('abort')(0))]);
+    expect(destroyed(played)).toEqual([]);
+    expect(played.state).toMatchObject({ failover: null, retained: { side: 'blue' } });
   });
-});
 
-it('an abort whose move back fails retains the stalled group', async () => {
-  const happens: Script['happens'] = (world, store) => {
-    strike(3, 'stalled')(world);
-    onceIn('drain', { world, store }, () => asks(world, store, 'abort'));
-  };
-  const played = await playFor(8, {
-    happens,
-    unreachable: 40,
-    isCheckedByBalancer: true,
-    policy: { stallFailoverMs: 20_000 },
+  it("is rebuilt on an operator's command", async () => {
+    const played = await play(4, NO_STANDBY, [...ALL_STALL, command('failover')(30)]);
+    expect(destroyed(played)).toEqual(OLD_GROUP);
+    expect(played.reports.find(({ failover }) => failover)?.failover?.expected).toContain('every session');
   });
-  expect([destroyed(played), played.state.retained?.side, played.state.failover]).toEqual([[], 'blue', null]);
 });
 
 describe('the retained group', () => {
-  const policy = { stallFailoverMs: 20_000 };
-  const retainedAnd = async (then: Script['happens']): Promise<Played> =>
-    await playFor(6, {
-      policy,
-      unreachable: 40,
-      happens: (world, store) => {
-        strike(2, 'stalled')(world);
-        world.at(T0 + 4 * MINUTE_MS, () => then(world, store));
-      },
-    });
+  const retainedAnd = async (...troubles: readonly Trouble[]): Promise<Played> =>
+    await play(4, FAILS_OVER_SOON, [
+      stall(2),
+      stall(3),
+      once(({ state }) => state?.failover === null && state.retained !== undefined, ...troubles),
+    ]);
 
   it('does not keep the new group from being protected', async () => {
-    const played = await retainedAnd((world) => becomes(world, 0, 'hung', 4));
-    expect(played.world.members.filter(({ process }) => process === 'dead').map(({ n }) => n)).toEqual([4]);
+    expect(destroyed(await retainedAnd(hang(4, 20)))).toEqual(['i-101']);
   });
 
   it('is no standby, however the new group fails', async () => {
-    const played = await retainedAnd((world) => becomes(world, 0, 'dead', 4, 5, 6));
-    expect(destroyed(played)).toEqual([]);
-    expect(played.world.balancer.routing.side).toBe('green');
+    const played = await retainedAnd(crash(4, 60), crash(5, 60), crash(6, 60));
+    expect(destroyed(played).filter((id) => OLD_GROUP.includes(id))).toEqual([]);
+    expect(actionsOf(played, 'switch')).toEqual(['switch green']);
   });
 
   it('is forgotten when an operator scales it to zero', async () => {
-    const played = await retainedAnd((world) => Object.assign(world.groups.blue, { min: 0, desired: 0 }));
-    expect([played.state.retained, played.world.groups.blue.suspended]).toEqual([undefined, []]);
+    const played = await retainedAnd(event(20, ({ truth }) => truth.groups.blue.scale(0, 0, truth.nowMs)));
+    expect([played.state?.retained, played.truth.aws.suspended()]).toEqual([undefined, []]);
   });
 
   it('cannot be retired when there is none', async () => {
-    const played = await playFor(1, {
-      happens: (world, store) => world.at(FAULT_MS, () => retires(world, store)),
-    });
-    expect(played.state.orders).toMatchObject([{ status: 'refused' }]);
-    expect(played.world.acts).toEqual([]);
+    const played = await play(1, {}, [command('retire')(0)]);
+    expect([played.state?.orders, actionsOf(played)]).toMatchObject([[{ status: 'refused' }], []]);
   });
 });
 
-it("an operator's failover rebuilds a stalled cluster", async () => {
-  const happens: Script['happens'] = (world, store) => {
-    strike(3, 'stalled')(world);
-    world.at(FAULT_MS + 30_000, () => asks(world, store, 'failover'));
-  };
-  const played = await play({ happens, policy: NO_STANDBY });
-  expect(destroyed(played)).toEqual([1, 2, 3]);
-  expect(played.reports.find(({ failover }) => failover)?.failover?.expected).toContain('every session');
-});
-
 it('a rebuild replaces the members that hang, and spares the one that is stalled', async () => {
-  const happens = (world: TwoGroups): void => {
-    becomes(world, 0, 'hung', 1, 2);
-    becomes(world, 0, 'stalled', 3);
-  };
-  expect(destroyed(await playFor(3, { happens, policy: NO_STANDBY }))).toEqual([1, 2]);
+  expect(destroyed(await play(3, NO_STANDBY, [hang(1), hang(2), stall(3)]))).toEqual(['i-1', 'i-2']);
 });
 
 describe('hosts that reboot', () => {
-  const reboots =
-    (...ns: number[]) =>
-    (world: TwoGroups): void => {
-      becomes(world, 0, 'starting', ...ns);
-      becomes(world, 3, 'rebooting', ...ns);
-      becomes(world, 60, 'starting', ...ns);
-      becomes(world, 120, 'good', ...ns);
-    };
+  const reboot = (members: readonly number[], downS: number): Trouble[] =>
+    members.map((member) => serviceFault('reboot', downS * 1_000, 0)(member));
 
   it.each([
     ['two of three, with a standby', [2, 3], {}],
     ['two of three', [2, 3], NO_STANDBY],
     ['all, with a standby', [1, 2, 3], {}],
     ['all', [1, 2, 3], NO_STANDBY],
-  ])('get their startup grace: %s', async (_, ns, policy) => {
-    const played = await playFor(4, { happens: reboots(...ns), policy, isCheckedByBalancer: true });
-    expect(destroyed(played)).toEqual([]);
-    expect(played.reports.every(({ failover }) => failover === null)).toBe(true);
+  ])('get their startup grace: %s', async (_, members, fleet) => {
+    // A host that shuts down closes the member's port first, and becomes unreachable a few seconds later.
+    const troubles = members.flatMap((member) => [crash(member), serviceFault('reboot', 60_000, 60_000)(member, 3)]);
+    const played = await play(4, { ...ELB, ...fleet }, troubles);
+    expect([destroyed(played), phasesOf(played)]).toEqual([[], []]);
   });
 
   it('get it too when their ports were never seen closed', async () => {
-    const happens = (world: TwoGroups): void => {
-      becomes(world, 0, 'rebooting', 1, 2, 3);
-      becomes(world, 90, 'good', 1, 2, 3);
-    };
-    expect(destroyed(await playFor(3, { happens, policy: NO_STANDBY }))).toEqual([]);
+    expect(destroyed(await play(3, NO_STANDBY, reboot([1, 2, 3], 90)))).toEqual([]);
   });
 
   it('are not given up because the last member pauses for 2 s', async () => {
-    const happens = (world: TwoGroups): void => {
-      becomes(world, 0, 'rebooting', 2, 3);
-      becomes(world, 50, 'hung', 1);
-      becomes(world, 52, 'good', 1);
-      becomes(world, 90, 'good', 2, 3);
-    };
-    expect((await playFor(3, { happens })).reports.every(({ failover }) => failover === null)).toBe(true);
+    expect(phasesOf(await play(3, {}, [...reboot([2, 3], 90), pausesFor(2)(1, 50)]))).toEqual([]);
   });
 
   it('are replaced when they do not come back within it', async () => {
-    const played = await playFor(8, { happens: strike(3, 'rebooting'), policy: NO_STANDBY });
-    expect(destroyed(played)).toEqual([1, 2, 3]);
-    expect(timesOf(played, 'replace')[0]).toBeGreaterThanOrEqual(5 * MINUTE_MS);
+    const played = await play(8, NO_STANDBY, reboot([1, 2, 3], 3_600));
+    expect(destroyed(played)).toEqual(OLD_GROUP);
+    expect(secondOf(played, 'replace')).toBeGreaterThanOrEqual(300);
   });
 });
 
-describe('a fleet of two in which one member restarts', () => {
-  const pausesFor = async (seconds: number): Promise<Played> =>
-    await playFor(3, {
-      size: 2,
-      policy: NO_STANDBY,
-      happens: (world) => {
-        // The load balancer reports every registered target as healthy. Only Quorate's own deregistration could
-        // therefore be mistaken for independent confirmation of a fault.
-        world.balancer.isBlind = true;
-        becomes(world, 0, 'starting', 2);
-        becomes(world, 40, 'hung', 1);
-        becomes(world, 40 + seconds, 'good', 1);
-        becomes(world, 100, 'good', 2);
-      },
-    });
-
-  it.each([2, 40])('is not rebuilt when the other pauses for %i s', async (seconds) => {
-    const played = await pausesFor(seconds);
-    expect(played.world.acts.map(({ act }) => act.kind)).toEqual(['deregister', 'register']);
-  });
+it.each([2, 40])('a fleet of two is not rebuilt when one member restarts and the other pauses for %i s', async (s) => {
+  // The health checks are too rare to notice anything. Only Quorate's own deregistration could therefore be mistaken
+  // for independent confirmation of a fault.
+  const healthCheck = { intervalMs: 300_000, healthyCount: 2, unhealthyCount: 2 };
+  const restart = serviceFault('restart', 0, 100_000);
+  const played = await play(3, { ...NO_STANDBY, nodes: 2, healthCheck }, [restart(2), pausesFor(s)(1, 40)]);
+  expect(actionsOf(played)).toEqual(['deregister i-2', 'register i-2']);
 });

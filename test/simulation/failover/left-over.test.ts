@@ -3,157 +3,93 @@
  * hold them are gone.
  */
 import { describe, expect, it } from 'vitest';
+import type { GroupColor } from '../../../src/core/model/observed/identity.ts';
 import type { FailoverPhase } from '../../../src/core/model/stored/failover.ts';
-import { T0 } from '../../support/core/observations.ts';
-import type { MemoryStore } from '../../support/fakes/memory-store.ts';
-import { ended } from './messages.ts';
-import { asks, FAULT_MS, MINUTE_MS, onceIn, ordered, play, rollbackReasons } from './play.ts';
-import { GOING_MS, type Member, type TwoGroups } from './two-groups.ts';
+import { command, event, inPhase, once } from '../stories/faults.ts';
+import { actionsOf, endingOf, play, rollbackReasonsOf } from '../stories/play.ts';
+import type { Played } from '../world/drive.ts';
+import type { Trouble } from '../world/faults.ts';
 
-/** The members of the standby group, in launch order and grouped into batches that were launched together. */
-const launchBatchesOf = ({ members }: TwoGroups): readonly (readonly Member[])[] => {
-  const green = members.filter(({ side }) => side === 'green');
-  return [...new Set(green.map(({ launchedAtMs }) => launchedAtMs))].map((atMs) =>
-    green.filter(({ launchedAtMs }) => launchedAtMs === atMs),
+const switchover = command('move');
+const ABORT = command('abort')(0);
+
+/** An operator sets the size of a group by hand. */
+const resized = (atS: number, side: GroupColor, desired: number, min = 0): Trouble =>
+  event(atS, ({ truth }) => truth.groups[side].scale(min, desired, truth.nowMs));
+
+/** Injects the faults when the failover that has reached this phase is over. */
+const afterFailover = (phase: FailoverPhase, ...troubles: readonly Trouble[]): Trouble =>
+  inPhase(
+    phase,
+    once(({ state }) => state?.failover === null, ...troubles),
   );
-};
 
-/** Whether all members of the first batch were gone before any member of the second batch was launched. */
-const neverMet = (world: TwoGroups): boolean => {
-  const [first = [], second = []] = launchBatchesOf(world);
-  const goneAtMs = Math.max(...first.map(({ terminatedAtMs }) => terminatedAtMs));
-  return second.every(({ launchedAtMs }) => launchedAtMs >= goneAtMs);
+/** The standby's instances that were launched only after its first three were gone. */
+const successorsOf = ({ truth }: Played): readonly string[] => {
+  const { all } = truth.groups.green;
+  const goneAtMs = Math.max(...all.slice(0, 3).map(({ terminatedAtMs }) => terminatedAtMs));
+  return all.filter(({ launchedAtMs }) => launchedAtMs >= goneAtMs).map(({ instanceId }) => instanceId);
 };
+const SUCCESSORS = ['i-104', 'i-105', 'i-106'];
 
 it.each<FailoverPhase>(['form', 'level'])(
   'launches no instance until those of a failover that was aborted in %s are gone',
   async (phase) => {
-    let isOver = false;
-    const { world, ...played } = await play({
-      // Session replication catches up only in the second failover.
-      happens: (there, store) => {
-        ordered(there, store);
-        const word = there.word.bind(there);
-        there.word = () => {
-          const said = word();
-          return said === null || isOver ? said : { ...said, lagMs: 60_000 };
-        };
-        onceIn(phase, { world: there, store }, () => {
-          asks(there, store, 'abort');
-          const again = (): void => {
-            isOver = store.row('api').state?.failover === null;
-            if (isOver) asks(there, store, 'move', 'move-2');
-            else there.at(there.nowMs + 100, again);
-          };
-          there.at(there.nowMs + 3_000, again);
-        });
-      },
-    });
-    const [first = []] = launchBatchesOf(world);
-    const askedAtMs = played.state.orders.find(({ id }) => id === 'move-2')!.atMs;
-    expect(askedAtMs).toBeGreaterThan(0);
-    expect(first).toHaveLength(3);
-    expect(neverMet(world)).toBe(true);
-    expect(ended({ world, ...played })).toEqual({ active: 'green', serving: 3, left: [] });
+    const counts = { lagMs: 60_000 };
+    const catchesUp = event(0, () => Object.assign(counts, { lagMs: 200 }));
+    const played = await play(6, { drainMs: 30_000, replication: { counts } }, [
+      switchover(0),
+      inPhase(phase, ABORT),
+      afterFailover('undo', catchesUp, switchover(0)),
+    ]);
+    expect(successorsOf(played)).toEqual(SUCCESSORS);
+    expect(endingOf(played)).toEqual({ active: 'green', serving: 3, left: [] });
   },
 );
 
 it('reports an instance that takes too long to leave', async () => {
-  const { world, ...played } = await play({
-    policy: { launchDeadlineMs: 10_000 },
-    happens: (there, store) => {
-      Object.assign(there.groups.green, { min: 3, desired: 3 });
-      there.at(FAULT_MS, () => {
-        Object.assign(there.groups.green, { min: 0, desired: 0 });
-      });
-      there.at(FAULT_MS + 1_000, () => {
-        asks(there, store, 'move');
-      });
-    },
-  });
-  expect(GOING_MS).toBeGreaterThan(10_000);
-  expect(rollbackReasons({ world, ...played })).toEqual([
-    '0 of 3 instances run after 10 s: i-4 from an earlier failover has not terminated yet',
+  const played = await play(3, { drainMs: 30_000, standby: { nodes: 3 }, policy: { launchDeadlineMs: 10_000 } }, [
+    resized(0, 'green', 0),
+    switchover(1),
+  ]);
+  expect(rollbackReasonsOf(played)).toEqual([
+    '0 of 3 instances run after 10 s: i-101 from an earlier failover has not terminated yet',
   ]);
 });
 
 it.each([
-  ['carried to', 'level', 3],
-  ['not carried to', 'form', 0],
-] as const)('restores a running standby that was %s to its previous size', async (_name, phase, count) => {
-  const { world, state } = await play({
-    policy: { lagMaxMs: 0 },
-    happens: (there, store) => {
-      Object.assign(there.groups.green, { min: 2, desired: 3 });
-      ordered(there, store);
-      onceIn(phase, { world: there, store }, () => {
-        asks(there, store, 'abort');
-      });
-    },
-  });
-  expect(state).toMatchObject({ active: 'blue', failover: null });
-  expect(world.groups.green).toMatchObject({ min: 2, desired: 3, suspended: [] });
-  expect(world.staying('green')).toHaveLength(3);
-  const [first = [], second = []] = launchBatchesOf(world);
-  expect(first).toHaveLength(3);
-  expect(second).toHaveLength(count);
-  expect(neverMet(world)).toBe(true);
+  ['with new instances if sessions were copied to it', 'level', SUCCESSORS],
+  ['with its own instances if no session was copied to it', 'form', []],
+] as const)('restores a running standby to its previous size, %s', async (_, phase, successors) => {
+  const played = await play(4, { policy: { lagMaxMs: 0 } }, [
+    resized(0, 'green', 3, 2),
+    switchover(0),
+    inPhase(phase, ABORT),
+  ]);
+  expect(played.state).toMatchObject({ active: 'blue', failover: null });
+  expect(played.truth.groups.green).toMatchObject({ min: 2, desired: 3, suspended: [] });
+  expect(played.truth.groups.green.all).toHaveLength(3 + successors.length);
+  expect(successorsOf(played)).toEqual(successors);
 });
 
 describe('with scale-in protection', () => {
-  const onceMoved = (there: TwoGroups, store: MemoryStore, happen: () => void): void => {
-    const { state } = store.row('api');
-    if (state?.active === 'green' && state.failover === null) happen();
-    else there.at(there.nowMs + 500, () => onceMoved(there, store, happen));
-  };
-
   it("the old group's instances are terminated by id", async () => {
-    const { world, ...played } = await play({ isProtected: true, happens: ordered });
-    expect(ended({ world, ...played })).toEqual({ active: 'green', serving: 3, left: [] });
-    expect(world.staying('blue')).toEqual([]);
+    const played = await play(4, { isProtected: true }, [switchover(0)]);
+    expect(actionsOf(played, 'dismiss')).toEqual(['dismiss i-1', 'dismiss i-2', 'dismiss i-3']);
+    expect(endingOf(played)).toEqual({ active: 'green', serving: 3, left: [] });
   });
 
   it('a group that was left running is emptied before a failover to it', async () => {
-    const { world, state } = await play({
-      isProtected: true,
-      untilMs: T0 + 20 * MINUTE_MS,
-      happens: (there, store) => {
-        ordered(there, store);
-        there.at(FAULT_MS + 1_000, () =>
-          onceMoved(there, store, () => {
-            // An operator scales the old group out by hand, and later sets its size back to 0. Scale-in protection
-            // keeps the instances running.
-            there.groups.blue.desired = 3;
-            there.at(there.nowMs + MINUTE_MS, () => {
-              there.groups.blue.desired = 0;
-              asks(there, store, 'move', 'move-2');
-            });
-          }),
-        );
-      },
-    });
-    const blue = world.members.filter(({ side }) => side === 'blue');
-    expect(state).toMatchObject({ active: 'blue', failover: null });
-    expect(blue).toHaveLength(9);
-    expect(world.serving()).toEqual(blue.slice(-3));
+    const played = await play(8, { isProtected: true }, [
+      switchover(0),
+      afterFailover('retire', resized(0, 'blue', 3), resized(60, 'blue', 0), switchover(60)),
+    ]);
+    expect(played.truth.staying().map(({ instanceId }) => instanceId)).toEqual(['i-7', 'i-8', 'i-9']);
+    expect(endingOf(played)).toEqual({ active: 'blue', serving: 3, left: [] });
   });
 });
 
-it('a failover ends once the old instances are gone, although their group waits an hour for a hook', async () => {
-  const overAtMs: number[] = [];
-  const { state } = await play({
-    hasHook: true,
-    happens: (there, store) => {
-      ordered(there, store);
-      onceIn('retire', { world: there, store }, () => {
-        const look = (): void => {
-          if (store.row('api').state?.failover === null) overAtMs.push(there.nowMs);
-          else there.at(there.nowMs + 500, look);
-        };
-        look();
-      });
-    },
-  });
-  expect(state).toMatchObject({ active: 'green', failover: null });
-  expect(overAtMs[0]).toBeLessThan(FAULT_MS + 5 * MINUTE_MS);
+it('a failover ends once the old instances are gone, although their group waits for a hook', async () => {
+  const played = await play(3, { hasEndlessHook: true }, [switchover(0)]);
+  expect(endingOf(played)).toEqual({ active: 'green', serving: 3, left: [] });
 });

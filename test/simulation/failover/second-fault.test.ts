@@ -1,208 +1,120 @@
 /** A second fault during a failover: the standby discovers the wrong members, or the replication worker dies. */
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { activeGroupState, withGroupState } from '../../../src/core/model/state.ts';
-import { idOf, POLICY, T0 } from '../../support/core/observations.ts';
-import { ended } from './messages.ts';
-import { asks, FAULT_MS, MINUTE_MS, onceIn, play, rollbackReasons, strike } from './play.ts';
-import { COPIES_MS } from './two-groups.ts';
+import { POLICY } from '../../support/core/observations.ts';
+import { afterAction, command, event, FAULTS, failingAction, once, processFault } from '../stories/faults.ts';
+import { actionsOf, endingOf, play, rollbackReasonsOf, secondOf } from '../stories/play.ts';
+import { at } from '../world/faults.ts';
 
-it('never lets a standby join the old cluster', async () => {
-  const untilMs = T0 + 25 * MINUTE_MS;
-  const played = await play({ happens: strike(2, 'hung'), joinsOld: true, untilMs });
-  expect(rollbackReasons(played)).toEqual([
+const { hang, crash } = FAULTS;
+const TWO_HANG = [hang(2), hang(3)];
+const SWITCHOVER = command('move')(0);
+const ABORT = command('abort')(0);
+const MOVED = { active: 'green', serving: 3, left: [] };
+const STAYED = { active: 'blue', serving: 3, left: [] };
+
+it('never switches to a standby that joined the old cluster, and removes its members one by one', async () => {
+  const played = await play(25, { standby: { joinsActive: true } }, TWO_HANG);
+  expect(rollbackReasonsOf(played)).toEqual([
     expect.stringMatching(/^the standby joined the old cluster .* another cluster name/),
   ]);
-  expect(played.world.acts.some(({ act }) => act.kind === 'switch')).toBe(false);
-  expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
+  expect([...new Set(actionsOf(played, 'scale', 'switch'))]).toEqual([3, 2, 1, 0].map((n) => `scale green to ${n}`));
+  const [first = 0, second = 0, third = 0] = [2, 1, 0].map((size) => secondOf(played, `scale green to ${size}`));
+  expect(1_000 * Math.min(second - first, third - second)).toBeGreaterThanOrEqual(played.truth.fleet.resyncMs);
+  expect(endingOf(played)).toEqual(STAYED);
 });
 
-it('removes members that joined the old cluster one by one, each once backups are in sync', async () => {
-  const untilMs = T0 + 6 * MINUTE_MS;
-  const { world } = await play({ happens: strike(2, 'hung'), joinsOld: true, untilMs });
-  const sizes = world.acts.flatMap(({ act, atMs }) =>
-    act.kind === 'scale' && act.side === 'green' ? [{ desired: act.desired, atMs }] : [],
-  );
-  expect([...new Set(sizes.map(({ desired }) => desired))]).toEqual([3, 2, 1, 0]);
-  const [first = 0, second = 0, third = 0] = [2, 1, 0].map(
-    (size) => sizes.find(({ desired }) => desired === size)?.atMs,
-  );
-  expect(Math.min(second - first, third - second)).toBeGreaterThanOrEqual(COPIES_MS);
-});
+describe('a replication worker', () => {
+  const dies = event(3, ({ truth }) => Object.assign(truth.sessions.worker!, { diedAtMs: truth.nowMs }));
 
-it('starts another replication worker when one dies', async () => {
-  const played = await play({
-    happens: (world) => {
-      strike(2, 'hung')(world);
-      const die = (): void => {
-        if (world.courier === null) world.at(world.nowMs + 1_000, die);
-        else world.courier.diedAtMs = world.courier.startedAtMs + 3_000;
-      };
-      world.at(FAULT_MS, die);
-    },
+  it('that dies is replaced, and its successor gets only addresses that the members still have', async () => {
+    // EC2 reports another address for the instance than the one under which its member has joined.
+    const readdressed = event(3, ({ truth: { aws } }) => {
+      const read = aws.inventory.bind(aws);
+      aws.inventory = (side) => JSON.parse(JSON.stringify(read(side)).replace('10.0.0.101', '10.0.0.99'));
+    });
+    const played = await play(5, {}, [...TWO_HANG, afterAction('carry', dies, readdressed)]);
+    const told = played.acts.flatMap(({ act }) => (act.kind === 'carry' ? [act.to.map(({ address }) => address)] : []));
+    expect(told).toEqual([
+      ['10.0.0.101', '10.0.0.102', '10.0.0.103'],
+      ['10.0.0.102', '10.0.0.103'],
+    ]);
+    expect(endingOf(played)).toEqual(MOVED);
   });
-  const carries = played.world.acts.filter(({ act }) => act.kind === 'carry');
-  expect(carries).toHaveLength(2);
-  expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
-});
 
-it('retries at once when no replication worker was started', async () => {
-  const { world, ...played } = await play({ happens: strike(2, 'hung'), carriesRefused: 2 });
-  const carries = world.acts.filter(({ act }) => act.kind === 'carry');
-  expect(carries).toHaveLength(3);
-  expect(carries[2]!.atMs - carries[0]!.atMs).toBeLessThan(POLICY.courierSilenceMs);
-  expect(ended({ world, ...played })).toEqual({ active: 'green', serving: 3, left: [] });
-});
-
-it('reports what a silent replication worker lacks, and rolls a planned switchover back', async () => {
-  const { world, ...played } = await play({
-    courierColdMs: 60 * MINUTE_MS,
-    untilMs: T0 + 25 * MINUTE_MS,
-    happens: (there, store) => there.at(FAULT_MS, () => asks(there, store, 'move')),
+  it('that was not started is requested again at once', async () => {
+    const played = await play(4, {}, [...TWO_HANG, failingAction('carry', 'deferred', 2)]);
+    const times = played.acts.filter(({ act }) => act.kind === 'carry').map(({ atMs }) => atMs);
+    expect(times).toHaveLength(3);
+    expect(times[2]! - times[0]!).toBeLessThan(POLICY.courierSilenceMs);
+    expect(endingOf(played)).toEqual(MOVED);
   });
-  const told = played.reports.map(({ sentence }) => sentence);
-  expect(told.join('\n')).toMatch(/session replication has not reported for 30 s: .* gateway endpoint for DynamoDB/);
-  expect(rollbackReasons({ world, ...played })).toEqual([expect.stringMatching(/^the sessions were not copied/)]);
-  expect(ended({ world, ...played })).toEqual({ active: 'blue', serving: 3, left: [] });
-});
 
-it('gives the next replication worker only addresses that the members still have', async () => {
-  const { world } = await play({
-    happens: (there) => {
-      strike(2, 'hung')(there);
-      const die = (): void => {
-        if (there.courier === null) {
-          there.at(there.nowMs + 1_000, die);
-          return;
-        }
-        there.courier.diedAtMs = there.courier.startedAtMs + 1_000;
-        there.members.find(({ side }) => side === 'green')!.address = '10.0.0.99';
-      };
-      there.at(FAULT_MS, die);
-    },
+  it('that never reports is named with what it lacks, and a planned switchover is rolled back', async () => {
+    const played = await play(4, { replication: { coldStartMs: Infinity }, policy: { copyDeadlineMs: 60_000 } }, [
+      SWITCHOVER,
+    ]);
+    const told = played.reports.map(({ sentence }) => sentence).join('\n');
+    expect(told).toMatch(/session replication has not reported for 3\d s: .* gateway endpoint for DynamoDB/);
+    expect(rollbackReasonsOf(played)).toEqual([expect.stringMatching(/^the sessions were not copied/)]);
+    expect(endingOf(played)).toEqual(STAYED);
   });
-  const told = world.acts.flatMap(({ act }) => (act.kind === 'carry' ? [act.to.map(({ address }) => address)] : []));
-  expect(told).toEqual([
-    ['10.0.0.4', '10.0.0.5', '10.0.0.6'],
-    ['10.0.0.5', '10.0.0.6'],
-  ]);
+
+  it('that has not started yet is stopped by an abort', async () => {
+    const played = await play(4, { replication: { coldStartMs: 8_000 } }, [SWITCHOVER, afterAction('carry', ABORT)]);
+    expect(rollbackReasonsOf(played)).toEqual(['aborted by ops: test']);
+    expect(actionsOf(played, 'endCarry')).not.toEqual([]);
+    expect(endingOf(played)).toEqual(STAYED);
+  });
+
+  it('that is silent is stopped by an abort, although its successor was refused', async () => {
+    const played = await play(4, {}, [
+      SWITCHOVER,
+      afterAction('carry', dies, failingAction('carry', 'deferred')),
+      once(({ acts }) => acts.filter(({ act }) => act.kind === 'carry').length > 1, ABORT),
+    ]);
+    expect(rollbackReasonsOf(played)).toEqual(['aborted by ops: test']);
+    expect(actionsOf(played, 'endCarry')).not.toEqual([]);
+    expect(played.state?.failover).toBeNull();
+  });
 });
 
 it('replaces an isolated member of the new group instead of routing traffic to it', async () => {
-  const played = await play({
-    happens: (world) => {
-      strike(2, 'hung')(world);
-      const part = (): void => {
-        const [first] = world.staying('green');
-        if (first === undefined) world.at(world.nowMs + 500, part);
-        else first.cluster = 'alone';
-      };
-      world.at(FAULT_MS, part);
-    },
+  const isolated = once(({ truth }) => truth.find('i-101')?.hasJoined === true, {
+    at: at(),
+    what: 'severed',
+    nodes: [3],
+    lastsMs: Infinity,
   });
-  const { acts } = played.world;
-  const gone = acts.flatMap(({ act }) => (act.kind === 'dismiss' ? [act.node.instanceId] : []));
-  expect([...new Set(gone)]).toEqual([idOf(4)]);
-  const atMs = (kind: string): number => acts.find(({ act }) => act.kind === kind)!.atMs;
-  expect(atMs('switch')).toBeGreaterThan(atMs('dismiss'));
-  expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
-});
-
-it('copies the sessions of a member that recovers before the traffic switch', async () => {
-  const played = await play({
-    happens: (world, store) => {
-      strike(3, 'hung')(world);
-      const lead = world.balancer.lead.bind(world.balancer);
-      let isKnown = false;
-      // Until `isKnown` is set, the load balancer accepts the verification rule but does not show it.
-      world.balancer.lead = (routing, nowMs) =>
-        isKnown || routing.preview !== 'green' ? lead(routing, nowMs) : 'done';
-      onceIn('verify', { world, store }, () => {
-        world.members[0]!.process = 'good';
-        world.at(world.nowMs + 10_000, () => {
-          isKnown = true;
-        });
-      });
-    },
-  });
-  const atMs = (kind: string): number => played.world.acts.find(({ act }) => act.kind === kind)?.atMs ?? Infinity;
-  expect(atMs('carry')).toBeLessThan(atMs('switch'));
-  expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
-});
-
-it("gives the standby the boot time that it needs, regardless of the old group's", async () => {
-  const { world, ...played } = await play({
-    bootMs: 100_000,
-    happens: (there, store) => {
-      strike(2, 'hung')(there);
-      there.at(FAULT_MS - 10_000, () => {
-        const { state } = store.row('api');
-        const boots = Array.from({ length: 5 }, () => 20_000);
-        store.put('api', { state: withGroupState(state!, 'blue', { boots }), lease: null });
-      });
-    },
-  });
-  expect(rollbackReasons({ world, ...played })).toEqual([]);
-  expect(ended({ world, ...played })).toEqual({ active: 'green', serving: 3, left: [] });
-  const { boots } = activeGroupState(played.state);
-  expect(boots).toHaveLength(3);
-  expect(Math.min(...boots)).toBeGreaterThanOrEqual(100_000);
+  const played = await play(12, { standby: { heartbeatMs: 0 } }, [...TWO_HANG, isolated]);
+  expect([...new Set(actionsOf(played, 'dismiss', 'switch'))]).toEqual(['dismiss i-101', 'switch green']);
+  expect(endingOf(played)).toEqual(MOVED);
 });
 
 it('replaces a newcomer that never came up, although the two others are too few to lose one', async () => {
-  const untilMs = T0 + 25 * MINUTE_MS;
-  const played = await play({
-    untilMs,
-    happens: (world, store) => {
-      world.at(FAULT_MS, () => asks(world, store, 'move'));
-      const die = (): void => {
-        const [first] = world.staying('green');
-        if (first === undefined) world.at(world.nowMs + 500, die);
-        else first.process = 'dead';
-      };
-      world.at(FAULT_MS, die);
-    },
-  });
-  expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
+  const played = await play(5, { policy: { startupGraceMs: 40_000 } }, [SWITCHOVER, afterAction('scale', crash(4, 4))]);
+  expect(actionsOf(played, 'switch', 'replace')).toEqual(['switch green', 'replace i-101']);
+  expect(endingOf(played)).toEqual(MOVED);
 });
 
-it('stops a replication worker that has not started yet', async () => {
-  const played = await play({
-    courierColdMs: 8_000,
-    happens: (world, store) => {
-      world.at(FAULT_MS, () => asks(world, store, 'move'));
-      const abort = (): void => {
-        if (world.courier !== null) asks(world, store, 'abort');
-        else world.at(world.nowMs + 1_000, abort);
-      };
-      world.at(FAULT_MS, abort);
-    },
-  });
-  expect(rollbackReasons(played)).toEqual(['aborted by ana: a test']);
-  expect(played.world.acts.some(({ act }) => act.kind === 'endCarry')).toBe(true);
-  expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
+it('copies the sessions of a member that recovers before the traffic switch', async () => {
+  const played = await play(5, {}, [
+    processFault({ kind: 'pause', lastsMs: 45_000 })(1),
+    ...TWO_HANG,
+    // The standby fails verification until after the member has recovered.
+    { at: at(), what: 'application', seenBy: 'probers', side: 'green', lastsMs: 55_000 },
+  ]);
+  expect(secondOf(played, 'carry')).toBeGreaterThan(45);
+  expect(actionsOf(played, 'carry', 'switch')).toEqual(['carry green', 'switch green']);
+  expect(endingOf(played)).toEqual(MOVED);
 });
 
-it('stops a silent replication worker, although its successor was refused', async () => {
-  const { world, ...played } = await play({
-    happens: (there, store) => {
-      there.at(FAULT_MS, () => asks(there, store, 'move'));
-      const perform = there.perform.bind(there);
-      there.perform = (act) => {
-        if (act.kind !== 'carry' || there.courier === null) return perform(act);
-        asks(there, store, 'abort');
-        return 'deferred';
-      };
-      const hush = (): void => {
-        if (there.courier === null) there.at(there.nowMs + 500, hush);
-        else {
-          const word = there.word();
-          there.word = () => word;
-        }
-      };
-      there.at(FAULT_MS, hush);
-    },
-  });
-  expect(rollbackReasons({ world, ...played })).toEqual(['aborted by ana: a test']);
-  expect(world.acts.some(({ act }) => act.kind === 'endCarry')).toBe(true);
-  expect(played.state.failover).toBeNull();
+it("gives the standby the boot time that it needs, regardless of the old group's", async () => {
+  const bootedFast = event(-10, ({ store, state }) =>
+    store.put('api', { state: withGroupState(state!, 'blue', { boots: Array(5).fill(20_000) }), lease: null }),
+  );
+  const played = await play(6, { standby: { bootMs: 100_000 } }, [bootedFast, ...TWO_HANG]);
+  expect(rollbackReasonsOf(played)).toEqual([]);
+  expect(endingOf(played)).toEqual(MOVED);
+  expect(activeGroupState(played.state!).boots.map((ms) => ms >= 100_000)).toEqual([true, true, true]);
 });
