@@ -3,14 +3,13 @@
  * step with the decision code.
  */
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { runLoop } from '../../src/controller/loop.ts';
-import type { Deps } from '../../src/controller/ports.ts';
 import { EVIDENCE_MARK } from '../../src/incidents/recording/evidence.ts';
 import type { RecordingLine } from '../../src/incidents/recording/format.ts';
 import { createRecorder, type RecorderParts } from '../../src/incidents/recording/recorder.ts';
 import { systemClock } from '../../src/system/clock.ts';
-import { drive, type Played, type Script } from '../simulation/failover/drive.ts';
-import { MINUTE_MS, strike } from '../simulation/failover/play.ts';
+import { FAULTS } from '../simulation/stories/faults.ts';
+import { story } from '../simulation/stories/story.ts';
+import { drive, type Played, type Script } from '../simulation/world/drive.ts';
 import { T0 } from './core/observations.ts';
 
 export const METASPACE_OUTPUT = `killed pid 7, fence 1
@@ -31,13 +30,15 @@ export interface Recorded extends Played {
   readonly warnings: readonly string[];
 }
 
-/** @param parts overrides the recorder's dependencies. With `null`, the same simulation runs without a recorder. */
+/**
+ * Records a story, by default the three minutes from `T0`.
+ * @param parts overrides the recorder's dependencies. With `null`, the same simulation runs without a recorder.
+ */
 export const record = async (script: Partial<Script>, parts: Partial<RecorderParts> | null = {}): Promise<Recorded> => {
   const stored = new Map<string, Uint8Array>();
   const warnings: string[] = [];
-  let recorder: Deps['recorder'];
-  const recording: typeof runLoop = async (deps, options) => {
-    recorder ??= createRecorder({
+  const adapt: Script['adapt'] = (deps) => {
+    const recorder = createRecorder({
       fleet: 'api',
       // The recorder sleeps in real time, so that its waits do not advance the simulated clock.
       clock: { nowMs: () => deps.clock.nowMs(), sleep: systemClock.sleep.bind(systemClock) },
@@ -47,31 +48,16 @@ export const record = async (script: Partial<Script>, parts: Partial<RecorderPar
       warn: (message) => void warnings.push(message),
       ...parts,
     });
-    const actuator: Deps['actuator'] = {
-      ...deps.actuator,
-      perform: async (act, side, signal) => {
-        const performed = await deps.actuator.perform(act, side, signal);
-        const commandId = act.kind === 'kill' ? `kill-${act.target.instanceId}` : null;
-        return { ...performed, commandId };
-      },
-    };
-    return await runLoop({ ...deps, actuator, ...(parts && { recorder }) }, options);
+    return { ...deps, ...(parts && { recorder }) };
   };
-  const played = await drive({
-    untilMs: T0 + 3 * MINUTE_MS,
-    happens: () => undefined,
-    relay: { watchers: [recording, recording], endsAt: () => false },
-    ...script,
-  });
+  const fleet = { startAtMs: T0, calmMs: Infinity, adapt, ...script };
+  const played = await drive(story('a recording', 3, fleet, script.troubles ?? []).script);
   const segments = new Map([...stored].toSorted(([a], [b]) => a.localeCompare(b)));
   return { ...played, segments, bytes: Buffer.concat([...segments.values()]), warnings };
 };
 
-export const EVICTION: Partial<Script> = { happens: strike(1, 'hung') };
-export const FAILOVER: Partial<Script> = {
-  happens: strike(2, 'hung'),
-  untilMs: T0 + 6 * MINUTE_MS,
-};
+export const EVICTION: Partial<Script> = { troubles: [FAULTS.hang(3, 30)] };
+export const FAILOVER: Partial<Script> = { troubles: [FAULTS.hang(2, 30), FAULTS.hang(3, 30)] };
 /** The eviction scenario with a rate limit of zero, which blocks every eviction. */
 export const BLOCKED: Partial<Script> = { ...EVICTION, policy: { fleetKillsMax: 0 } };
 

@@ -61,7 +61,7 @@ describe.skipIf(executablePath === undefined)('the report page (needs Chromium)'
     ['eviction', EVICTION, 4, 'Why Quorate acted'],
     ['failover', FAILOVER, 6, 'Why Quorate acted'],
     ['blocked', BLOCKED, 3, 'Blocked by '],
-    ['fifty-members', { ...EVICTION, size: 50, untilMs: T0 + 58_000 }, 50, 'Why Quorate acted'],
+    ['fifty-members', { ...EVICTION, nodes: 50, untilMs: T0 + 58_000 }, 50, 'Why Quorate acted'],
   ])(
     'of %s shows the summary on the first screen, fits a phone, and makes no requests',
     async (name, script, lanes, decision) => {

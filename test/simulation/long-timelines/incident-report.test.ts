@@ -59,7 +59,7 @@ describe('the summary', () => {
     expect(summary.causes[0]?.evidence[0]).toBe('Metaspace 63 of 64 MB, 41 full collections');
     expect(summary.changes.join()).toContain('ExitOnOutOfMemoryError');
     expect(events.filter(({ type }) => type === 'action').map(({ name }) => name)).toEqual(
-      eviction.world.acts.map(({ act }) => act.kind),
+      eviction.acts.map(({ act }) => act.kind),
     );
   });
 

@@ -8,7 +8,9 @@ import { segmentName, segmentsIn } from '../../../src/incidents/recording/segmen
 import { createRecordingFolder } from '../../../src/system/recording-folder.ts';
 import { T0 } from '../../support/core/observations.ts';
 import { EVICTION, linesIn, METASPACE_OUTPUT, record } from '../../support/recorded.ts';
-import { MINUTE_MS } from '../failover/play.ts';
+import { FAULTS } from '../stories/faults.ts';
+
+const MINUTE_MS = 60_000;
 
 const ticksIn = (bytes: Uint8Array): RecordedTick[] => linesIn(bytes).filter((l) => l.type === 'tick');
 const evidenceIn = (bytes: Uint8Array) => linesIn(bytes).filter((l) => l.type === 'evidence');
@@ -39,16 +41,8 @@ describe('the recorder', () => {
 
   it('stores no uneventful ticks in a long-lived process, except the lead-up to an incident', async () => {
     const faultMs = T0 + 10 * MINUTE_MS;
-    const { bytes } = await record(
-      {
-        untilMs: faultMs + MINUTE_MS,
-        happens: (world) =>
-          world.at(faultMs, () => {
-            world.staying('blue')[0]!.process = 'hung';
-          }),
-      },
-      { calmTicks: 'lead-up' },
-    );
+    const script = { untilMs: faultMs + MINUTE_MS, troubles: [FAULTS.hang(1, 600)] };
+    const { bytes } = await record(script, { calmTicks: 'lead-up' });
     const firstMs = ticksIn(bytes)[0]!.atMs;
     expect(firstMs).toBeLessThanOrEqual(faultMs - MINUTE_MS);
     expect(firstMs).toBeGreaterThan(faultMs - 5 * MINUTE_MS);
@@ -59,9 +53,9 @@ describe('the recorder', () => {
     ['never answers', async () => await new Promise<void>(() => undefined)],
   ])('changes neither the actions nor their timing when storage %s', async (_, put) => {
     const without = await record(EVICTION, null);
-    const { world } = await record(EVICTION, { writer: { put }, clock: fastForwardClock() });
-    expect(world.acts.length).toBeGreaterThan(0);
-    expect(world.acts).toEqual(without.world.acts);
+    const { acts } = await record(EVICTION, { writer: { put }, clock: fastForwardClock() });
+    expect(acts.length).toBeGreaterThan(0);
+    expect(acts).toEqual(without.acts);
   });
 
   it('warns of a failed write, and stores the segment with the next one', async () => {

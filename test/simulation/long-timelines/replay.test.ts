@@ -48,9 +48,9 @@ describe('replay', () => {
     expect(difference?.replayed.actions).toContainEqual({ kind: 'kill', target: 'i-3' });
   });
 
-  it('does not evict yet with profile careful', async () => {
+  it('does not act yet with profile careful', async () => {
     const { difference } = await replay(readRecording([eviction.bytes]), 'careful');
-    expect(difference?.recorded.actions).toContainEqual({ kind: 'kill', target: 'i-3' });
+    expect(difference?.recorded.actions).toContainEqual({ kind: 'deregister', target: 'i-3' });
     expect(difference?.replayed.actions).toEqual([]);
   });
 
@@ -64,7 +64,7 @@ describe('replay', () => {
       ...tick,
       plan: JSON.parse(JSON.stringify(tick.plan).replaceAll('i-3', 'i-2')) as object,
     }));
-    expect(retargeted.difference?.recorded.actions).toContainEqual({ kind: 'kill', target: 'i-2' });
+    expect(retargeted.difference?.recorded.actions).toContainEqual({ kind: 'deregister', target: 'i-2' });
   });
 
   it('gives defaults to policy and state fields that an older version did not record', async () => {

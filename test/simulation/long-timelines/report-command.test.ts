@@ -22,7 +22,7 @@ let startedAt: string;
 const createStoreWith = async (segments: Recorded['segments']): Promise<string> => {
   const path = newFile();
   const states = createFileStore(path);
-  await states.save('api', { expectedVersion: 0, state: recorded.state, lease: null });
+  await states.save('api', { expectedVersion: 0, state: recorded.state!, lease: null });
   states.close();
   const folder = createRecordingFolder(`${path}.recordings`);
   for (const [name, bytes] of segments) await folder.put(name, bytes);
@@ -34,7 +34,7 @@ beforeAll(async () => {
   store = await createStoreWith(recorded.segments);
   file = newFile();
   writeFileSync(file, recorded.bytes);
-  startedAt = isoSecond(recorded.state.incident!.sinceMs);
+  startedAt = isoSecond(recorded.state!.incident!.sinceMs);
 });
 
 const quorate = async (...args: readonly string[]) => {
@@ -43,7 +43,7 @@ const quorate = async (...args: readonly string[]) => {
     out: (line: string) => void out.push(line),
     error: (line: string) => void errors.push(line),
     colours: false,
-    nowMs: () => recorded.world.nowMs,
+    nowMs: () => recorded.truth.nowMs,
     ask: null,
   };
   const given = ['--fleets', FLEETS, '--store', store, ...args];
@@ -100,7 +100,7 @@ describe('quorate report', () => {
   it('finds an incident of last month in the history', async () => {
     const path = newFile();
     const states = createFileStore(path);
-    const { incident, ...calm } = recorded.state;
+    const { incident, ...calm } = recorded.state!;
     const sinceMs = T0 - 30 * 86_400_000;
     await states.save('api', { expectedVersion: 0, state: calm, lease: null });
     await states.history?.note('api', { ...incident!, sinceMs, endedMs: sinceMs + 60_000 });

@@ -8,10 +8,13 @@ import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
 import { describe, expect, it } from 'vitest';
 import { rowOf, textOfState } from '../../../src/controller/state-row.ts';
+import type { State } from '../../../src/core/model/state.ts';
 import { FAILOVER_PHASES } from '../../../src/core/model/stored/failover.ts';
 import { FirstSchema } from '../../fixtures/rows/first-schema.ts';
-import type { Script } from '../../simulation/failover/drive.ts';
-import { asks, MINUTE_MS, onceIn, ordered, play, strike } from '../../simulation/failover/play.ts';
+import { command, FAULTS, inPhase } from '../../simulation/stories/faults.ts';
+import { story } from '../../simulation/stories/story.ts';
+import { drive, type Script } from '../../simulation/world/drive.ts';
+import { at, type Trouble } from '../../simulation/world/faults.ts';
 import { T0 } from '../../support/core/observations.ts';
 import { stateWith } from '../../support/region/states.ts';
 
@@ -50,50 +53,37 @@ describe('rows of the first version', () => {
   });
 });
 
-const STORIES: Readonly<Record<string, Partial<Script>>> = {
-  'a lost majority': { happens: strike(2, 'hung') },
-  'a total loss': {
-    happens: strike(3, 'dead'),
-    vault: 'whole',
-    policy: { vault: { everyMs: MINUTE_MS, maxAgeMs: 60 * MINUTE_MS } },
-  },
-  'a rebuilding': { happens: strike(3, 'dead'), policy: { standby: false } },
-  'a side that does not answer': { isMute: true, happens: strike(2, 'hung') },
-  'a way back': {
-    happens: (world, store) => {
-      ordered(world, store);
-      onceIn('drain', { world, store }, () => asks(world, store, 'abort'));
-    },
-  },
+const { hang, crash } = FAULTS;
+const ALL_CRASH = [crash(1), crash(2), crash(3)];
+const SILENT_STANDBY: Trouble = { at: at(), what: 'application', seenBy: 'probers', side: 'green', lastsMs: Infinity };
+
+const STORIES: Readonly<Record<string, readonly [Partial<Script>, readonly Trouble[]]>> = {
+  'a failover': [{}, [hang(2), hang(3)]],
+  'a restore': [{ policy: { vault: { everyMs: 60_000, maxAgeMs: 3_600_000 } } }, ALL_CRASH],
+  'a rebuild': [{ failover: 'rebuild' }, ALL_CRASH],
+  'a rollback': [{ policy: { verifyDeadlineMs: 5_000 } }, [SILENT_STANDBY, hang(2), hang(3)]],
+  'a failback': [{}, [command('move')(0), inPhase('drain', command('abort')(0))]],
 };
 
 it('reads every row that is written today', async () => {
-  const phases = new Set<string>();
-  const refused: unknown[] = [];
-  for (const script of Object.values(STORIES)) {
-    await play({
-      untilMs: T0 + 14 * MINUTE_MS,
-      isBrief: true,
-      ...script,
-      happens: (world, store) => {
-        script.happens?.(world, store);
-        store.beforeSave = ({ state }) => {
-          const stored = JSON.parse(textOfState(state));
-          const { issues, output } = v.safeParse(FirstSchema, stored);
-          // The first version must find every field that it knows, without filling in defaults.
-          if (issues !== undefined || !isDeepStrictEqual(output, stored)) {
-            refused.push(issues ?? output);
-          }
-          phases.add(state.failover?.phase ?? 'none');
-        };
-      },
-    });
-  }
+  const written: State[] = [];
+  const adapt: Script['adapt'] = (deps, { store }) => {
+    store.beforeSave = ({ state }) => void written.push(state);
+    return deps;
+  };
+  for (const [name, [fleet, troubles]] of Object.entries(STORIES))
+    await drive(story(name, 5, { ...fleet, adapt, calmMs: 5_000 }, troubles).script);
+
+  const refused = written.flatMap((state) => {
+    const stored = JSON.parse(textOfState(state));
+    const { issues, output } = v.safeParse(FirstSchema, stored);
+    // The first version must find every field that it knows, without filling in defaults.
+    return issues === undefined && isDeepStrictEqual(output, stored) ? [] : [issues ?? output];
+  });
   expect(refused).toEqual([]);
-  expect([...phases]).toEqual(
-    expect.arrayContaining(['launch', 'form', 'copy', 'restore', 'verify', 'switch', 'drain']),
-  );
-  expect([...phases]).toEqual(expect.arrayContaining(['retire', 'undo', 'replace', 'settle']));
+  const phases = [...new Set(written.map(({ failover }) => failover?.phase))];
+  expect(phases).toEqual(expect.arrayContaining(['launch', 'form', 'copy', 'restore', 'verify', 'switch', 'drain']));
+  expect(phases).toEqual(expect.arrayContaining(['retire', 'undo', 'replace', 'settle']));
 });
 
 it('lets it read and keep the group that a fleet follows', () => {

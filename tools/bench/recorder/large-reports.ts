@@ -35,7 +35,7 @@ export const measureLargeReports = async (): Promise<readonly LargeReport[]> => 
     signal: AbortSignal.timeout(DEADLINE_MS),
   });
   const lengthMs = MINUTES * 60_000;
-  const { bytes, reports } = await record({ ...BLOCKED, size: 20, untilMs: T0 + lengthMs });
+  const { bytes, reports } = await record({ ...BLOCKED, nodes: 20, untilMs: T0 + lengthMs });
   const text = withRealisticValues(gunzipSync(bytes).toString());
   const folder = await mkdtemp(join(tmpdir(), 'quorate-bench-'));
   try {
@@ -66,7 +66,7 @@ const withRealisticValues = (text: string): string => {
     return name;
   };
   const latency = (): number => Math.round(Math.random() * (Math.random() < 0.05 ? 400 : 9));
-  return text.replace(/\b(?:i|uuid)-\d+\b/g, nameOf).replace(/ in \d ms/g, () => ` in ${latency()} ms`);
+  return text.replace(/\b(?:i-\d+|u-[\d.]+-\d+)\b/g, nameOf).replace(/ in \d ms/g, () => ` in ${latency()} ms`);
 };
 
 const shifted = (text: string, byMs: number): string =>
