@@ -5,99 +5,80 @@
  * call, and a crash after a call that changed only stored timestamps and counters.
  */
 import { describe, expect, it } from 'vitest';
-import type { OperatorCommand } from '../../../src/core/model/observed/commands.ts';
-import { T0 } from '../../support/core/observations.ts';
-import { drive, type Played, type Script } from './drive.ts';
-import { ended } from './messages.ts';
-import { asks, onceIn } from './play.ts';
+import { inFlightOf } from '../../../src/core/model/evictions.ts';
+import { aroundWrites, type Crash, crashAt } from '../stories/crashes.ts';
+import { command, FAULTS, failingAction, inPhase } from '../stories/faults.ts';
+import { actionsOf, endingOf, play } from '../stories/play.ts';
+import { story } from '../stories/story.ts';
+import { drive, type Played, type Script } from '../world/drive.ts';
+import { at, type Trouble } from '../world/faults.ts';
+import type { Stage } from '../world/stage.ts';
 
-const MINUTE_MS = 60_000;
-const FAULT_MS = T0 + 30_000;
+const { hang, crash } = FAULTS;
+const TWO_HANG = [hang(2), hang(3)];
+const ALL_CRASH = [crash(1), crash(2), crash(3)];
+const SWITCHOVER = command('move')(0);
+const NO_DISCOVERY: Trouble = { at: at(), what: 'discovery', side: 'green', lastsMs: Infinity };
 
-const harmed =
-  (count: number, process: 'hung' | 'dead'): Script['happens'] =>
-  (world) => {
-    world.at(FAULT_MS, () => {
-      for (const member of world.staying('blue').slice(-count)) member.process = process;
-    });
-  };
-
-const moved: Script['happens'] = (world, store) => {
-  world.at(FAULT_MS, () => {
-    const order: OperatorCommand = {
-      id: 'order-1',
-      kind: 'move',
-      instanceId: null,
-      by: 'ana',
-      reason: 'a test',
-      atMs: FAULT_MS,
-    };
-    store.put('api', { orders: [order] });
-  });
-};
-
-const movedBack: Script['happens'] = (world, store) => {
-  moved(world, store);
-  onceIn('drain', { world, store }, () => {
-    asks(world, store, 'abort');
-  });
-};
-
-const STORIES: readonly (readonly [string, Partial<Script>, 'blue' | 'green'])[] = [
-  ['two of three hang', { happens: harmed(2, 'hung') }, 'green'],
+const STORIES: readonly (readonly [string, Partial<Script>, readonly Trouble[], 'blue' | 'green'])[] = [
+  ['two of three hang', {}, TWO_HANG, 'green'],
+  ['two of three hang, and are killed only after the first copy', { policy: { prefer: 'data' } }, TWO_HANG, 'green'],
+  ['all crash', {}, ALL_CRASH, 'green'],
   [
-    'two of three hang, and are killed only after the first copy',
-    { happens: harmed(2, 'hung'), policy: { prefer: 'data' } },
+    'a total loss of a fleet with snapshots',
+    { policy: { vault: { everyMs: 60_000, maxAgeMs: 600_000 } } },
+    ALL_CRASH,
     'green',
   ],
-  ['all die', { happens: harmed(3, 'dead') }, 'green'],
-  [
-    'all die, and there is a vault',
-    { happens: harmed(3, 'dead'), policy: { vault: { everyMs: 60_000, maxAgeMs: 600_000 } } },
-    'green',
-  ],
-  ['all die, without a standby', { happens: harmed(3, 'dead'), policy: { standby: false } }, 'blue'],
-  ['a planned move', { happens: moved }, 'green'],
-  ['a move back', { happens: movedBack, policy: { drainMs: 40_000 } }, 'blue'],
-  ['users are led in two steps', { happens: moved, switchesInTwo: true, policy: { verifyBy: 'nodes' } }, 'green'],
-  ['an undone move', { happens: moved, cannotForm: true, policy: { startupGraceMs: 40_000 } }, 'blue'],
+  ['all crash, without a standby', { failover: 'rebuild' }, ALL_CRASH, 'blue'],
+  ['a switchover', {}, [SWITCHOVER], 'green'],
+  ['a failback', { policy: { drainMs: 40_000 } }, [SWITCHOVER, inPhase('drain', command('abort')(0))], 'blue'],
+  ['a switch in two steps', { switchesInTwo: true, policy: { verifyBy: 'nodes' } }, [SWITCHOVER], 'green'],
+  ['a rollback', { policy: { startupGraceMs: 40_000 } }, [NO_DISCOVERY, SWITCHOVER], 'blue'],
 ];
 
-const play = async (story: Partial<Script>) =>
-  await drive({ untilMs: T0 + 15 * MINUTE_MS, isBrief: true, happens: () => undefined, ...story });
+/** The users' judge is left out, because a crashed controller sends no message and updates no status. */
+const playCrashed = async (fleet: Partial<Script>, troubles: readonly Trouble[]): Promise<Played> =>
+  await drive(story('a crash', 15, { ...fleet, calmMs: 5_000 }, troubles).script);
 
 /**
  * The result of a failover, including the number of members killed. Kills matter because a hung member that keeps
  * running prevents its peers from promoting their backups, so its sessions are not copied.
  */
-const outcomeOf = (played: Played) => {
-  const kills = played.world.acts.flatMap(({ act }) => (act.kind === 'kill' ? [act.target] : []));
-  return { ...ended(played), killed: new Set(kills.map(({ instanceId }) => instanceId)).size };
-};
+const outcomeOf = (played: Played) => ({
+  ...endingOf(played),
+  killed: new Set(actionsOf(played, 'kill')).size,
+  wrongs: played.wrongs,
+});
 
-describe.each(STORIES)('a controller that dies at every step: %s', (_name, story, active) => {
-  it('before the first call, and after each one that changes something', async () => {
-    const played = await play(story);
-    const whole = outcomeOf(played);
+/** The number of actions so far, and the stored operations without their times and counts. */
+const progressOf = ({ acts, state }: Stage): string =>
+  `${acts.length} ${JSON.stringify([state?.failover, state && inFlightOf(state)]).replaceAll(/\d+/g, '0')}`;
+
+describe.each(STORIES)('%s: the result is the same if the controller crashes', (_, fleet, troubles, active) => {
+  it('before the first call, or after any call that changes something', async () => {
+    const progress: string[] = [];
+    const adapt = aroundWrites(async (write, stage) => await write().finally(() => progress.push(progressOf(stage))));
+    const whole = outcomeOf(await play(15, { ...fleet, adapt }, troubles));
     expect(whole).toMatchObject({ active, serving: 3, left: [] });
-    const after = played.moments.flatMap((moment, n) =>
-      moment === played.moments[n - 1] ? [] : [{ call: n + 1, when: 'after' as const }],
+
+    const crashes = progress.flatMap((each, n): Crash[] =>
+      each === progress[n - 1] ? [] : [{ call: n + 1, when: 'after' }],
     );
-    expect(after.length).toBeGreaterThan(5);
-    const wrong: unknown[] = [];
-    for (const diesAt of [{ call: 1, when: 'before' as const }, ...after]) {
-      const end = outcomeOf(await play({ ...story, diesAt }));
-      if (JSON.stringify(end) !== JSON.stringify(whole)) wrong.push({ ...diesAt, ...end });
+    expect(crashes.length).toBeGreaterThan(5);
+    for (const each of [{ call: 1, when: 'before' } as const, ...crashes]) {
+      const played = await playCrashed({ ...fleet, adapt: crashAt(each) }, troubles);
+      expect.soft(outcomeOf(played), `${each.when} call ${each.call}`).toEqual(whole);
     }
-    expect(wrong).toEqual([]);
   });
 });
 
-it('copies the sessions although a crash is followed by one refused request', async () => {
-  for (const call of [29, 32]) {
-    const diesAt = { call, when: 'before' } as const;
-    const script = { carriesRefused: 1, diesAt, happens: harmed(2, 'hung') };
-    const played = await drive({ ...script, untilMs: T0 + 5 * MINUTE_MS, isBrief: true });
-    expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
-  }
-});
+it.each(['act', 'settle'] as const)(
+  'copies the sessions although the first request is refused, and the controller crashes at "%s"',
+  async (when) => {
+    const dies = inPhase('copy', { at: at(), what: 'die', when });
+    const played = await playCrashed({}, [...TWO_HANG, failingAction('carry', 'deferred', 1), dies]);
+    expect(actionsOf(played, 'carry', 'switch')).toEqual(['carry green', 'carry green', 'switch green']);
+    expect(outcomeOf(played)).toEqual({ active: 'green', serving: 3, left: [], killed: 2, wrongs: [] });
+  },
+);

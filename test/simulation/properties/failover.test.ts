@@ -4,80 +4,71 @@
  */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { T0 } from '../../support/core/observations.ts';
-import { drive, type Script } from '../failover/drive.ts';
-import { ended } from '../failover/messages.ts';
-import { asks } from '../failover/play.ts';
-import type { TwoGroups } from '../failover/two-groups.ts';
+import { crashAt } from '../stories/crashes.ts';
+import { command, event, FAULTS, failingAction } from '../stories/faults.ts';
+import { endingOf } from '../stories/play.ts';
+import { story } from '../stories/story.ts';
+import { drive, type Played } from '../world/drive.ts';
+import { at, type Fault, type Trouble } from '../world/faults.ts';
 
-const FAULT_MS = T0 + 30_000;
-const MINUTE_MS = 60_000;
-
-const begins = fc.oneof(
-  fc.record({
-    what: fc.constant('loss' as const),
-    count: fc.constantFrom(2, 3),
-    process: fc.constantFrom('hung' as const, 'dead' as const),
-  }),
-  fc.record({ what: fc.constant('move' as const) }),
+/** The cause of the failover: a switchover, or the loss of all members except `spared`. */
+const cause = fc.oneof(
+  fc.record({ fault: fc.constantFrom('hang', 'crash'), spared: fc.constantFrom(0, 1) }),
+  fc.constant('switchover' as const),
 );
 
-/** Generates a second fault, which occurs some time after the failover is due to begin. */
-const second = fc.record({
-  afterMs: fc.integer({ min: 10_000, max: 90_000 }),
-  what: fc.constantFrom('courier dies', 'newcomer dies', 'newcomer hangs', 'routing hides', 'abort'),
+const newcomerFault = (fault: Fault) => (atS: number) =>
+  event(atS, ({ truth: { groups, nowMs } }) => {
+    for (const node of groups.green.staying(nowMs).slice(0, 1)) groups.green.harm(node, fault, nowMs);
+  });
+
+const SECOND_FAULTS = {
+  'the replication worker dies': (atS) =>
+    event(atS, ({ truth }) => Object.assign(truth.sessions.worker ?? {}, { diedAtMs: truth.nowMs })),
+  'a newcomer crashes': newcomerFault({ kind: 'kill' }),
+  'a newcomer hangs': newcomerFault({ kind: 'hang' }),
+  'the routing cannot be read': (atS) => ({ at: at(atS), what: 'routingError', lastsMs: 20_000 }),
+  'an abort': command('abort'),
+} satisfies Record<string, (atS: number) => Trouble>;
+
+const given = fc.record({
+  cause,
+  later: fc.array(
+    fc.record({
+      name: fc.constantFrom(...(Object.keys(SECOND_FAULTS) as (keyof typeof SECOND_FAULTS)[])),
+      atS: fc.integer({ min: 10, max: 90 }),
+    }),
+    { maxLength: 3 },
+  ),
+  crash: fc.record({ call: fc.integer({ min: 1, max: 40 }), when: fc.constantFrom('before', 'after') }),
+  nodes: fc.constantFrom(3, 3, 5),
+  refusals: fc.nat(2),
+  coldStartMs: fc.constantFrom(0, 3_000),
+  vault: fc.constantFrom(null, { everyMs: 60_000, maxAgeMs: 600_000 }),
 });
 
-const happen = (world: TwoGroups, store: Parameters<Script['happens']>[1], what: string): void => {
-  const [newcomer] = world.staying('green');
-  if (what === 'courier dies' && world.courier !== null) world.courier.diedAtMs = world.nowMs;
-  if (what === 'newcomer dies' && newcomer !== undefined) newcomer.process = 'dead';
-  if (what === 'newcomer hangs' && newcomer !== undefined) newcomer.process = 'hung';
-  if (what === 'routing hides') world.hidesRoutingUntilMs = world.nowMs + 20_000;
-  if (what === 'abort' && store.row('api').state?.failover != null) asks(world, store, 'abort');
-};
-
-const death = fc.record({
-  call: fc.integer({ min: 1, max: 40 }),
-  when: fc.constantFrom('before' as const, 'after' as const),
-});
+/** The groups that were scaled to 0 while the last switch had given them the traffic. */
+const abandonedIn = ({ acts }: Played): readonly string[] =>
+  acts.flatMap(({ act }, index) => {
+    const switches = acts.slice(0, index).flatMap((each) => (each.act.kind === 'switch' ? [each.act.side] : []));
+    return act.kind === 'scale' && act.desired === 0 && act.side === (switches.at(-1) ?? 'blue') ? [act.side] : [];
+  });
 
 it('one cluster has all traffic in the end, and no group was removed while it had traffic', async () => {
-  const seconds = fc.array(second, { maxLength: 3 });
-  const story = fc.record({
-    size: fc.constantFrom(3, 3, 5),
-    carriesRefused: fc.nat(2),
-    courierColdMs: fc.constantFrom(0, 3_000),
-    hasVault: fc.boolean(),
-  });
   await fc.assert(
-    fc.asyncProperty(begins, seconds, death, story, async (first, others, diesAt, given) => {
-      const { hasVault, size, ...more } = given;
-      const abandoned: string[] = [];
-      const happens: Script['happens'] = (world, store) => {
-        const perform = world.perform.bind(world);
-        world.perform = (act) => {
-          const isLeft = act.kind === 'scale' && act.desired === 0;
-          if (isLeft && world.balancer.routing.side === act.side) abandoned.push(act.side);
-          return perform(act);
-        };
-        world.at(FAULT_MS, () => {
-          if (first.what === 'move') asks(world, store, 'move');
-          else {
-            const sick = world.staying('blue').slice(-(first.count + size - 3));
-            for (const member of sick) member.process = first.process;
-          }
-        });
-        for (const { afterMs, what } of others) {
-          world.at(FAULT_MS + afterMs, () => happen(world, store, what));
-        }
-      };
-      const vault = hasVault ? { everyMs: MINUTE_MS, maxAgeMs: 10 * MINUTE_MS } : null;
-      const script = { size, ...more, diesAt, happens, policy: { vault } };
-      const played = await drive({ ...script, untilMs: T0 + 40 * MINUTE_MS, isBrief: true });
-      expect(abandoned).toEqual([]);
-      const { serving, left } = ended(played);
-      expect({ serving, left }).toEqual({ serving: size, left: [] });
+    fc.asyncProperty(given, async ({ cause: first, later, crash, nodes, refusals, coldStartMs, vault }) => {
+      const troubles = [
+        ...(first === 'switchover'
+          ? [command('move')(0)]
+          : Array.from({ length: nodes - first.spared }, (_, n) => FAULTS[first.fault](nodes - n))),
+        ...Array.from({ length: refusals }, () => failingAction('carry', 'deferred', 1)),
+        ...later.map(({ name, atS }) => SECOND_FAULTS[name](atS)),
+      ];
+      const fleet = { nodes, bootMs: 15_000, replication: { coldStartMs }, policy: { vault }, adapt: crashAt(crash) };
+      // The users' judge is left out, because a crashed controller sends no message and updates no status.
+      const played = await drive(story('a random failover', 40, fleet, troubles).script);
+      expect([abandonedIn(played), played.wrongs]).toEqual([[], []]);
+      expect(endingOf(played)).toMatchObject({ serving: nodes, left: [] });
     }),
     { numRuns: 25 },
   );
