@@ -33,8 +33,12 @@ type Read = (fleet: string, columns: typeof COLUMNS & { readonly state: string }
 const reread = (read: Read, text: string): Row['state'] => read('api', { ...COLUMNS, state: text }).state;
 
 /** Wraps the store so that state passes between the two versions only in serialized form, as it does in production. */
-const asText = (store: StateStore, readFirst: Read, writeFirst: typeof textOfState): StateStore => ({
-  ...store,
+const asText = (
+  store: StateStore,
+  readFirst: Read,
+  writeFirst: typeof textOfState,
+): Pick<StateStore, 'register' | 'load' | 'save'> => ({
+  register: store.register.bind(store),
   load: async (fleet) => {
     const row = await store.load(fleet);
     return { ...row, state: row.state && reread(readFirst, textOfState(row.state)) };

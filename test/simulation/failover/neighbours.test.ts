@@ -4,52 +4,66 @@
  */
 import { beforeAll, describe, expect, inject, it } from 'vitest';
 import { runLoop } from '../../../src/controller/loop.ts';
-import type { State } from '../../../src/core/model/state.ts';
-import { T0 } from '../../support/core/observations.ts';
-import type { Script } from './drive.ts';
+import { activeGroupState, type State } from '../../../src/core/model/state.ts';
+import { afterAction, command, event, FAULTS, inPhase, once } from '../stories/faults.ts';
+import { endingOf } from '../stories/play.ts';
+import { story } from '../stories/story.ts';
+import { drive, type Script } from '../world/drive.ts';
+import { at, type Trouble } from '../world/faults.ts';
+import type { Stage } from '../world/stage.ts';
 import { hasFirstVersion, watchOfFirstVersion, watchOfPreviousVersion } from './first-version.ts';
-import { ended } from './messages.ts';
-import { asks, MINUTE_MS, onceIn, ordered, play, strike } from './play.ts';
 
-const STORIES: readonly (readonly [string, string, Partial<Script>])[] = [
-  ['a lost majority', 'launch form copy switch drain retire', { happens: strike(2, 'hung') }],
-  ['a planned move', 'launch form copy switch drain retire', { happens: ordered }],
-  [
-    'a total loss',
-    'restore switch',
-    {
-      happens: strike(3, 'dead'),
-      vault: 'whole',
-      policy: { vault: { everyMs: MINUTE_MS, maxAgeMs: 60 * MINUTE_MS } },
-    },
-  ],
-  ['a rebuilding', 'replace form settle', { happens: strike(3, 'dead'), policy: { standby: false } }],
-  ['a side that does not answer', 'verify undo', { isMute: true, happens: strike(2, 'hung') }],
-  [
-    'a way back',
-    'copy drain retire',
-    {
-      happens: (world, store) => {
-        ordered(world, store);
-        onceIn('drain', { world, store }, () => asks(world, store, 'abort'));
-      },
-    },
-  ],
-  [
-    'an abort',
-    'undo drain',
-    {
-      happens: (world, store) => {
-        ordered(world, store);
-        onceIn('switch', { world, store }, () => asks(world, store, 'abort'));
-      },
-    },
-  ],
+const { hang, crash } = FAULTS;
+const TWO_HANG = [hang(2), hang(3)];
+const ALL_CRASH = [crash(1), crash(2), crash(3)];
+const SWITCHOVER = command('move')(0);
+const ABORT = command('abort')(0);
+const SILENT_STANDBY: Trouble = { at: at(), what: 'application', seenBy: 'probers', side: 'green', lastsMs: Infinity };
+/**
+ * This version takes a member that the first version has killed in a failover for one that an operator has stopped, and
+ * waits for a command. A story that needs no command is over before it is due.
+ */
+const EVICTS_LATE = inPhase('undo', command('evict')(120, 3), command('evict')(240, 2));
+
+const STORIES: readonly (readonly [name: string, phases: string, Partial<Script>, readonly Trouble[]])[] = [
+  ['a failover', 'launch form copy switch drain retire', {}, TWO_HANG],
+  ['a switchover', 'launch form copy switch drain retire', {}, [SWITCHOVER]],
+  ['a restore', 'restore switch', { policy: { vault: { everyMs: 60_000, maxAgeMs: 3_600_000 } } }, ALL_CRASH],
+  ['a rebuild', 'replace form settle', { failover: 'rebuild' }, ALL_CRASH],
+  ['a rollback', 'verify undo', { policy: { verifyDeadlineMs: 20_000 } }, [SILENT_STANDBY, ...TWO_HANG, EVICTS_LATE]],
+  ['a failback', 'copy drain retire', {}, [SWITCHOVER, inPhase('drain', ABORT)]],
+  ['an abort', 'undo drain', {}, [SWITCHOVER, afterAction('switch', ABORT)]],
 ];
 
-const HANDOVERS = STORIES.flatMap(([name, phases, story]) =>
-  phases.split(' ').map((phase) => [name, phase, story] as const),
+const HANDOVERS = STORIES.flatMap(([name, phases, ...rest]) =>
+  phases.split(' ').map((phase) => [name, phase, ...rest] as const),
 );
+
+/** The world cannot read the reports of an earlier version, so these stories have no messages and no users' judge. */
+const adapt: Script['adapt'] = (deps) => ({ ...deps, reporter: { report: async () => await Promise.resolve() } });
+
+const isOver = ({ state }: Stage): boolean =>
+  state?.failover === null && state.evictions.length === 0 && activeGroupState(state).cluster === 'Quorate';
+
+/** Expects a story to end well with a change of version in each direction: once as a deploy and once as a rollback. */
+const expectHandover = async (
+  other: typeof runLoop,
+  isDue: (state: State) => boolean,
+  troubles: readonly Trouble[],
+  fleet: Partial<Script> = {},
+): Promise<void> => {
+  for (const [from, to] of [[other, runLoop] as const, [runLoop, other] as const]) {
+    const deploys = (loop: typeof runLoop, atS = 0): Trouble => event(atS, (stage) => stage.deploy(loop));
+    const ends = once(
+      isOver,
+      event(15, ({ over }) => over.abort()),
+    );
+    const handover = once(({ state }) => state !== null && isDue(state), deploys(to), ends);
+    const { script } = story('a handover', 25, { ...fleet, adapt }, [deploys(from, -31), handover, ...troubles]);
+    const played = await drive(script);
+    expect({ ...endingOf(played), wrongs: played.wrongs }).toMatchObject({ serving: 3, left: [], wrongs: [] });
+  }
+};
 
 describe.skipIf(!hasFirstVersion)('this version and earlier ones', () => {
   let first: typeof runLoop;
@@ -59,33 +73,16 @@ describe.skipIf(!hasFirstVersion)('this version and earlier ones', () => {
     previous = await watchOfPreviousVersion(inject('scratch'));
   });
 
-  /** Runs the story with a version change in each direction: once as a deploy and once as a rollback. */
-  const relayed = async (story: Partial<Script>, endsAt: (state: State) => boolean, other = first) => {
-    const ends: unknown[] = [];
-    for (const watchers of [[other, runLoop] as const, [runLoop, other] as const]) {
-      const relay = { watchers, endsAt };
-      const played = await play({ untilMs: T0 + 25 * MINUTE_MS, isBrief: true, ...story, relay });
-      const { left, serving } = ended(played);
-      ends.push({ left, serving, isHandedOver: played.isHandedOver });
-    }
-    return ends;
-  };
-  const well = { left: [], serving: 3, isHandedOver: true };
-
-  it.each(HANDOVERS)('complete %s that the other version left in %s', async (_, phase, story) => {
-    const ends = await relayed(story, ({ failover }) => failover?.phase === phase);
-    expect(ends).toEqual([well, well]);
+  it.each(HANDOVERS)('complete %s that the other version left in %s', async (_, phase, fleet, troubles) => {
+    await expectHandover(first, ({ failover }) => failover?.phase === phase, troubles, fleet);
   });
 
   it.each([0, 1, 2, 3])('complete an eviction that the other version left after %i steps', async (count) => {
-    const isThere = ({ evictions }: State): boolean => (evictions[0]?.rungs.length ?? -1) >= count;
-    const story = { happens: strike(1, 'hung') };
-    expect(await relayed(story, isThere)).toEqual([well, well]);
-    expect(await relayed(story, isThere, previous)).toEqual([well, well]);
+    for (const other of [first, previous])
+      await expectHandover(other, ({ evictions }) => (evictions[0]?.rungs.length ?? -1) >= count, [hang(3)]);
   });
 
   it('complete an eviction that the other version left while it was finishing', async () => {
-    const isThere = ({ evictions }: State): boolean => evictions[0]?.isFinishing === true;
-    expect(await relayed({ happens: strike(1, 'hung') }, isThere, previous)).toEqual([well, well]);
+    await expectHandover(previous, ({ evictions }) => evictions[0]?.isFinishing === true, [hang(3)]);
   });
 });
