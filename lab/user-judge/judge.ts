@@ -3,6 +3,7 @@
  * stories. Deadlines start when requests fail, whether or not the controller has noticed. Never loosen a rule to pass a
  * story: list the story in known-failures.ts, with its cause.
  */
+import { FALSE_ALARM_CHECKS } from './false-alarm.ts';
 import {
   ANNOUNCES_LOSS,
   DENIES_LOSS,
@@ -12,7 +13,8 @@ import {
   SAYS_REQUESTS_FAIL,
   WORSE_NEWS,
 } from './phrases.ts';
-import { SECOND_MS, Traffic } from './traffic.ts';
+import { type Finding, flat, type Run, runOf } from './run.ts';
+import { SECOND_MS } from './traffic.ts';
 import type { Breach, Rule, SeenMessage, UserView } from './view.ts';
 
 const NOTIFY = { share: 0.05, ofMs: 180_000 };
@@ -26,18 +28,6 @@ const NOW_MS = 2_000;
 /** Failures after this long without any are a new outage. */
 const OUTAGE_GAP_MS = 60_000;
 
-interface Run extends UserView {
-  readonly traffic: Traffic;
-  /** Added to each deadline. */
-  readonly slackMs: number;
-}
-
-interface Finding {
-  readonly atMs: number;
-  readonly detail: string;
-}
-
-const flat = (text: string): string => text.replaceAll(/\s+/g, ' ');
 const wordsOf = ({ subject, text }: SeenMessage): string => flat(`${subject}. ${text}`);
 
 const lastClosingMs = ({ messages }: Run, atMs: number): number =>
@@ -192,11 +182,12 @@ const RULES: readonly (readonly [Rule, (run: Run) => readonly Finding[]])[] = [
   ['loss-denied', lossDenied],
   ['outage-not-stated', outageNotStated],
   ['repeated-page', repeatedPage],
+  ...FALSE_ALARM_CHECKS.map((check) => ['false-alarm', check] as const),
 ];
 
-/** @returns the first breach of each rule in each incident; a closing message ends an incident */
+/** @returns the first breach that each check finds in each incident; a closing message ends an incident */
 export const judgeUserView = (view: UserView): readonly Breach[] => {
-  const run = { ...view, traffic: new Traffic(view.requests), slackMs: 2 * (view.rareTickMs ?? 0) };
+  const run = runOf(view);
   return RULES.flatMap(([rule, check]) => {
     const byIncident = Map.groupBy(check(run), ({ atMs }) => lastClosingMs(run, atMs));
     return [...byIncident.values()]

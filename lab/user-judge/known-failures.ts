@@ -17,6 +17,9 @@ export interface KnownFailure {
   readonly isOnlyInLab?: true;
 }
 
+/** For a cause that any story can meet. The entry's `detail` then tells it from other causes. */
+const EVERY_STORY = /^/;
+
 export const KNOWN_FAILURES: readonly KnownFailure[] = [
   {
     id: 'rare-ticks',
@@ -150,6 +153,120 @@ export const KNOWN_FAILURES: readonly KnownFailure[] = [
     cause: "Errors behind a green health page show only in the load balancer's metrics, minutes late, and never page.",
     rules: ['no-message', 'no-page', 'outage-not-stated'],
     stories: /^errors-everywhere$/,
+  },
+  {
+    id: 'second-backup',
+    cause: 'Quorate assumes one backup, so it reports a loss that a second backup has prevented.',
+    rules: ['false-alarm'],
+    stories: /\btwo backups\b/,
+    detail: /probably lost.*, but no session is lost$/,
+  },
+  {
+    id: 'own-stop',
+    cause: 'The removal of a member that Quorate has stopped gracefully is announced as an eviction for a fault.',
+    rules: ['false-alarm'],
+    stories: EVERY_STORY,
+    detail: /evicting unhealthy member .*, but Quorate has stopped \S+ itself$/,
+  },
+  {
+    id: 'unplanned-failover',
+    cause: 'The notice of every failover that is not planned says that requests fail, whatever the probes show.',
+    rules: ['false-alarm'],
+    stories: EVERY_STORY,
+    detail: /says "Users: requests fail until it is done"/,
+  },
+  {
+    id: 'empty-slots',
+    cause: "A failover's forecast counts the empty member slots, and ignores the data that was handed over or is lost.",
+    rules: ['false-alarm'],
+    stories: EVERY_STORY,
+    detail: /expected (session )?loss: .*, but (every session is served and kept|also that \d+ % were lost)$/i,
+  },
+  {
+    id: 'complete-copy',
+    cause: 'A failover for a lost quorum reports lost sessions even if it has copied them all.',
+    rules: ['false-alarm'],
+    stories: EVERY_STORY,
+    detail: /probably lost.*, but the switch has lost no session$/,
+  },
+  {
+    id: 'empty-holder',
+    cause: 'A new member counts as a holder of data as soon as it is listed, so the reported loss is too small.',
+    rules: ['false-alarm'],
+    stories: EVERY_STORY,
+    detail: /with one backup.*, but as many as \d+ % are lost$/,
+  },
+  {
+    id: 'omitted-member',
+    cause: 'A member that AWS omits from the inventory counts as gone, although it serves and holds its data.',
+    rules: ['false-alarm'],
+    stories: /AWS omits a member|^a member that is seen for the first time/,
+    detail: /all (sessions were lost|requests fail)/,
+  },
+  {
+    id: 'merged-member',
+    cause: 'A member that rejoins the cluster with a new UUID can count as a new process, although it has its data.',
+    rules: ['false-alarm'],
+    stories: /has a new uuid and its old data|^a member that served alone during a cut/,
+    detail: /all sessions were lost/,
+  },
+  {
+    id: 'restart-countdown',
+    cause: "The countdown to an eviction is the tolerance for refused connections, and ignores a restart's grace.",
+    rules: ['false-alarm'],
+    stories: EVERY_STORY,
+    detail: /evicts \S+ in [1-5] s .* neither recovers nor is evicted by then$/,
+  },
+  {
+    id: 'drained-member',
+    cause: 'The estimate of failing requests counts a member that has left after it was drained.',
+    rules: ['false-alarm'],
+    stories: EVERY_STORY,
+    detail: /says "users:? (about|up to) \d+ % of requests .*, but the other members serve every request$/i,
+  },
+  {
+    id: 'slow-requests',
+    cause: "A reply that misses the probe's deadline counts as a failed request, although users wait longer.",
+    rules: ['false-alarm'],
+    stories: EVERY_STORY,
+    detail: /, but requests are only slow$/,
+  },
+  {
+    id: 'stale-ghost',
+    cause: 'With rare ticks, a killed member counts as a cluster member for minutes after its peers have dropped it.',
+    rules: ['false-alarm'],
+    stories: /, rare ticks$/,
+    detail: /an unhealthy member is affecting requests/,
+  },
+  {
+    id: 'routed-around',
+    cause: 'A failing application or an island is said to affect requests even if the load balancer sends it none.',
+    rules: ['false-alarm'],
+    stories: EVERY_STORY,
+    detail: /(requests are failing, but all members are healthy|still affects requests)", but (every|the other)/,
+  },
+  {
+    id: 'unreached-member',
+    cause: 'A healthy member that no working prober can reach is shown as a zombie.',
+    rules: ['false-alarm'],
+    stories: EVERY_STORY,
+    detail: /^status says "\S+ \S+ Zombie .* has no fault$/,
+  },
+  {
+    id: 'lost-probes',
+    cause: "Probes that the probers' own network loses count as failing requests.",
+    rules: ['false-alarm'],
+    stories: /\beach prober loses\b/,
+    detail: /^status .*, but every request is served$/,
+  },
+  {
+    id: 'second-departure',
+    cause:
+      'Two departures within a minute count as a loss, even if the second member had no data, or all had a backup again.',
+    rules: ['false-alarm'],
+    stories:
+      /stop that follows the host's refusal$|is restarted, and then stopped$|hangs just after another one has stopped/,
+    detail: /probably lost.*, but no session is lost$/,
   },
 ];
 

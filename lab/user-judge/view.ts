@@ -1,4 +1,7 @@
-/** A run as users and on-call people see it. The judge gets nothing else: no state, no diagnosis, no ground truth. */
+/**
+ * A run as users and on-call people see it, and the ground truth against which Quorate's statements are checked. The
+ * judge gets nothing of Quorate's state or diagnosis.
+ */
 
 /** The requests that began at one moment or in one short interval. In a simulation, the counts can be fractions. */
 export interface Requests {
@@ -21,6 +24,26 @@ export interface SeenStatus {
   readonly text: string;
 }
 
+export interface Period {
+  readonly fromMs: number;
+  /** `Infinity`: the period lasted until the end of the run. */
+  readonly toMs: number;
+}
+
+/** What really happened. A run supplies what it can see, and a check whose truth is absent is skipped. */
+export interface GroundTruth {
+  /** When each member did not serve. A member that Quorate has stopped gracefully is not unhealthy. */
+  readonly unhealthy?: readonly (Period & { readonly instanceId: string })[];
+  /** The share of the sessions that the serving cluster no longer has, at each change. */
+  readonly lostShares?: readonly { readonly atMs: number; readonly share: number }[];
+  /** When members served apart from each other, so that an unknown share of the sessions diverged. */
+  readonly splits?: readonly Period[];
+  /** When some member answered slowly, whatever the cause. */
+  readonly slowdowns?: readonly Period[];
+  /** Quorate's actions. An action on a whole group has no instance. */
+  readonly actions?: readonly { readonly atMs: number; readonly kind: string; readonly instanceId: string | null }[];
+}
+
 /** Everything that the judge sees of a run. Every list is sorted by time. */
 export interface UserView {
   /** The time from which a breach's `atS` is counted. */
@@ -32,6 +55,7 @@ export interface UserView {
   readonly statuses: readonly SeenStatus[];
   /** The tick interval, set only for a fleet that ticks rarely. Each deadline is extended by two such intervals. */
   readonly rareTickMs?: number;
+  readonly truth?: GroundTruth;
 }
 
 export type Rule =
@@ -41,6 +65,7 @@ export type Rule =
   | 'loss-denied'
   | 'outage-not-stated'
   | 'repeated-page'
+  | 'false-alarm'
   /** An action that the simulator's ground truth forbids. The users' judge never reports it. */
   | 'harm';
 

@@ -14,7 +14,7 @@ import { fleetsFileOf, PATHS } from '../setup/paths.ts';
 import type { Census } from '../traffic/clients/call.ts';
 import { judgeUserView } from '../user-judge/judge.ts';
 import { knownFailureOf } from '../user-judge/known-failures.ts';
-import { kindOfMoment, type SeenMessage, type UserView } from '../user-judge/view.ts';
+import { type GroundTruth, kindOfMoment, type SeenMessage, type UserView } from '../user-judge/view.ts';
 import { lossMoments } from './losses.ts';
 import { sampleStatuses } from './statuses.ts';
 
@@ -55,6 +55,7 @@ export const watchUserView = (
       lossesAtMs,
       messages: messagesOf(stage),
       statuses,
+      truth: truthOf(stage),
     };
     await writeFile(join(run.options.logs, 'user-view.json'), JSON.stringify(view, null, 2));
     return judgeUserView(view).map((breach) => {
@@ -63,6 +64,18 @@ export const watchUserView = (
     });
   };
 };
+
+/**
+ * The ground truth that the lab has besides its users' requests and logouts. It cannot tell when a member was unhealthy
+ * or what share of the data is lost, so the judge skips those checks.
+ */
+const truthOf = ({ region }: Stage): GroundTruth => ({
+  actions: actionsOf(region.journal.find()).map(({ atMs, kind, target }) => ({
+    atMs,
+    kind,
+    instanceId: target.startsWith('i-') ? target : null,
+  })),
+});
 
 /** Runs `quorate status` and returns its output. An error is returned as text, because an operator would see it too. */
 const readStatus = async (build: string): Promise<string> => {

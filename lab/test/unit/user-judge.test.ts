@@ -19,6 +19,7 @@ const status = (atS: number, now: string, you = 'npx --no-install quorate explai
   atMs: atS * 1_000,
   text: `api  Degraded\nnow        ${now}\nyou        ${you}`,
 });
+/** The breaches of every rule but `false-alarm`, which has its own tests. */
 const judged = (view: Partial<UserView>) =>
   judgeUserView({
     originMs: 0,
@@ -27,7 +28,9 @@ const judged = (view: Partial<UserView>) =>
     messages: [],
     statuses: [],
     ...view,
-  }).map(({ rule, atS }) => `${rule} ${atS}`);
+  })
+    .filter(({ rule }) => rule !== 'false-alarm')
+    .map(({ rule, atS }) => `${rule} ${atS}`);
 
 describe('a message', () => {
   const requests = failing(30, 200, 300);

@@ -166,6 +166,42 @@ const ORDINARY: readonly Story[] = [
   story('a security group blocks the load balancer', 4, AS_INIT, [
     { at: at(), what: 'targetsBlocked', lastsMs: Infinity },
   ]),
+  story('spot-two without capacity, standby', 15, { ...AS_INIT, failover: 'standby' }, [
+    { ...ALWAYS, what: 'noCapacity', side: 'blue' },
+    { at: at(), what: 'spot', nodes: [1, 2] },
+  ]),
+  story('all restart at once, and one is back first', 2, AS_INIT, [
+    serviceFault('restart', 0)(1),
+    ...[2, 3].map((member) => serviceFault('restart', 0, 30_000)(member)),
+  ]),
+  story('a rolling restart after a long pause', 3, AS_INIT, [
+    FAULTS.gc(1),
+    ...[1, 2, 3].map((member) => serviceFault('restart', 0)(member, 30 * member - 18)),
+  ]),
+  story('the application fails on two members', 2, { ...AS_INIT, healthCheck: FASTEST_CHECK }, [
+    { at: at(), what: 'application', seenBy: 'everyone', nodes: [1, 2], lastsMs: 60_000 },
+  ]),
+  story('a zone is cut off, and the other prober times out', 1, {}, [
+    { at: at(), what: 'cut', zone: 'b', lastsMs: Infinity },
+    { at: at(), what: 'blind', observer: 'probe-a', lastsMs: Infinity },
+  ]),
+  story('a stalled member is restarted, and then stopped', 1, {}, [
+    stall(3),
+    afterAction('kill', serviceFault('restart', 0, 2_000)(3), serviceFault('stop', 600_000)(3, 9)),
+  ]),
+  story(
+    'each prober loses its probes of a member for 3 s',
+    1,
+    { calmMs: 40_000 },
+    ['probe-a', 'probe-b'].map((observer) => ({
+      at: at(10),
+      what: 'lossy',
+      observer,
+      node: 2,
+      as: 'hung',
+      lastsMs: 3_000,
+    })),
+  ),
   story('an overload spreads, ELB checks', 5, { ...ELB, healthCheck: FASTEST_CHECK }, [
     threadFault({ on: 'all', delayMs: 3_000, staggerMs: 40_000, lastsMs: 200_000 })(1),
   ]),

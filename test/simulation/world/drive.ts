@@ -7,12 +7,12 @@ import { judgeUserView } from '../../../lab/user-judge/judge.ts';
 import type { Breach, SeenMessage, SeenStatus } from '../../../lab/user-judge/view.ts';
 import type { Deps, TickReport } from '../../../src/controller/ports.ts';
 import type { State } from '../../../src/core/model/state.ts';
-import { T0 } from '../../support/core/observations.ts';
 import type { MemoryStore } from '../../support/fakes/memory-store.ts';
 import { inSimulatedTime } from '../../support/fakes/simulated-time.ts';
 import { abandonedStarts } from './harmful-actions.ts';
 import { endlessIn } from './repeats.ts';
 import { Died, type Done, Stage } from './stage.ts';
+import { userViewOf } from './user-view.ts';
 import type { Users } from './users.ts';
 import type { Story, Truth } from './world.ts';
 
@@ -86,13 +86,6 @@ const play = async (script: Script): Promise<Played> => {
   const { acts, reports, users, onCall, store } = stage;
   const wrongs = [...stage.wrongs, ...endlessIn(acts), ...abandonedStarts(truth, acts)];
   const { messages, statuses } = onCall;
-  const breaches = judgeUserView({
-    originMs: T0,
-    requests: users.requests,
-    lossesAtMs: users.lossesAtMs.filter((atMs) => atMs >= script.startAtMs),
-    messages,
-    statuses,
-    ...(script.ticksRarely && { rareTickMs: policy.tickEveryMs }),
-  });
+  const breaches = judgeUserView(userViewOf(stage, script));
   return { truth, acts, reports, wrongs, users, messages, statuses, store, breaches, state: store.row('api').state };
 };

@@ -8,7 +8,9 @@ import { statusOf } from '../../../src/views/status.ts';
 
 const FLAGS = '--fleet api';
 const TERMINAL = { ...processTerminal, colours: false };
-const STATUS_EVERY_MS = 2_000;
+/** How often `status` is read while requests fail, and otherwise. Each reading costs about as much CPU as a tick. */
+const IN_OUTAGE_EVERY_MS = 2_000;
+const OTHERWISE_EVERY_MS = 15_000;
 
 export class OnCall {
   readonly messages: SeenMessage[] = [];
@@ -33,10 +35,10 @@ export class OnCall {
     this.#readStatus(atMs);
   }
 
-  /** Call this while requests fail. */
-  watch(atMs: number): void {
+  /** Call this whenever time has passed. */
+  watch(atMs: number, areRequestsFailing: boolean): void {
     const lastMs = this.statuses.at(-1)?.atMs ?? -Infinity;
-    if (atMs - lastMs >= STATUS_EVERY_MS) this.#readStatus(atMs);
+    if (atMs - lastMs >= (areRequestsFailing ? IN_OUTAGE_EVERY_MS : OTHERWISE_EVERY_MS)) this.#readStatus(atMs);
   }
 
   #readStatus(atMs: number): void {

@@ -74,9 +74,9 @@ export class Stage {
       // Request failures before Quorate is deployed are not counted.
       if (nowMs < script.startAtMs) return;
       this.users.look();
-      if ((this.users.requests.at(-1)?.failed ?? 0) === 0) return;
-      this.onCall.watch(nowMs);
-      this.#calmSinceMs = Math.max(this.#calmSinceMs, nowMs);
+      const areRequestsFailing = (this.users.requests.at(-1)?.failed ?? 0) > 0;
+      this.onCall.watch(nowMs, areRequestsFailing);
+      if (areRequestsFailing) this.#calmSinceMs = Math.max(this.#calmSinceMs, nowMs);
     };
     this.truth.onCommand = (command, node) => this.#command(command, node);
     this.#calmMs = script.calmMs ?? CALM_MS;

@@ -2,10 +2,10 @@
  * Simulates the users in a story: the share of their requests that fails at each moment, and the sessions that they
  * lose.
  */
-import type { Requests } from '../../../lab/user-judge/view.ts';
+import type { Period, Requests } from '../../../lab/user-judge/view.ts';
 import type { BalancerCounts } from '../../../src/core/model/stored/history.ts';
 import { PARTITIONS, type Partition } from './data.ts';
-import { hasAddress, type Node } from './node.ts';
+import { hasAddress, isAnswering, NEVER, type Node } from './node.ts';
 import type { Truth } from './world.ts';
 
 /** The request timeout, which is the same as for the lab's simulated users. */
@@ -19,6 +19,10 @@ const REQUESTS_PER_MINUTE = 3_600;
 export class Users {
   /** Requests are counted at one per millisecond, so that a partial time step is weighted correctly. */
   readonly requests: Requests[] = [];
+  /** When members served apart from each other. */
+  readonly splits: Period[] = [];
+  /** When some member answered slowly, or paused again and again. */
+  readonly slowdowns: Period[] = [];
   readonly #truth: Truth;
   readonly #losses: { readonly atMs: number; readonly id: number }[] = [];
   /**
@@ -26,6 +30,8 @@ export class Users {
    * later.
    */
   readonly #behind: { readonly atMs: number; left: readonly Partition[] }[] = [];
+  /** When the cluster first continued without each partition, because it had dropped all the partition's holders. */
+  readonly #stranded = new Map<number, number>();
   #side: Truth['active'];
   /** The time of the last traffic switch, as long as no request has succeeded since. */
   #unservedSinceMs: number | null = null;
@@ -52,6 +58,9 @@ export class Users {
       this.#unservedSinceMs = nowMs;
     }
     for (const each of this.#behind) each.left = each.left.filter(({ isCopied }) => !isCopied);
+    this.#lookBeyondCluster();
+    const isSlow = groups[active].data.members.some(({ strains, waves }) => strains.length > 0 || waves !== null);
+    track(this.slowdowns, isSlow, nowMs);
     if (this.#last !== null && nowMs > this.#last.atMs) {
       const total = nowMs - this.#last.atMs;
       this.requests.push({ atMs: this.#last.atMs, total, failed: total * this.#last.share });
@@ -66,6 +75,18 @@ export class Users {
     const members = this.#truth.staying();
     if (sinceMs === null || members.length === 0) return false;
     return members.every((node) => this.#truth.isGood(node) && node.goodSinceMs < sinceMs);
+  }
+
+  /** Notes what the members that still run outside the serving cluster keep from it. */
+  #lookBeyondCluster(): void {
+    const { nowMs, active, groups } = this.#truth;
+    const { all, data } = groups[active];
+    const outside = all.filter((node) => node.hasJoined && !node.isLite && !data.members.includes(node));
+    track(this.splits, outside.some(isAnswering), nowMs);
+    if (outside.length === 0 || data.members.length === 0) return;
+    for (const partition of data.partitions) {
+      if (!this.#stranded.has(partition.id) && data.isStranded(partition)) this.#stranded.set(partition.id, nowMs);
+    }
   }
 
   /** CloudWatch's counts, as Quorate's reader gets them: the three minutes that ended at least two minutes ago. */
@@ -92,6 +113,16 @@ export class Users {
   /** The share of the sessions from the start of the story that are lost. */
   get lostShare(): number {
     return new Set(this.#lost.map(({ id }) => id)).size / PARTITIONS;
+  }
+
+  /** The share of the sessions that are lost or stranded, at each change. */
+  get lostShares(): readonly { readonly atMs: number; readonly share: number }[] {
+    const missing = [...this.#lost, ...[...this.#stranded].map(([id, atMs]) => ({ atMs, id }))];
+    const ids = new Set<number>();
+    const shares = new Map<number, number>();
+    for (const { atMs, id } of missing.toSorted((a, b) => a.atMs - b.atMs))
+      shares.set(atMs, ids.add(id).size / PARTITIONS);
+    return [...shares].map(([atMs, share]) => ({ atMs, share }));
   }
 
   #failingShare(): number {
@@ -134,6 +165,13 @@ export class Users {
     return node.process === 'hung' && node.pauseUntilMs > nowMs + TIMEOUT_MS ? 1 : 0;
   }
 }
+
+/** Begins a period when a condition starts to hold, and ends the period when it no longer does. */
+const track = (periods: Period[], holds: boolean, nowMs: number): void => {
+  const isOpen = periods.at(-1)?.toMs === NEVER;
+  if (holds && !isOpen) periods.push({ fromMs: nowMs, toMs: NEVER });
+  if (!holds && isOpen) periods.push({ ...periods.pop()!, toMs: nowMs });
+};
 
 const stalledShare = ({ strains }: Node): number =>
   Math.max(

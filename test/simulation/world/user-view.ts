@@ -1,0 +1,40 @@
+/** Builds what the users' judge gets of a story: what users and the on-call engineer saw, and what really happened. */
+import type { Period, UserView } from '../../../lab/user-judge/view.ts';
+import { instanceOf, T0 } from '../../support/core/observations.ts';
+import type { Fleet } from './fleet.ts';
+import { NEVER, type Node } from './node.ts';
+import type { Done, Stage } from './stage.ts';
+
+export const userViewOf = ({ truth, acts, users, onCall }: Stage, { startAtMs, ticksRarely }: Fleet): UserView => ({
+  originMs: T0,
+  requests: users.requests,
+  lossesAtMs: users.lossesAtMs.filter((atMs) => atMs >= startAtMs),
+  messages: onCall.messages,
+  statuses: onCall.statuses,
+  ...(ticksRarely && { rareTickMs: truth.policy.tickEveryMs }),
+  truth: {
+    unhealthy: truth.nodes.flatMap((node) =>
+      unhealthyPeriodsOf(node, acts).map((period) => ({ ...period, instanceId: node.instanceId })),
+    ),
+    lostShares: users.lostShares,
+    splits: users.splits,
+    slowdowns: users.slowdowns,
+    actions: acts.map(({ atMs, act }) => ({ atMs, kind: act.kind, instanceId: instanceOf(act) })),
+  },
+});
+
+/**
+ * The periods in which a member was faulty or its instance was gone. A member that Quorate has stopped is down on
+ * purpose, so it counts only from when Quorate starts it again.
+ */
+const unhealthyPeriodsOf = (node: Node, acts: readonly Done[]): readonly Period[] => {
+  const own = acts.filter(({ act }) => instanceOf(act) === node.instanceId);
+  const periods = [...node.spells, [node.badSinceMs ?? node.terminatedAtMs, NEVER] as const];
+  return periods
+    .map(([fromMs, toMs]) => {
+      const last = own.findLast(({ atMs, act }) => atMs <= fromMs && ['stop', 'start'].includes(act.kind));
+      if (last?.act.kind !== 'stop') return { fromMs, toMs };
+      return { fromMs: own.find(({ atMs, act }) => atMs > fromMs && act.kind === 'start')?.atMs ?? NEVER, toMs };
+    })
+    .filter(({ fromMs, toMs }) => fromMs < toMs);
+};
