@@ -140,13 +140,16 @@ export const KNOWN_FAILURES: readonly KnownFailure[] = [
     cause:
       'With a snapshot, the page announces only the loss of recent writes. No page says that sessions are lost, even if the restore fails or is aborted.',
     rules: ['loss-not-paged'],
-    stories: /^all crash, the snapshot is|^a total loss of a fleet with snapshots|after an abort in restore$/,
+    stories:
+      /^all crash, (the snapshot is|snapshots\b)|^a total loss of a fleet with snapshots|after an abort in restore$/,
   },
   {
     id: 'failback-loss',
-    cause: 'A failback from a group that cannot be read copies no session, and only the closing message says so.',
-    rules: ['loss-not-paged'],
-    stories: /^move, the new group hangs, abort$|^a new group that loses quorum\b.*fails back/,
+    cause: 'The sessions that a return to the old group loses are stated late, or with the wrong extent.',
+    rules: ['loss-not-paged', 'false-alarm'],
+    stories:
+      /^move, the new group hangs, abort$|^switchover, in (drain|retire): |^a new group that loses quorum\b.*fails back/,
+    detail: /^sessions were lost|all sessions were lost.*, but only/,
   },
   {
     id: 'application-errors',
@@ -183,6 +186,12 @@ export const KNOWN_FAILURES: readonly KnownFailure[] = [
     detail: /expected (session )?loss: .*, but (every session is served and kept|also that \d+ % were lost)$/i,
   },
   {
+    id: 'denying-forecast',
+    cause: 'A failover can forecast "no sessions" after sessions were lost, because it ignores restarted members.',
+    rules: ['loss-denied'],
+    stories: /^(stop|ec2-ends) 1, reboot 2$|^all restart at once, and one|^switchover, in \w+: all \w+ members crash$/,
+  },
+  {
     id: 'complete-copy',
     cause: 'A failover for a lost quorum reports lost sessions even if it has copied them all.',
     rules: ['false-alarm'],
@@ -212,10 +221,10 @@ export const KNOWN_FAILURES: readonly KnownFailure[] = [
   },
   {
     id: 'restart-countdown',
-    cause: "The countdown to an eviction is the tolerance for refused connections, and ignores a restart's grace.",
+    cause: "The countdown to an eviction is the current tolerance, and ignores a restart's grace or a second symptom.",
     rules: ['false-alarm'],
     stories: EVERY_STORY,
-    detail: /evicts \S+ in [1-5] s .* neither recovers nor is evicted by then$/,
+    detail: /evicts \S+ in [1-9] s .* neither recovers nor is evicted by then$/,
   },
   {
     id: 'drained-member',
@@ -256,16 +265,15 @@ export const KNOWN_FAILURES: readonly KnownFailure[] = [
     id: 'lost-probes',
     cause: "Probes that the probers' own network loses count as failing requests.",
     rules: ['false-alarm'],
-    stories: /\beach prober loses\b/,
+    stories: /\beach prober loses\b|^lossy-probe 1, blind-prober 1$/,
     detail: /^status .*, but every request is served$/,
   },
   {
     id: 'second-departure',
-    cause:
-      'Two departures within a minute count as a loss, even if the second member had no data, or all had a backup again.',
+    cause: 'Two departures within a minute count as a loss, even if one of the members kept its data or had none.',
     rules: ['false-alarm'],
     stories:
-      /stop that follows the host's refusal$|is restarted, and then stopped$|hangs just after another one has stopped/,
+      /stop that follows the host's refusal$|is restarted, and then stopped$|hangs just after another one has stopped|^reboot 1, zone-cut 2$/,
     detail: /probably lost.*, but no session is lost$/,
   },
 ];

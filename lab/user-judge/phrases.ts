@@ -19,7 +19,7 @@ export const SAYS_LOSS =
  * possible loss does not count.
  */
 export const ANNOUNCES_LOSS = /\bexpected loss: (about|up to|every|the sessions)\b/i;
-export const DENIES_LOSS = /\bno session loss\b|\bexpected (session )?loss: (none|no session)\b/i;
+export const DENIES_LOSS = /\bno session loss\b|\bexpected (session )?loss: (none|no sessions?)\b/i;
 
 /** Subjects that justify another page during the same outage. Each justifies at most one. */
 export const WORSE_NEWS: readonly RegExp[] = [

@@ -55,7 +55,7 @@ const TEST: readonly Job[] = [
     title: 'one pinned story for each outcome',
     tier: 'test',
     project: 'decisions',
-    paths: ['test/simulation/stories/{singles,named,untidy,found,pairs-*,known-failures}.test.ts'],
+    paths: ['test/simulation/stories/{singles,named,untidy,found,pairs,failovers,known-failures}.test.ts'],
     environment: { STORIES: 'sample' },
   },
   {

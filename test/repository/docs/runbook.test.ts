@@ -21,7 +21,7 @@ describe('the manual', () => {
 
   it("states each of the judge's known failures as a limit, and no other", () => {
     const stated = [...read('docs/notifications.md').matchAll(/<!--limit:([\w-]+)-->/g)];
-    expect(stated.map(([, id]) => id)).toEqual(KNOWN_FAILURES.map(({ id }) => id));
+    expect(stated.map(([, id]) => id).toSorted()).toEqual(KNOWN_FAILURES.map(({ id }) => id).toSorted());
   });
 
   it('has a row for every audit finding', () => {

@@ -1,10 +1,10 @@
 /** Failovers behind a load balancer that refuses Quorate's verification request or its routing changes. */
 import { describe, expect, it } from 'vitest';
 import { blocksOf } from '../../../src/core/model/actions.ts';
-import type { VerificationObstacle } from '../../../src/core/model/observed/failover.ts';
 import { afterAction, command, event, FAULTS, inPhase, processFault } from '../stories/faults.ts';
 import { actionsOf, endingOf, phasesOf, play, rollbackReasonsOf, secondOf } from '../stories/play.ts';
-import type { Played, Script } from '../world/drive.ts';
+import { behind, type Listener } from '../stories/reporting.ts';
+import type { Played } from '../world/drive.ts';
 import { at, type Trouble } from '../world/faults.ts';
 
 const TWO_HANG = [FAULTS.hang(2), FAULTS.hang(3)];
@@ -12,24 +12,12 @@ const SWITCHOVER = [command('move')(0)];
 const MOVED = { active: 'green', serving: 3, left: [] };
 const STAYED = { active: 'blue', serving: 3, left: [] };
 
-interface Listener {
-  readonly obstacle?: VerificationObstacle;
-  /** The status that every verification request gets. By default, the group responds. */
-  readonly status?: number;
-}
-
 const NO_RULE = { obstacle: { cause: 'rule', reason: 'it authenticates' } } as const;
 const INTERCEPTED = { obstacle: { cause: 'request', reason: 'a rule matches first' } } as const;
 const OTHER_PORT = { obstacle: { cause: 'path', reason: 'it is another port' } } as const;
 
-const behind = async ({ obstacle, status }: Listener, troubles: readonly Trouble[], minutes = 20): Promise<Played> => {
-  const adapt: Script['adapt'] = (deps, { truth }) => {
-    if (obstacle) truth.balancer.route({ obstacle });
-    if (status) truth.probes.preview = (observer) => ({ observer, answer: 'wrong', detail: `HTTP ${status}`, status });
-    return deps;
-  };
-  return await play(minutes, { adapt }, troubles);
-};
+const playBehind = async (listener: Listener, troubles: readonly Trouble[], minutes = 20): Promise<Played> =>
+  await play(minutes, behind(listener), troubles);
 
 const standbyBlocked = (lastsMs = Infinity): Trouble => ({ at: at(), what: 'targetsBlocked', side: 'green', lastsMs });
 
@@ -44,7 +32,7 @@ describe('direct verification', () => {
     ['a management path gets 302', { ...OTHER_PORT, status: 302 }, 'it is another port', 1],
   ])('lets a failover and a switchover succeed if %s', async (_, listener, reason, rules) => {
     for (const troubles of [TWO_HANG, SWITCHOVER]) {
-      const played = await behind(listener, troubles);
+      const played = await playBehind(listener, troubles);
       expect(endingOf(played)).toEqual(MOVED);
       expect(becauseOf(played)).toContain(`; nodes verified directly, because ${reason}`);
       expect(actionsOf(played, 'preview')).toHaveLength(rules);
@@ -52,15 +40,15 @@ describe('direct verification', () => {
   });
 
   it('lets a failover succeed if an earlier rule sends the request to the failed group', async () => {
-    expect(endingOf(await behind({ ...INTERCEPTED, status: 504 }, TWO_HANG))).toEqual(MOVED);
+    expect(endingOf(await playBehind({ ...INTERCEPTED, status: 504 }, TWO_HANG))).toEqual(MOVED);
   });
 
   it('pages nobody', async () => {
-    expect((await behind(NO_RULE, SWITCHOVER)).messages.map(({ kind }) => kind)).toEqual(['notice', 'closing']);
+    expect((await playBehind(NO_RULE, SWITCHOVER)).messages.map(({ kind }) => kind)).toEqual(['notice', 'closing']);
   });
 
   it('is not used if the request passes', async () => {
-    const played = await behind(OTHER_PORT, SWITCHOVER);
+    const played = await playBehind(OTHER_PORT, SWITCHOVER);
     expect(endingOf(played)).toEqual(MOVED);
     expect(becauseOf(played)).not.toContain('directly');
   });
@@ -83,7 +71,7 @@ describe('direct verification', () => {
       /only 0 of 3 nodes .* pass the application/,
     ],
   ])('does not excuse %s, and the rollback names it', async (_, listener, troubles, reason) => {
-    const played = await behind(listener, [...troubles, ...SWITCHOVER]);
+    const played = await playBehind(listener, [...troubles, ...SWITCHOVER]);
     expect(rollbackReasonsOf(played)).toEqual([expect.stringMatching(reason)]);
     expect(actionsOf(played, 'switch')).toEqual([]);
     expect(endingOf(played)).toEqual(STAYED);
@@ -94,11 +82,11 @@ describe('new targets that are unhealthy after the switch', () => {
   it.each([15_000, 60_000])('keep the old group when the new one pauses for %i ms', async (lastsMs) => {
     const pause = processFault({ kind: 'pause', lastsMs });
     const troubles = [standbyBlocked(), ...TWO_HANG, afterAction('switch', pause(5, 90), pause(6, 90))];
-    expect(actionsOf(await behind(NO_RULE, troubles, 4), 'scale')).toEqual(['scale green to 3']);
+    expect(actionsOf(await playBehind(NO_RULE, troubles, 4), 'scale')).toEqual(['scale green to 3']);
   });
 
   it('keep the old group running and page, until they are healthy', async () => {
-    const played = await behind(NO_RULE, [standbyBlocked(180_000), ...SWITCHOVER]);
+    const played = await playBehind(NO_RULE, [standbyBlocked(180_000), ...SWITCHOVER]);
     expect(secondOf(played, 'scale blue')).toBeGreaterThanOrEqual(180);
     const [block] = played.reports.flatMap(({ plan }) => blocksOf(plan));
     expect(block).toMatchObject({ rail: 'I10', reason: expect.stringMatching(/quorate abort/) });
@@ -109,7 +97,7 @@ describe('new targets that are unhealthy after the switch', () => {
   });
 
   it('still allow a failback', async () => {
-    const played = await behind(NO_RULE, [standbyBlocked(), ...SWITCHOVER, command('abort')(180)]);
+    const played = await playBehind(NO_RULE, [standbyBlocked(), ...SWITCHOVER, command('abort')(180)]);
     expect(actionsOf(played, 'switch')).toEqual(['switch green', 'switch blue']);
     expect(endingOf(played)).toEqual(STAYED);
   });
@@ -168,7 +156,7 @@ describe('the members that a failover kills', () => {
   });
 
   it('still confirm the loss of quorum after a rollback', async () => {
-    const played = await behind({ status: 503 }, TWO_HANG);
+    const played = await playBehind({ status: 503 }, TWO_HANG);
     expect(phasesOf(played)).toContain('undo');
     expect(actionsOf(played, 'replace').toSorted()).toEqual(['replace i-2', 'replace i-3']);
     expect(endingOf(played)).toEqual(STAYED);

@@ -1,6 +1,7 @@
 /** Changes what AWS and the hosts report to the controller, for details that the world does not model. */
 import type { Action, ActionResult } from '../../../src/core/model/actions.ts';
 import type { CommandResult, CommandStatus } from '../../../src/core/model/observed/commands.ts';
+import type { VerificationObstacle } from '../../../src/core/model/observed/failover.ts';
 import type { Instance, Inventory } from '../../../src/core/model/observed/inventory.ts';
 import { T0 } from '../../support/core/observations.ts';
 import type { Script } from '../world/drive.ts';
@@ -52,5 +53,20 @@ export const hostsSay = (words: (s: number) => string | false): Pick<Changes, 'c
   command: ({ kind }, { status }, s) => {
     const detail = kind === 'ask' && status === 'succeeded' && words(s);
     return detail !== false && { status: 'succeeded', detail };
+  },
+});
+
+/** A listener that hinders the verification of a new group. */
+export interface Listener {
+  readonly obstacle?: VerificationObstacle;
+  /** The status that every verification request gets. */
+  readonly status?: number;
+}
+
+export const behind = ({ obstacle, status }: Listener): Pick<Script, 'adapt'> => ({
+  adapt: (deps, { truth }) => {
+    if (obstacle) truth.balancer.route({ obstacle });
+    if (status) truth.probes.preview = (observer) => ({ observer, answer: 'wrong', detail: `HTTP ${status}`, status });
+    return deps;
   },
 });

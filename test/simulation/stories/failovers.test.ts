@@ -1,0 +1,4 @@
+import { FAILOVERS } from './failovers.ts';
+import { pin } from './pin.ts';
+
+pin('failovers', FAILOVERS);
