@@ -119,7 +119,7 @@ export const KNOWN_FAILURES: readonly KnownFailure[] = [
   {
     id: 'planned-loss',
     cause: 'A switchover that turns into an emergency failover still announces "Expected loss: no sessions".',
-    rules: ['loss-not-paged'],
+    rules: ['loss-not-paged', 'loss-denied'],
     stories: /^move, and two old members hang$|^a planned switchover .*(when quorum is lost|no member can be read)$/,
   },
   {

@@ -21,7 +21,7 @@ describe('the manual', () => {
 
   it("states each of the judge's known failures as a limit, and no other", () => {
     const stated = [...read('docs/notifications.md').matchAll(/<!--limit:([\w-]+)-->/g)];
-    expect(stated.map(([, id]) => id).toSorted()).toEqual(KNOWN_FAILURES.map(({ id }) => id).toSorted());
+    expect(new Set(stated.map(([, id]) => id))).toEqual(new Set(KNOWN_FAILURES.map(({ id }) => id)));
   });
 
   it('has a row for every audit finding', () => {

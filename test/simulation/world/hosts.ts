@@ -16,7 +16,7 @@ const LATE = 11;
 const NEWER_PROCESS = 14;
 const STILL_RUNNING = 20;
 
-type HostAct = HostQuery | Extract<MemberAction, { kind: 'kill' | 'stop' | 'start' | 'fence' | 'lift' }>;
+export type HostAct = HostQuery | Extract<MemberAction, { kind: 'kill' | 'stop' | 'start' | 'fence' | 'lift' }>;
 
 export const isForHosts = (act: Action): act is HostAct =>
   ['ask', 'kill', 'stop', 'start', 'fence', 'lift'].includes(act.kind);

@@ -9,6 +9,7 @@ import { Data } from './data.ts';
 import type { Fault, Restart, Strain } from './faults.ts';
 import { Firewalls } from './firewalls.ts';
 import type { Size } from './fleet.ts';
+import type { HostAct } from './hosts.ts';
 import { Lists } from './lists.ts';
 import {
   hasAddress,
@@ -548,7 +549,7 @@ export class Nodes {
   }
 
   /** Applies an action that AWS carries out. hosts.ts handles the commands for hosts. */
-  obey(node: Node, act: MemberAction, nowMs: number): void {
+  obey(node: Node, act: Exclude<MemberAction, HostAct>, nowMs: number): void {
     if (!hasAddress(node, nowMs) && node.noticedFromMs === null) return;
     switch (act.kind) {
       case 'deregister':
@@ -577,7 +578,6 @@ export class Nodes {
       case 'resize':
         this.desired = act.desired;
         break;
-      default:
     }
   }
 }

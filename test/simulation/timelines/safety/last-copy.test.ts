@@ -80,8 +80,8 @@ describe('a graceful replacement before a scheduled retirement, whose stop syste
   const adapt: Script['adapt'] = (deps) => ({
     ...deps,
     inventory: {
-      read: async (side) => {
-        const read = await deps.inventory.read(side);
+      read: async (...args) => {
+        const read = await deps.inventory.read(...args);
         return read.ok ? { ...read, value: { ...read.value, instances: read.value.instances.map(retiring) } } : read;
       },
     },

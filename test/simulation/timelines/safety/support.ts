@@ -18,8 +18,8 @@ export const runningAs =
     ...deps,
     actuator: {
       ...deps.actuator,
-      commandResults: async (query) =>
-        (await deps.actuator.commandResults(query)).map((result) =>
+      commandResults: async (...args) =>
+        (await deps.actuator.commandResults(...args)).map((result) =>
           result.status === 'succeeded' && result.detail.startsWith('running') ? { ...result, detail: report } : result,
         ),
     },
