@@ -68,10 +68,27 @@ describe('commands', () => {
     return command !== undefined && flags.every((flag) => flag === '--help' || known.includes(flag));
   };
 
-  it.each(MANUAL)('in %s exist, with their options', (page) => {
-    const shown = [...read(page).matchAll(/(?:npx |--no-install |`)quorate ([a-z][a-z-]*)([^`\n#&|(]*)/g)];
-    const invalid = shown.filter(([, name = '', rest = '']) => !isValid(name, rest));
+  /** A command begins a code span, a line or a shell command, or follows a variable's assignment or npx. */
+  const COMMAND = /(?<=`|^ *|[$&|;] |\$\(|=\S+ |npx |--no-install )quorate ([a-z][a-z-]*)([^`\n#&|;()]*)/gm;
 
-    expect(invalid.map(([command]) => command)).toEqual([]);
+  const invalidIn = (text: string): readonly string[] =>
+    [...text.matchAll(COMMAND)].filter(([, name = '', rest = '']) => !isValid(name, rest)).map(([command]) => command);
+
+  it.each(MANUAL)('in %s exist, with their options', (page) => {
+    expect(invalidIn(read(page))).toEqual([]);
+  });
+
+  it.each([
+    'Run `#`.',
+    '```sh\n#\n```',
+    '```sh\n   #\n```',
+    '$ #',
+    'quorate check && #',
+    'echo "$(#)"',
+    'AWS_PROFILE=prod #',
+    'npx --no-install #',
+  ])('are checked where they are written as %j', (text) => {
+    expect(invalidIn(text.replace('#', 'quorate status --json'))).toEqual([]);
+    expect(invalidIn(text.replace('#', 'quorate status --jsno'))).toHaveLength(1);
   });
 });

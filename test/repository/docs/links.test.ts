@@ -33,8 +33,8 @@ describe('links between pages', () => {
     expect(linksOf(page).filter((link) => !resolves(link))).toEqual([]);
   });
 
-  it('reach every page of the manual from the README', () => {
-    const linked = linksOf('README.md').map(fileOf);
+  it('reach every page of the manual from the README or its table of contents', () => {
+    const linked = ['README.md', ...globSync('docs/README.md')].flatMap(linksOf).map(fileOf);
     expect(globSync('docs/*.md').filter((page) => !linked.includes(page))).toEqual([]);
   });
 
