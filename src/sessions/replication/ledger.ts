@@ -28,7 +28,11 @@ export interface LedgerEntry {
   readonly version?: number;
 }
 
-/** Whether the entry found on the target is the one that replication wrote. */
+/**
+ * Whether the entry found on the target is the one that replication wrote. A map in OBJECT format serializes a value
+ * anew on each read, so there the version is compared as well as the bytes. An entry that was removed and created again
+ * can have the same version, and is then mistaken for the copy (docs/frameworks.md, "OBJECT format").
+ */
 export const isOurWrite = (found: VersionedEntry, { value, version }: LedgerEntry): boolean =>
   found.version === version || isSameDigest(digestOf(found.value), value);
 
