@@ -1,9 +1,11 @@
 /** Defines the command line: command names and options. Each command is implemented in its own file. */
 import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { Argument, Command, CommanderError } from 'commander';
 import { type ApiRefusal, refusal } from '../api/reply.ts';
 import { ConfigInvalid, QuorateError } from '../controller/errors.ts';
 import { HOME, versionOf } from '../deploy/home.ts';
+import { formatHelp } from './help.ts';
 import { addIncidentCommands } from './incidents/commands.ts';
 import { history } from './inspect/history.ts';
 import { explain, plan, probe } from './inspect/queries.ts';
@@ -56,19 +58,27 @@ export const run = async (args: readonly string[], anyTerminal: Terminal, signal
 export const createProgram = (about: Pick<Run, 'terminal' | 'setExit'>): Command => {
   const { terminal, setExit } = about;
   const program = new Command('quorate')
-    .description('Keeps a stateful cluster on EC2 quorate.')
-    .option('--fleet <name>', 'fleet name; optional when there is only one')
-    .option('--fleets <file>', `fleets file (default: ${DEFAULT_FLEETS}, here or in a folder above)`)
-    .option('--stage <name>', 'deployment stage (default: as in the fleets file, or prod)')
-    .option('--region <name>', 'AWS region (default: as in the fleets file, or as for the AWS CLI)')
-    .option('--account <id>', 'refuse other accounts, or any (default: as in the fleets file)')
-    .option('--store <where>', 'file:PATH or dynamodb:TABLE (default: dynamodb:quorate-STAGE-state)')
+    .description('Keeps a Hazelcast cluster on EC2 healthy.')
+    .option('--fleet <name>', 'the fleet; needed only if there are several')
+    .option('--fleets <file>', `the fleets file (default: the nearest ${DEFAULT_FLEETS})`)
+    .option('--stage <name>', 'stage (default: from the fleets file, or prod)')
+    .option('--region <name>', 'AWS region (default: from the fleets file, or the AWS CLI)')
+    .option(
+      '--account <id>',
+      'refuse credentials of any other AWS account; "any" skips the check (default: from the fleets file)',
+    )
+    .option(
+      '--store <where>',
+      'where the state is kept: file:PATH or dynamodb:TABLE (default: dynamodb:quorate-STAGE-state)',
+    )
     .option('--profile <name>', 'AWS profile, as for the AWS CLI')
     .option('--json', 'print the result as JSON')
     .version(versionOf(HOME), '--version', 'print the version')
+    .helpOption('-h, --help', 'show this help')
+    .helpCommand('help [command]', 'show the arguments and options of a command')
     .addHelpText('afterAll', EXIT_CODES_HELP)
-    // The command list shows names only: each command's own help lists its arguments.
-    .configureHelp({ showGlobalOptions: true, subcommandTerm: (command) => command.name() })
+    .addHelpText('after', `\nManual: ${join(HOME, 'docs')}`)
+    .configureHelp({ showGlobalOptions: true, formatHelp })
     .showHelpAfterError('(run with --help for usage)')
     .exitOverride()
     .configureOutput({
@@ -83,38 +93,33 @@ export const createProgram = (about: Pick<Run, 'terminal' | 'setExit'>): Command
     offlineOptionsOf: () => resolveOptions(program.opts<GivenOptions>()),
   };
   const { optionsOf } = runContext;
-  program.commandsGroup('Set up:');
   addInit(program, runContext);
   addCheck(program, runContext);
   addDeployCommands(program, runContext);
   program
     .command('doctor')
-    .description('check that each emergency path would work now')
+    .description('check that Quorate could detect, evict, fail over and notify now')
     .action(async () => {
       const { doctor } = await import('./inspect/doctor.ts');
       setExit(await doctor(await optionsOf(), terminal));
     });
   addNotify(program, runContext);
-  program.commandsGroup('Inspect (read-only):');
   addInspectCommands(program, runContext);
   addIncidentCommands(program, runContext);
-  program.commandsGroup('Pause and resume:');
   addPauseCommands(program, runContext);
   addKeep(program, runContext);
-  program.commandsGroup('Take action:');
   addActionCommands(program, runContext);
-  program.commandsGroup('More:').helpCommand('help [command]', 'show help for a command');
-  addMore(program, runContext);
+  addRehearseAndWatch(program, runContext);
   return program;
 };
 
-const addMore = (program: Command, { terminal, setExit, optionsOf }: Run): void => {
+const addRehearseAndWatch = (program: Command, { terminal, setExit, optionsOf }: Run): void => {
   program
     .command('rehearse')
-    .description('hang a member of a staging fleet and time the recovery')
-    .addArgument(new Argument('<what>', 'fault to inject').choices(['hung-member']))
-    .argument('[node]', 'instance id (default: a healthy member)')
-    .option('--for <duration>', 'time until the member resumes', '3m')
+    .description('hang a member of a staging fleet, and time the recovery')
+    .addArgument(new Argument('<fault>', 'the fault to inject').choices(['hung-member']))
+    .argument('[instance]', 'instance id (default: any healthy member)')
+    .option('--for <duration>', 'how long the member hangs unless it is evicted', '3m')
     .option('--yes', 'skip the confirmation')
     .action(async (_: string, node: string | undefined, own: { for: string; yes?: boolean }) => {
       const { rehearse } = await import('./operate/rehearse.ts');
@@ -122,10 +127,10 @@ const addMore = (program: Command, { terminal, setExit, optionsOf }: Run): void 
     });
   program
     .command('watch')
-    .description('run the controller as a process, without Lambda')
+    .description('run the controller on this machine instead of in Lambda')
     .option('--event-bus <name>', 'event bus to publish to (default: quorate-STAGE)')
     .option('--documents <name>', 'name prefix of the SSM documents (default: quorate-STAGE)')
-    .option('--recordings <folder>', 'for incident recordings (default: .quorate-recordings)')
+    .option('--recordings <folder>', 'where to write incident recordings (default: .quorate-recordings)')
     .action(async (own: { eventBus?: string; documents?: string; recordings?: string }) => {
       const { watch } = await import('./operate/watch.ts');
       const options = await optionsOf();
@@ -138,11 +143,11 @@ const addCheck = (program: Command, { terminal, setExit }: Run): void => {
   // Sub-commands inherit exitOverride and output when they are made by `command`.
   program
     .command('check')
-    .description('validate a fleets file and list every problem')
+    .description('list every error in a fleets file, without calling AWS')
     .argument('[file]', 'fleets file (default: --fleets)')
-    .option('--cost', 'show the monthly cost of each fleet, in --region or eu-central-1')
-    .option('--template <file>', 'with --cost: the packaged template', packagedTemplate())
-    .option('--nodes <count>', 'with --cost: nodes per fleet', '3')
+    .option('--cost', 'estimate the monthly cost, at the prices of --region (default: eu-central-1)')
+    .option('--template <file>', 'with --cost: the template that `quorate package` wrote', packagedTemplate())
+    .option('--nodes <count>', 'with --cost: members per fleet', '3')
     .action((file: string | undefined, own: Omit<CostOptions, 'region'> & { cost?: boolean }) => {
       const { fleets = findFleetsFile(), region = 'eu-central-1' } = program.opts<GivenOptions>();
       setExit(own.cost === true ? cost(file ?? fleets, { ...own, region }, terminal) : check(file ?? fleets, terminal));
@@ -154,12 +159,12 @@ const addInspectCommands = (program: Command, runContext: Run): void => {
   const { terminal, setExit, optionsOf } = runContext;
   program
     .command('status')
-    .description('show fleet health, current actions and next steps')
+    .description('show what is wrong, what Quorate is doing, and what you should do')
     .action(async () => setExit(await status(await optionsOf({ isStoreOnly: true, isReadOnly: true }), terminal)));
   program
     .command('history')
     .description('list past incidents, their impact and who acted')
-    .option('--since <when>', '12h, 7d or a time such as 2026-11-23T20:00Z', '24h')
+    .option('--since <when>', 'how far back to look: 12h, 7d, or a time such as 2026-11-23T20:00Z', '24h')
     .action(async (own: { since: string }) =>
       setExit(await history({ ...(await optionsOf({ isStoreOnly: true, isReadOnly: true })), ...own }, terminal)),
     );
@@ -181,21 +186,21 @@ const addProbeCommands = (program: Command, { terminal, setExit, optionsOf }: Ru
   });
   program
     .command('probe')
-    .description("run one round of probes and show each prober's results")
-    .argument('[node]', 'instance id (default: all nodes)')
+    .description('probe the members once, and show what each prober saw')
+    .argument('[instance]', 'instance id (default: all members)')
     .option(...LOCAL)
     .action(async (node: string | undefined, own: { local?: boolean }) =>
       setExit(await probe(await optionsWith(own), terminal, node)),
     );
   program
     .command('plan')
-    .description('show planned actions and blocks; in shadow mode, AWS CLI commands')
+    .description('show what Quorate would do next, and what blocks it')
     .option(...LOCAL)
     .action(async (own: { local?: boolean }) => setExit(await plan(await optionsWith(own), terminal)));
   program
     .command('explain')
-    .description("explain a node's condition and what happens next")
-    .argument('[node]', 'instance id (default: all nodes)')
+    .description('show why a member has its condition, and what happens to it next')
+    .argument('[instance]', 'instance id (default: all members)')
     .option(...LOCAL)
     .action(async (node: string | undefined, own: { local?: boolean }) =>
       setExit(await explain(await optionsWith(own), terminal, node)),

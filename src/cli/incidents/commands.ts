@@ -16,9 +16,12 @@ const isProfileName = (name: string | undefined): name is ProfileName => PROFILE
 
 const withSourceOptions = (command: Command): Command =>
   command
-    .option('--from <time>', 'start of the period; without an incident, any recorded period')
+    .option('--from <time>', 'start of the period, which need not contain an incident')
     .option('--to <time>', 'end of the period')
-    .option('--recordings <where>', "a folder or s3://BUCKET (default: the deployment's)");
+    .option(
+      '--recordings <where>',
+      "where the recordings are: a folder or s3://BUCKET (default: the deployment's bucket)",
+    );
 
 /**
  * Resolves the global options, and checks the AWS credentials only if the command will call AWS. It will not when it
@@ -37,24 +40,24 @@ export const addIncidentCommands = (program: Command, run: Run): void => {
   const { terminal, setExit } = run;
   type ReportFlags = Omit<ReportOptions, keyof GlobalOptions>;
   withSourceOptions(program.command('report'))
-    .description('write an incident report: cause, impact, timeline')
+    .description('write an incident report with the cause, impact and timeline')
     .argument('[incident]', `${INCIDENT_ARGUMENT_HELP} (default: latest)`)
     .addOption(
-      new Option('--format <format>', 'recording: a file for replay or a bug report')
+      new Option('--format <format>', 'a page to read, a post-mortem draft, or a recording to replay')
         .choices(['html', 'markdown', 'recording'])
         .default('html'),
     )
-    .option('--out <file>', 'default: named after the incident; stdout for markdown')
+    .option('--out <file>', 'where to write (default: a file named after the incident; stdout for markdown)')
     .action(async (subject: string | undefined, own: ReportFlags) => {
       const { report } = await import('./report.ts');
       setExit(await report({ ...(await optionsFor(run, subject, own)), ...own, subject }, terminal));
     });
   withSourceOptions(program.command('replay'))
-    .description('run a recording through this version, and compare')
+    .description('show whether this version would decide a past incident differently')
     .argument('<incident>', INCIDENT_ARGUMENT_HELP)
     .addHelpText(
       'after',
-      '\nWith --profile careful, balanced, eager or fast the replay uses that profile.\nExit code 1 means that a decision differs.',
+      '\nTo try other tolerances, give --profile careful, balanced, eager or fast.\nAny other name is an AWS profile.\nExit code 1 means that a decision differs.',
     )
     .action(async (subject: string, own: ReportFlags) => {
       const { profile } = program.opts<{ profile?: string }>();
@@ -70,9 +73,9 @@ export const addIncidentCommands = (program: Command, run: Run): void => {
     });
   program
     .command('demo')
-    .description('replay a recorded incident; needs no AWS account')
-    .addArgument(new Argument('[scenario]', 'which one').choices(DEMOS).default(DEMOS[0]))
-    .option('--out <file>', 'where the report is written', 'quorate-demo.html')
+    .description('show Quorate at work in a recorded incident; needs no AWS account')
+    .addArgument(new Argument('[scenario]', 'the incident to show').choices(DEMOS).default(DEMOS[0]))
+    .option('--out <file>', 'where to write the report', 'quorate-demo.html')
     .action(async (scenario: string, { out }: { out: string }) => {
       const { demo } = await import('./demo.ts');
       const others = DEMOS.filter((name) => name !== scenario);

@@ -6,7 +6,10 @@ import type { Access } from '../shared/target.ts';
 import type { Exit, Session } from '../shared/terminal.ts';
 import { type ActionOptions, type ActionRequest, sendCommand } from './send-command.ts';
 
-export const LOCAL = ['--local', 'run on this machine instead of in Lambda; it must reach the nodes'] as const;
+export const LOCAL = [
+  '--local',
+  'run on this machine instead of in Lambda; it must be able to reach the members',
+] as const;
 
 export interface Run {
   readonly terminal: Session;
@@ -22,13 +25,13 @@ const actionCommand = (program: Command, name: string, description: string): Com
   program
     .command(name)
     .description(description)
-    .option('--request-id <id>', 'idempotency key: repeating it does not repeat the action')
+    .option('--request-id <id>', 'idempotency key: a retry with the same key does not repeat the action')
     .option('--yes', 'skip the confirmation')
-    .option('--no-wait', 'return once accepted, without waiting for completion')
+    .option('--no-wait', 'return as soon as the command is accepted')
     .option(...LOCAL);
 
-const REASON = ['--reason <text>', 'reason, shown to your team'] as const;
-const REASON_UNLESS_DRY = [REASON[0], 'reason, shown to your team; required unless --dry-run'] as const;
+const REASON = ['--reason <text>', 'why you do this; your team sees it (required)'] as const;
+const REASON_UNLESS_DRY = [REASON[0], 'why you do this; your team sees it (required, except with --dry-run)'] as const;
 
 type ActionFlags = Omit<ActionOptions, keyof GlobalOptions | 'reason'> & { readonly reason?: string };
 
@@ -44,19 +47,19 @@ export const addActionCommands = (program: Command, { terminal, setExit, options
     setExit(await sendCommand(request, { ...(await optionsOf()), ...own, reason }, terminal));
   };
   actionCommand(program, 'evict', 'kill a member, even a healthy one, and replace its instance')
-    .argument('<node>', 'instance id')
+    .argument('<instance>', 'instance id')
     .option('--dry-run', 'show whether a safety rule would block it; change nothing')
     .option(...REASON_UNLESS_DRY)
     .action(async (instanceId: string, { dryRun, ...own }: DryRunFlags) => {
       if (dryRun !== true) return await submit({ kind: 'evict', instanceId }, own);
       setExit(await eviction({ ...(await optionsOf({ isReadOnly: true })), ...own }, terminal, instanceId));
     });
-  actionCommand(program, 'replace', 'replace an instance gracefully, launching a spare first')
-    .argument('<node>', 'instance id')
+  actionCommand(program, 'replace', 'launch a new instance, then stop the old one gracefully')
+    .argument('<instance>', 'instance id')
     .requiredOption(...REASON)
     .action(async (instanceId: string, own: ActionFlags) => await submit({ kind: 'replace', instanceId }, own));
   actionCommand(program, 'restart', 'restart a member on its host, gracefully if it is healthy')
-    .argument('<node>', 'instance id')
+    .argument('<instance>', 'instance id')
     .option('--dry-run', 'show whether a safety rule would block it; change nothing')
     .option(...REASON_UNLESS_DRY)
     .action(async (instanceId: string, { dryRun, ...own }: DryRunFlags) => {
@@ -65,8 +68,8 @@ export const addActionCommands = (program: Command, { terminal, setExit, options
     });
   actionCommand(program, 'failover', FAILOVER)
     .option('--dry-run', 'show the steps and the expected session loss; change nothing')
-    .option('--planned', 'switchover of a healthy cluster: no member is isolated')
-    .option('--allow-empty-maps', 'go on although only other maps than sessions.maps hold entries')
+    .option('--planned', 'switch a healthy cluster over to the standby group, for example to upgrade it')
+    .option('--allow-empty-maps', 'continue even if the maps in sessions.maps are empty while other maps are not')
     .option(...REASON_UNLESS_DRY)
     .action(async ({ dryRun, planned, ...own }: DryRunFlags) => {
       const kind = planned === true ? 'move' : 'failover';
@@ -76,9 +79,9 @@ export const addActionCommands = (program: Command, { terminal, setExit, options
   actionCommand(program, 'abort', 'roll back the failover in progress')
     .requiredOption(...REASON)
     .action(async (own: ActionFlags) => await submit({ kind: 'abort', instanceId: null }, own));
-  actionCommand(program, 'retire', 'terminate the group that was kept running after a failover')
+  actionCommand(program, 'retire', 'terminate the old group that a failover left running')
     .requiredOption(...REASON)
     .action(async (own: ActionFlags) => await submit({ kind: 'retire', instanceId: null }, own));
 };
 
-const FAILOVER = 'fail over to the standby group, or rebuild in place';
+const FAILOVER = 'move traffic to the standby group, or rebuild the cluster in place';

@@ -24,7 +24,7 @@ export const addNotify = (program: Command, { terminal, setExit, optionsOf }: Ru
   program
     .command('notify')
     .description('send a test notification to every channel')
-    .option('--test', 'required; real notifications are sent automatically')
+    .option('--test', 'confirm that this is a test (required)')
     .option(...LOCAL)
     .action(async ({ test, ...own }: { test?: boolean; local?: boolean }) => {
       if (test !== true) {

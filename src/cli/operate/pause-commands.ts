@@ -7,7 +7,7 @@ import type { KeepOptions } from './keep.ts';
 import { type PauseOptions, pause } from './pause.ts';
 import { type ResumeOptions, resume } from './resume.ts';
 
-const ALL = ['--all', 'every fleet; needs no fleets file'] as const;
+const ALL = ['--all', 'all fleets of the deployment; works without a fleets file'] as const;
 
 /**
  * Makes Commander start its usage errors with `prefix`, such as `NOT PAUSED`. The command's other failures have the
@@ -21,15 +21,15 @@ export const addPauseCommands = (program: Command, run: Run): void => {
   const { terminal, setExit, optionsOf } = run;
   program
     .command('pause')
-    .description('stop all actions, even mid-eviction; monitoring continues')
-    .option('--reason <text>', 'reason, shown to your team', NO_REASON)
-    .option('--for <duration>', 'expires after this time, for example 2h')
+    .description('stop Quorate from acting; monitoring and alerts continue')
+    .option('--reason <text>', 'why you do this; your team sees it', NO_REASON)
+    .option('--for <duration>', 'end the pause after this time, such as 2h (default: never)')
     .option(...ALL)
     .configureOutput(withErrorPrefix('NOT PAUSED'))
     .action(async (own: Omit<PauseOptions, keyof GlobalOptions>) => setExit(await pause(optionsOf, own, terminal)));
   program
     .command('resume')
-    .description("lift your pause; asks before lifting other people's")
+    .description("let Quorate act again; asks before it lifts someone else's pause")
     .option('--reason <text>', 'lift only the pause with this reason')
     .option('--yes', 'lift all pauses without confirmation')
     .option(...ALL)
@@ -41,10 +41,10 @@ export const addPauseCommands = (program: Command, run: Run): void => {
 export const addKeep = (program: Command, { terminal, setExit, optionsOf }: Run): void => {
   program
     .command('keep')
-    .description('protect one instance from eviction for a time')
-    .argument('<node>', 'instance id')
-    .option('--for <duration>', 'expires after this time', '2h')
-    .option('--reason <text>', 'reason, shown to your team')
+    .description('protect one instance from eviction, such as for a heap dump')
+    .argument('<instance>', 'instance id')
+    .option('--for <duration>', 'end the protection after this time', '2h')
+    .option('--reason <text>', 'why you do this; your team sees it')
     .option('--end', 'end the protection now')
     .configureOutput(withErrorPrefix('NOT KEPT'))
     .action(async (instanceId: string, own: Omit<KeepOptions, keyof GlobalOptions>) => {

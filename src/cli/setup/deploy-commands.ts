@@ -30,8 +30,12 @@ const readParam = (pair: string, before: readonly string[] = []): readonly strin
 
 const withPackageOptions = (command: Command): Command =>
   command
-    .option('--out <folder>', 'output folder', FOLDER)
-    .option('--param <name=value>', 'override a setting, such as subnetA=subnet-...; repeatable', readParam)
+    .option('--out <folder>', 'where to write the deployment package', FOLDER)
+    .option(
+      '--param <name=value>',
+      'override a stack parameter, such as subnetA=subnet-0a1b2c3d; can be repeated',
+      readParam,
+    )
     .option('--verbose', 'show the output of the Serverless Framework');
 
 export const addDeployCommands = (program: Command, run: Run): void => {
@@ -57,14 +61,14 @@ export const addDeployCommands = (program: Command, run: Run): void => {
       }
     };
   withPackageOptions(program.command('package'))
-    .description('build the deployment package, offline and without credentials')
+    .description('build the template and the functions, without calling AWS')
     .action(actionFor('packageFleets', 'nothing was packaged'));
   withPackageOptions(program.command('deploy'))
-    .description('package and deploy to AWS; safe to repeat')
-    .option('--dry-run', 'show the changes of modes, permissions and resources, and change nothing')
+    .description('deploy Quorate, or apply changes of the fleets file')
+    .option('--dry-run', 'show which modes, permissions and resources would change; change nothing')
     .action(actionFor('deploy', 'nothing was deployed'));
   withPackageOptions(program.command('remove'))
-    .description('remove the deployment; the state table is kept')
+    .description('delete the stack, but keep its state and recordings')
     .option('--state', 'also delete the state table and the recordings')
     .option('--yes', 'skip the confirmation')
     .action(actionFor('remove', 'not removed'));

@@ -8,47 +8,57 @@ import type { InitFlags } from './options.ts';
 export const addInit = (program: Command, { terminal, setExit }: Run): void => {
   program
     .command('init')
-    .description('discover a fleet and write its fleets file in your own repository')
-    .argument('[folder]', 'target folder, created if missing', '.')
-    .option('--staging', 'a fleet to rehearse on: sets mode act and the rehearsal tag')
+    .description('discover your cluster, and write its fleets file')
+    .argument('[folder]', 'where to write; created if it is missing', '.')
+    .option('--staging', 'set up a fleet to rehearse on, with mode act and the rehearsal tag')
     .addOption(
-      new Option('--standby', 'add a standby group to the fleets file, with its template').conflicts([
-        'staging',
-        'aws',
-      ]),
+      new Option(
+        '--standby',
+        'add a standby group to the fleets file, and write its CloudFormation template',
+      ).conflicts(['staging', 'aws']),
     )
     .option('--terraform', 'print Terraform for tags and security groups instead of changing them')
-    .option('--yes', 'accept every proposal, including reading a host and setting tags')
+    .option('--yes', 'accept every proposal, including those to read a host and to set tags')
     .option('--no-aws', 'do not look up anything in AWS')
-    .optionsGroup('Answers (also --fleet, --region and --stage):')
-    .option('--group <name>', 'Auto Scaling group')
+    .optionsGroup('Advanced (answers to the questions of init):')
+    .option('--group <name>', "the cluster's Auto Scaling group")
     .addOption(
-      new Option('--follow', 'select the group by tag, because each deployment replaces it').conflicts([
+      new Option('--follow', 'select the group by tag, if each deployment replaces it').conflicts([
         'standby',
         'standbyGroup',
       ]),
     )
     .option('--read-host', 'run a read-only SSM command on one instance')
     .option('--no-read-host', 'run nothing on an instance')
-    .option('--tag', 'set the tags')
+    .option('--tag', 'set the tags that opt the fleet in')
     .option('--no-tag', 'only print how to set the tags')
     .option('--networks <blocks>', 'IPv4 blocks of the instances, separated by commas')
     .option('--service <unit>', 'systemd unit of the member, or none')
     .option('--member-port <port>', "Hazelcast's port")
-    .option('--hazelcast <line>', '2.x, 3.x, 4.x or 5.x')
+    .option('--hazelcast <line>', "Hazelcast's version: 2.x, 3.x, 4.x or 5.x")
     .option('--cluster <name>', "Hazelcast's cluster name")
-    .option('--health <endpoint>', 'such as http:8080/health, or none')
-    .option('--metrics <endpoint>', 'such as prometheus:8080/metrics, or none')
+    .option('--health <endpoint>', "the application's health check, such as http:8080/health, or none")
+    .option('--metrics <endpoint>', "the JVM's metrics, such as prometheus:8080/metrics, or none")
     .option('--subnets <ids>', 'two subnets for the probers, separated by a comma')
-    .option('--security-group <id>', 'for the probers: your own, or new')
-    .option('--nodes-security-group <id>', 'of the instances; gets ingress rules')
-    .option('--balancer-security-group <id>', 'of the load balancer; gets an ingress rule')
-    .option('--email <addresses>', 'for notifications, separated by commas')
-    .addOption(new Option('--failover <how>', 'when quorum is lost').choices(['tell', 'act']))
-    .addOption(new Option('--prefer <what>', 'when several members fail together').choices(['mitigation', 'data']))
-    .option('--standby-group <name>', 'standby Auto Scaling group')
+    .option('--security-group <id>', 'a security group for the probers, or "new" to have one created')
+    .option('--nodes-security-group <id>', "the instances' security group, which will admit the probers")
+    .option('--balancer-security-group <id>', "the load balancer's security group, which will admit the probers")
+    .option('--email <addresses>', 'where to send notifications, separated by commas')
+    .addOption(
+      new Option('--failover <how>', 'when quorum is lost, tell pages you, and act fails over').choices([
+        'tell',
+        'act',
+      ]),
+    )
+    .addOption(
+      new Option(
+        '--prefer <what>',
+        'when several members fail together, mitigation evicts them, and data pages you',
+      ).choices(['mitigation', 'data']),
+    )
+    .option('--standby-group <name>', 'name of the standby group')
     .option('--standby-cluster <name>', "Hazelcast's cluster name in the standby group")
-    .option('--launch-template <id>', "with --standby: its launch template (default: the fleet's)")
+    .option('--launch-template <id>', 'launch template of the standby group (default: that of the active group)')
     .option('--listener <arn>', 'listener or rule that routes traffic to the active group')
     .option('--maps <names>', 'session maps, separated by commas')
     .action(async (folder: string, own: InitFlags) => {

@@ -76,7 +76,7 @@ const vendorTarball = (folder: string): readonly string[] => {
 
 const README = `# What Quorate watches
 
-\`fleets.yml\` says which clusters Quorate keeps, and where it runs. After each change: \`npx --no-install quorate check\`.
+\`fleets.yml\` says which clusters Quorate monitors, and where it runs. After each change, run \`npx --no-install quorate check\`.
 
 CI deploys what is on the main branch, with Node 24 and credentials of the account:
 
@@ -86,7 +86,7 @@ npx --no-install quorate check
 npx --no-install quorate deploy
 \`\`\`
 
-How the clusters are: \`npx --no-install quorate status\`. All pages: \`node_modules/quorate/docs\`.
+To see the clusters' health, run \`npx --no-install quorate status\`. The manual is in \`node_modules/quorate/docs\`.
 `;
 
 const writeReadme = (folder: string): readonly string[] => writeNew(join(folder, 'README.md'), () => README);
