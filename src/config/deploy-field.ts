@@ -29,15 +29,17 @@ const TWO_SUBNETS = 'two subnets in different zones';
 export const deployBlock = block({
   region: v.pipe(
     v.exactOptional(text(/^[a-z]{2,5}(-[a-z]+)+-\d$/, 'an AWS region such as eu-central-1')),
-    v.description('AWS region of the groups and of Quorate. If omitted, the region of the AWS CLI.'),
+    v.description(
+      'The AWS region of your Auto Scaling groups, in which Quorate runs too. If you omit it, the region of the AWS CLI is used.',
+    ),
   ),
   account: v.pipe(
     v.exactOptional(text(/^\d{12}$/, 'an account id of 12 digits')),
-    v.description('AWS account. Credentials of another account are refused.'),
+    v.description('The AWS account id. Commands refuse the credentials of any other account.'),
   ),
   stage: v.pipe(
     v.exactOptional(text(/^[A-Za-z0-9-]{1,32}$/, 'letters, digits and dashes, such as prod')),
-    v.description('Part of every resource name: quorate-STAGE-... Default prod.'),
+    v.description('The name of this deployment. Resource names begin with quorate-STAGE. Default prod.'),
   ),
   subnets: v.pipe(
     v.exactOptional(
@@ -46,75 +48,79 @@ export const deployBlock = block({
         v.length(2, ({ input }) => `found ${input.length}; allowed: ${TWO_SUBNETS}`),
       ),
     ),
-    v.description('Two subnets, in different zones, from which the probers reach the members.'),
+    v.description('Two subnets in different availability zones, from which the probers reach the members.'),
   ),
   securityGroup: v.pipe(
     v.exactOptional(securityGroupId),
-    v.description('Your own security group for the probers. The instances must admit it.'),
+    v.description(
+      'Instead of vpc: your own security group for the probers. The instances and the load balancer must admit it.',
+    ),
   ),
   vpc: v.pipe(
     v.exactOptional(text(/^vpc-[0-9a-z]{8,17}$/, 'a VPC such as vpc-0a1b2c3d4e5f60718')),
-    v.description("Instead of securityGroup: the VPC in which the stack creates the probers' security group."),
+    v.description(
+      'The VPC in which the stack creates a security group for the probers. To use a security group of your own, set securityGroup instead.',
+    ),
   ),
   permissionsBoundary: v.pipe(
     v.exactOptional(text(POLICY, 'the ARN of a managed IAM policy')),
-    v.description('Permissions boundary of every IAM role that the stack creates.'),
+    v.description('The ARN of a managed policy that becomes the permissions boundary of every IAM role in the stack.'),
   ),
   email: v.pipe(
     v.exactOptional(v.array(text(EMAIL, 'an email address'), allowed('a list of email addresses'))),
-    v.description('Addresses that get notifications. AWS asks each one to confirm.'),
+    v.description('The addresses that get notifications. Each must confirm an email from AWS first.'),
   ),
   watchers: v.pipe(
     v.exactOptional(v.array(text(ARN, 'the ARN of a role or user'), allowed('a list of ARNs'))),
-    v.description('Roles and users that run `quorate watch`, or commands with --local.'),
+    v.description('The ARNs of the IAM roles and users that run `quorate watch`, or commands with --local.'),
   ),
   slack: v.pipe(
     v.exactOptional(secretName),
     v.description(
-      'Name of a Secrets Manager secret that holds the path of a Slack incoming webhook, after /services/. Slack gets all notifications.',
+      'The name of a Secrets Manager secret that holds the part of a Slack webhook URL after /services/. Slack gets all notifications.',
     ),
   ),
   pagerduty: v.pipe(
     v.exactOptional(secretName),
     v.description(
-      'Name of a Secrets Manager secret that holds a PagerDuty Events API v2 integration key. PagerDuty gets the pages.',
+      'The name of a Secrets Manager secret that holds a PagerDuty Events API v2 integration key. PagerDuty gets only the pages.',
     ),
   ),
   pagerdutyRegion: v.pipe(
     v.exactOptional(oneOf(['us', 'eu'])),
-    v.description('Service region of the PagerDuty account. Default us.'),
+    v.description('The service region of your PagerDuty account. Default us.'),
   ),
   runbookUrl: v.pipe(
     v.exactOptional(text(RUNBOOK_URL, RUNBOOK_ALLOWED)),
     v.description(
-      "URL of your copy of docs/runbook.md. Notifications and PagerDuty's links point to its sections, so it must keep the anchors.",
+      'The URL of your copy of docs/runbook.md. Notifications link to its sections, so the copy must keep their anchors.',
     ),
   ),
   dashboard: v.pipe(
     v.exactOptional(v.boolean(allowed('true or false'))),
-    v.description('A CloudWatch dashboard of all continuously monitored fleets, for $3 a month. Default false.'),
+    v.description(
+      'Creates a CloudWatch dashboard, for $3 a month. It leaves out fleets in low-cost mode. Default false.',
+    ),
   ),
   watcherMemory: v.pipe(
     v.exactOptional(wholeNumber(192, 10_240, 'megabytes from 192 to 10240')),
     v.description(
-      'Memory of the controller function in MB. Set 320 or more for a fleet of over 20 instances. Default 192.',
+      'The memory of the controller function, in MB. Set 320 or more for a fleet of over 20 instances. Default 192.',
     ),
   ),
   reserveConcurrency: v.pipe(
     v.exactOptional(v.boolean(allowed('true or false'))),
     v.description(
-      'Set false only for a trial in an account with a low Lambda quota: other functions can then throttle Quorate. Default true.',
+      'Reserves Lambda concurrency, so that other functions cannot throttle Quorate. Set false only for a trial in an account with a low Lambda quota. Default true.',
     ),
   ),
   logRetentionDays: v.pipe(
     v.exactOptional(v.picklist(RETENTION_DAYS, allowed(RETENTION_DAYS.join(', ')))),
-    v.description("Days for which the functions' logs are kept. Default 30."),
+    v.description("How many days the functions' logs are kept. Default 30."),
   ),
   tags: v.pipe(
     v.exactOptional(tagsField),
-    v.description(
-      'Tags of the stack, which CloudFormation passes on to its resources. At most 47: AWS allows 50, and Quorate sets 3.',
-    ),
+    v.description('Up to 47 tags for the stack. CloudFormation passes them on to its resources.'),
   ),
 });
 

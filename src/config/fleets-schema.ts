@@ -34,6 +34,7 @@ const fleetName = text(/^[a-z][a-z0-9-]{0,31}$/, NAME_ALLOWED);
 const groupName = text(/^[ -9;-~]{1,255}$/, 'the name of an Auto Scaling group');
 const groupOrTag = text(/^([ -9;-~]{1,255}|tag:quorate:fleet)$/, 'the name of an Auto Scaling group');
 const clusterName = text(/^[!-~]{1,128}$/, 'a cluster name without spaces');
+const urlPath = text(/^\/[!-~]{0,511}$/, 'a path that begins with / and has no spaces');
 const mapName = text(/^[ -~]{1,256}$/, 'the name of a map');
 
 /**
@@ -44,7 +45,7 @@ const leastTtl = durationOr({
   standardMs: 5_000,
   minMs: 0,
   maxMs: 3_600_000,
-  help: 'Entries that expire sooner are not copied.',
+  help: 'An entry with less time to live than this is not copied.',
 });
 
 /** The failover target, how traffic is routed to it, and which sessions are replicated. */
@@ -54,12 +55,15 @@ const failoverFields = {
       block({
         group: v.pipe(
           groupName,
-          v.description('Standby Auto Scaling group, usually empty. It has the tag quorate:fleet too.'),
+          v.description('The name of the standby group, which is usually empty. It needs the tag quorate:fleet too.'),
         ),
-        cluster: v.pipe(clusterName, v.description('Cluster name of the standby. It must differ from member.cluster.')),
+        cluster: v.pipe(
+          clusterName,
+          v.description("Hazelcast's cluster name in the standby group. It must differ from member.cluster."),
+        ),
       }),
     ),
-    v.description('A second group, for a new cluster when the first one is lost. Needs routing.'),
+    v.description('A second Auto Scaling group, in which a failover starts a new cluster. Needs routing.'),
   ),
   routing: routingField,
   sessions: v.pipe(
@@ -68,17 +72,17 @@ const failoverFields = {
         maps: v.pipe(
           v.array(mapName, allowed('a list of map names such as [sessions]')),
           v.minLength(1, 'found an empty list; allowed: at least one map'),
-          v.description('Maps that are copied to the new cluster.'),
+          v.description('The maps that are copied to the new cluster. No other data is copied.'),
         ),
         entriesPerS: v.pipe(
           v.optional(wholeNumber(1, 1_000_000, 'a whole number from 1 to 1000000'), 15_000),
-          v.description('Rate limit, in entries per second. Default 15000.'),
+          v.description('The most entries that are copied per second. Default 15000.'),
         ),
         leastTtl,
         vault: snapshotField,
       }),
     ),
-    v.description('Session replication to the standby group. Needs standby and Hazelcast 4.x or 5.x.'),
+    v.description('Copies sessions to the new cluster in a failover. Needs standby, and Hazelcast 4.x or 5.x.'),
   ),
 };
 
@@ -93,24 +97,29 @@ const network = v.pipe(
 export const fleetSchema = block({
   mode: v.pipe(
     v.optional(oneOf(['shadow', 'act']), 'shadow'),
-    v.description('shadow: decide and notify, take no action. act: evict and replace.'),
+    v.description(
+      'With shadow, Quorate only reports what it would do. With act, it also evicts, restarts and replaces members.',
+    ),
   ),
-  kind: v.pipe(v.optional(oneOf(['hazelcast']), 'hazelcast'), v.description('Kind of cluster.')),
+  kind: v.pipe(
+    v.optional(oneOf(['hazelcast']), 'hazelcast'),
+    v.description('The kind of cluster. Only Hazelcast is supported.'),
+  ),
   group: v.pipe(
     groupOrTag,
     v.description(
-      'Auto Scaling group. It and its instances carry the tag quorate:fleet=<fleet>. If each deployment replaces the group, write tag:quorate:fleet: Quorate then follows the tagged group that receives traffic.',
+      'The name of the Auto Scaling group. The group and its instances need the tag quorate:fleet=NAME. If each of your deployments replaces the group, write `tag:quorate:fleet` instead of a name.',
     ),
   ),
   networks: v.pipe(
     v.array(network, allowed('a list of IPv4 blocks such as [10.77.0.0/16]')),
     v.minLength(1, 'found an empty list; allowed: at least one IPv4 block'),
-    v.description('IPv4 CIDR blocks of the instances. Probers connect only to these and to the load balancer.'),
+    v.description('The IPv4 CIDR blocks of the instances. The probers connect only to these and to the load balancer.'),
   ),
   ingress: ingressField,
   member: v.pipe(
     block({
-      port: v.pipe(v.optional(port, 5701), v.description("Hazelcast's port, REST included.")),
+      port: v.pipe(v.optional(port, 5701), v.description("Hazelcast's port, which also serves its REST API.")),
       service: v.pipe(
         v.exactOptional(
           text(
@@ -118,51 +127,59 @@ export const fleetSchema = block({
             'a systemd unit such as api-server.service; omit the field if no unit runs the member',
           ),
         ),
-        v.description('systemd unit that runs the member. Omit it if a container engine or a script does.'),
+        v.description(
+          'The systemd unit that runs the member. Omit it if a container engine or a script starts the member.',
+        ),
       ),
       version: v.pipe(
         v.optional(oneOf(['2.x', '3.x', '4.x', '5.x']), '5.x'),
-        v.description('Hazelcast major version. Default 5.x.'),
+        v.description("Hazelcast's major version. Default 5.x."),
       ),
       cluster: v.pipe(
         v.optional(clusterName, 'dev'),
-        v.description("Hazelcast's cluster name (group name before 4.0). Default dev."),
+        v.description("Hazelcast's cluster name, called the group name before 4.0. Default dev."),
       ),
       canary: canaryField,
     }),
-    v.description('The Hazelcast process.'),
+    v.description('The Hazelcast process on each instance.'),
   ),
   application: v.pipe(
     v.optional(
       block({
-        port,
-        path: text(/^\/[!-~]{0,511}$/, 'a path that begins with / and has no spaces'),
+        port: v.pipe(port, v.description("The application's port on each instance.")),
+        path: v.pipe(urlPath, v.description('The path of its health check. Any 2xx status counts as healthy.')),
         https: v.pipe(
           v.exactOptional(v.boolean(allowed('true or false'))),
-          v.description('Use HTTPS. The certificate is not verified. Default false.'),
+          v.description('Uses HTTPS for the health check. The certificate is not verified. Default false.'),
         ),
       }),
     ),
     v.description(
-      'Health endpoint of the application; 2xx is healthy. A failure is a symptom, not a verdict on a member.',
+      "Your application's health check. It tells Quorate whether requests fail, but not which member is the cause.",
     ),
   ),
   memory: v.pipe(
     v.optional(
       block({
-        port,
-        format: v.optional(oneOf(['prometheus', 'actuator', 'jolokia']), 'prometheus'),
-        path: v.optional(text(/^\/[!-~]{0,511}$/, 'a path that begins with / and has no spaces')),
+        port: v.pipe(port, v.description('The port of the metrics on each instance.')),
+        format: v.pipe(
+          v.optional(oneOf(['prometheus', 'actuator', 'jolokia']), 'prometheus'),
+          v.description('Prometheus text, Spring Boot Actuator or Jolokia.'),
+        ),
+        path: v.pipe(
+          v.optional(urlPath),
+          v.description(
+            'The path of the metrics. The default depends on the format: /metrics, /actuator/metrics or /jolokia.',
+          ),
+        ),
       }),
     ),
-    v.description(
-      'JVM memory metrics: Prometheus text (default path /metrics), Spring Boot Actuator (/actuator/metrics) or Jolokia (/jolokia).',
-    ),
+    v.description("The JVM's memory metrics. Quorate uses them to replace a member before it runs out of memory."),
   ),
   balancerMetrics: v.pipe(
     v.exactOptional(v.boolean(allowed('true or false'))),
     v.description(
-      'Read requests, 5xx responses and response time of the Application Load Balancer from CloudWatch, for $1.75 a month. In low-cost mode only if set. Default true.',
+      "Reads the Application Load Balancer's requests, 5xx responses and response time from CloudWatch, for $1.75 a month. In low-cost mode it is off unless you set it. Default true.",
     ),
   ),
   ...failoverFields,
@@ -175,11 +192,11 @@ export const fleetSchema = block({
             (address) => webhookProblem(address) === null,
             (issue) => `found ${JSON.stringify(issue.input)}; ${webhookProblem(issue.input)}`,
           ),
-          v.description('Where EventBridge posts the events of a failover.'),
+          v.description('The HTTPS URL to which EventBridge posts the events of a failover.'),
         ),
         secret: v.pipe(
           secretName,
-          v.description('Name of a Secrets Manager secret whose value is sent in the header x-quorate-key.'),
+          v.description('The name of a Secrets Manager secret whose value is sent in the header x-quorate-key.'),
         ),
       }),
     ),
@@ -188,24 +205,24 @@ export const fleetSchema = block({
   profile: v.pipe(
     v.optional(oneOf(PROFILE_NAMES), 'balanced'),
     v.description(
-      'How long a member may be unresponsive / faulty: careful 30s/15s, balanced 10s/5s, eager 4s/3s. fast is balanced with restarts, a tick every second, and 3s for a silence that a witness confirms.',
+      "Sets the tolerances. An unresponsive member is evicted after 30s with careful, 10s with balanced and 4s with eager. fast is like balanced, but evicts after 3s if the member's host or its peers confirm the failure. Read docs/safety.md before you choose fast.",
     ),
   ),
   prefer: v.pipe(
     v.optional(oneOf(['data', 'mitigation']), 'mitigation'),
     v.description(
-      'When several members fail together, or before backups are back in sync: mitigation evicts them, and loses what only they hold; data pages and waits.',
+      'What to do when several members fail together, or one fails before backups are back in sync. With mitigation, Quorate evicts them, and the data that only they hold is lost. With data, it pages and waits.',
     ),
   ),
   failover: v.pipe(
     v.optional(oneOf(['tell', 'act']), 'tell'),
     v.description(
-      'On quorum loss: tell notifies and waits for your command; act fails over automatically. Default tell.',
+      'What to do when quorum is lost. With tell, Quorate pages and waits for your command. With act, it fails over to the standby group, or rebuilds the cluster in place if there is none. Default tell.',
     ),
   ),
   policy: v.pipe(
     v.optional(block({ ...remedyFields, ...policyFields }), {}),
-    v.description('The restart, and overrides of single timeouts and limits, which are rarely needed.'),
+    v.description('Restarts, timeouts and limits.'),
   ),
 });
 

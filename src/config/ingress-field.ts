@@ -9,17 +9,17 @@ export const ingressField = v.pipe(
     block({
       nodes: v.pipe(
         securityGroupId,
-        v.description('Of the instances: opened for the member, application and metrics ports.'),
+        v.description("The instances' security group. The member, application and metrics ports are opened."),
       ),
       balancer: v.pipe(
         v.exactOptional(securityGroupId),
         v.description(
-          "Of the load balancer: opened for the listener's port if there is routing, and for 80 and 443 unless that is one of them.",
+          "The load balancer's security group. Ports 80 and 443 are opened. With routing, the listener's port is opened too, or only that port if it is 80 or 443.",
         ),
       ),
     }),
   ),
-  v.description('Security groups to which the stack adds ingress rules for the probers. Needs deploy.vpc.'),
+  v.description('Your security groups to which the stack adds rules that admit the probers. Needs deploy.vpc.'),
 );
 
 /**

@@ -9,13 +9,13 @@ export const remedyFields = {
   restart: v.pipe(
     v.exactOptional(v.boolean(allowed('true or false'))),
     v.description(
-      'Restart a killed or crashed member on its host, and replace its instance only if that fails. Needs a systemd unit or a container. The profile fast turns it on. Default false.',
+      'Restarts a killed or crashed member on its host, and replaces its instance only if that fails. Needs a systemd unit or a container. The profile fast turns it on. Default false.',
     ),
   ),
   deregisterAfter: v.pipe(
     v.exactOptional(text(/^([0-9]{1,9}(ms|s|m|h)|off)$/, `${DURATION_EXAMPLES}, or off`)),
     v.description(
-      `How long a sole suspect may fail before it is deregistered, or off. The profile fast sets 0s; it is off in careful, in low-cost mode and behind a Network Load Balancer. Default ${formatDuration(DEREGISTER_AFTER_MS)}.`,
+      `How long a member may fail before it is deregistered from the load balancer, if no other member fails. Write off to wait for its eviction. The profile fast sets 0s. It is off in the profile careful, in low-cost mode and behind a Network Load Balancer. Default ${formatDuration(DEREGISTER_AFTER_MS)}.`,
     ),
   ),
 };

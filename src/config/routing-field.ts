@@ -16,22 +16,24 @@ const balancerArn = (kind: keyof typeof BALANCER_ARNS) =>
 const record = block({
   zone: v.pipe(
     text(/^Z[A-Z0-9]{1,31}$/, 'the id of a hosted zone such as Z0123456789ABCDEFGHIJ'),
-    v.description('Route 53 hosted zone id.'),
+    v.description('The id of the Route 53 hosted zone.'),
   ),
   name: v.pipe(
     text(
       /^([a-z0-9_]([a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z]([a-z0-9-]{0,61}[a-z0-9])?$/,
       'a host name in lower case such as api.example.com',
     ),
-    v.description('Name of two weighted records with the set identifiers blue and green.'),
+    v.description('The name of the two weighted records. Their set identifiers must be blue and green.'),
   ),
-  type: v.pipe(v.optional(oneOf(['A', 'AAAA', 'CNAME']), 'A'), v.description('Record type. Default A.')),
+  type: v.pipe(v.optional(oneOf(['A', 'AAAA', 'CNAME']), 'A'), v.description('The type of the records. Default A.')),
 });
 
 const verify = block({
   path: v.pipe(
     v.exactOptional(text(/^\/[!-~]{0,511}$/, 'a path that begins with / and has no spaces')),
-    v.description('A page on the port that the load balancer forwards to. Default application.path.'),
+    v.description(
+      'The path to request. It must be served on the port that the load balancer forwards to. Default application.path.',
+    ),
   ),
   host: v.pipe(
     v.exactOptional(
@@ -40,11 +42,11 @@ const verify = block({
         'a host name in lower case such as shop.example.com',
       ),
     ),
-    v.description("The Host header and TLS server name. Default the load balancer's address."),
+    v.description("The Host header and TLS server name. If you omit it, the load balancer's address is used."),
   ),
   status: v.pipe(
     v.exactOptional(wholeNumber(200, 499, 'an HTTP status from 200 to 499')),
-    v.description('The expected HTTP status. Default any 2xx.'),
+    v.description('The expected HTTP status. If you omit it, any 2xx passes.'),
   ),
 });
 
@@ -54,17 +56,17 @@ export const routingField = v.pipe(
       listener: v.pipe(
         v.optional(balancerArn('listener')),
         v.description(
-          'ARN of the listener whose default action forwards to the active group: Application Load Balancer, or Network Load Balancer (experimental).',
+          'The ARN of the Application Load Balancer listener whose default action forwards to the active group. A Network Load Balancer listener is experimental.',
         ),
       ),
       rule: v.pipe(
         v.optional(balancerArn('rule')),
-        v.description('Instead of listener: ARN of the rule that forwards to the active group.'),
+        v.description('Instead of listener: the ARN of the rule that forwards to the active group.'),
       ),
       classic: v.pipe(
         v.optional(text(/^[A-Za-z0-9]([A-Za-z0-9-]{0,30}[A-Za-z0-9])?$/, 'the name of a Classic Load Balancer')),
         v.description(
-          'Instead of listener: name of a Classic Load Balancer attached to the active group (experimental).',
+          'Instead of listener: the name of a Classic Load Balancer attached to the active group (experimental).',
         ),
       ),
       record: v.pipe(
@@ -73,19 +75,23 @@ export const routingField = v.pipe(
       ),
       protocol: v.pipe(
         v.optional(oneOf(['http', 'https'])),
-        v.description("Protocol of the Application Load Balancer's listener. Default http."),
+        v.description("The protocol of the Application Load Balancer's listener. Default http."),
       ),
       port: v.pipe(
         v.optional(port),
-        v.description("Port of the Application Load Balancer's listener. Default 80, or 443 for https."),
+        v.description(
+          "The port of the Application Load Balancer's listener. If you omit it, 80 is used for http and 443 for https.",
+        ),
       ),
       verify: v.pipe(
         v.optional(verify),
-        v.description('The request that verifies a new group through the Application Load Balancer.'),
+        v.description(
+          'The request that Quorate sends through the Application Load Balancer to verify the new cluster, before users reach it.',
+        ),
       ),
     }),
   ),
-  v.description('What routes traffic to the active group.'),
+  v.description('The listener, rule or record that a failover changes to move the traffic.'),
 );
 
 export type RoutingEntry = NonNullable<v.InferOutput<typeof routingField>>;

@@ -13,23 +13,28 @@ const KEY = /^arn:aws[a-z-]*:kms:[a-z0-9-]+:\d{12}:key\/[A-Za-z0-9-]{1,64}$/;
 const KEY_ALLOWED = 'the ARN of a KMS key such as arn:aws:kms:eu-central-1:123456789012:key/1a2b..., no alias';
 
 const fields = {
-  bucket: v.pipe(text(BUCKET, BUCKET_ALLOWED), v.description('S3 bucket, under quorate/<fleet>/.')),
-  key: v.pipe(text(KEY, KEY_ALLOWED), v.description('ARN of the KMS key that everything in it is encrypted with.')),
+  bucket: v.pipe(
+    text(BUCKET, BUCKET_ALLOWED),
+    v.description('The S3 bucket. Snapshots are stored under quorate/NAME/.'),
+  ),
+  key: v.pipe(text(KEY, KEY_ALLOWED), v.description('The ARN of the KMS key that encrypts the snapshots.')),
   every: durationOr({
     standardMs: 300_000,
     minMs: 60_000,
     maxMs: 3_600_000,
-    help: 'Snapshot interval. Later writes and logouts are not in a snapshot.',
+    help: 'The interval between snapshots.',
   }),
   maxAge: durationOr({
     standardMs: 3_600_000,
     minMs: 120_000,
     maxMs: 86_400_000,
-    help: 'Older snapshots are not restored.',
+    help: 'A snapshot that is older than this is not restored.',
   }),
 };
 
 export const snapshotField = v.pipe(
   v.optional(block(fields)),
-  v.description('Session snapshots in S3, restored after a total loss. Later writes are lost: see docs/failover.md.'),
+  v.description(
+    'Keeps snapshots of the sessions in S3, to restore after a total loss. A restore undoes the writes and logouts since the snapshot: see docs/failover.md.',
+  ),
 );
