@@ -1,17 +1,7 @@
 /** Checks that links resolve: between pages, in the code's output, and in the output of released versions. */
 import { existsSync, globSync } from 'node:fs';
-import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { anchorOf, headingsOf, PAGES, proseOf, read } from './manual.ts';
-
-/** A page's relative links, as `path` or `path#anchor` from the root of the checkout. */
-const linksOf = (page: string): readonly string[] =>
-  [...proseOf(page).matchAll(/\]\(([^)\s]+)\)|(?:href|src)="([^"]+)"/g)]
-    .map(([, markdown, html]) => markdown ?? html ?? '')
-    .filter((target) => !/^https?:/.test(target))
-    .map((target) => (target.startsWith('#') ? `${page}${target}` : join(dirname(page), target)));
-
-const fileOf = (link: string): string => link.split('#')[0] ?? '';
+import { anchorOf, fileOf, headingsOf, linksOf, PAGES, read } from './manual.ts';
 
 const resolves = (link: string): boolean => {
   const [file = '', anchor] = link.split('#');

@@ -1,11 +1,13 @@
 /** Reads the manual's pages as a Markdown renderer does, as far as the tests need it. */
 import { globSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 
 export const PAGES: readonly string[] = [
   'README.md',
   'CONTRIBUTING.md',
   'CHANGELOG.md',
   'SECURITY.md',
+  'src/aws/README.md',
   ...globSync('lab/*.md'),
   ...globSync('docs/**/*.md'),
 ];
@@ -21,6 +23,15 @@ export const codeBlocksOf = (page: string, language: string): readonly string[] 
 
 export const headingsOf = (page: string): readonly string[] =>
   [...proseOf(page).matchAll(/^#+ (.+)$/gm)].map(([, heading = '']) => heading);
+
+/** A page's relative links, as `path` or `path#anchor` from the root of the checkout. */
+export const linksOf = (page: string): readonly string[] =>
+  [...proseOf(page).matchAll(/\]\(([^)\s]+)\)|(?:href|src)="([^"]+)"/g)]
+    .map(([, markdown, html]) => markdown ?? html ?? '')
+    .filter((target) => !/^https?:/.test(target))
+    .map((target) => (target.startsWith('#') ? `${page}${target}` : join(dirname(page), target)));
+
+export const fileOf = (link: string): string => link.split('#')[0] ?? '';
 
 /** GitHub's anchor for a heading. */
 export const anchorOf = (heading: string): string =>
