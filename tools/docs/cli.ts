@@ -8,7 +8,7 @@ const INTRODUCTION = `Run \`quorate COMMAND\` in the folder that holds your \`fl
 
 Credentials work as for the AWS CLI, and the region and stage come from the fleets file. [IAM and security](security.md#policies-for-operators) lists the permissions that each command needs.
 
-Commands in notifications and in Quorate's output begin with \`npx --no-install quorate\`. That form is safe to paste in any folder, because it never downloads a package.`;
+The commands that Quorate prints for you to paste begin with \`npx --no-install quorate\`. That form is safe in any folder, because it never downloads a package.`;
 
 const EXIT_CODES = [
   ['0', 'Success, or the fleet is healthy'],
