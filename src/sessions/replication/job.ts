@@ -44,7 +44,9 @@ export interface ReplicationProgress {
    * fleets file may name the wrong maps.
    */
   maps: readonly MapSize[] | null;
+  /** The shortest max idle time of any entry that was read, and of any session (`SESSION_IDLE_MIN_MS`). */
   idleMinMs: number;
+  sessionIdleMs: number;
   /** The maps whose entries the target loads from a MapStore. */
   readonly loading: Set<number>;
 }
@@ -59,5 +61,6 @@ export const initialProgress = ({ word: before, cursor }: ReplicationRecord, ori
   readBack: before.readBack ?? null,
   maps: before.maps ?? null,
   idleMinMs: Infinity,
+  sessionIdleMs: Infinity,
   loading: new Set(cursor.loading),
 });

@@ -26,6 +26,11 @@ export interface PartitionBacklog {
    * life without sending an event.
    */
   readonly old: readonly MapPartition[];
+  /**
+   * The time since which copies of sessions in use may have expired, because their partition was not read again within
+   * the idle time; `null` if every partition was.
+   */
+  readonly expiredSinceMs: number | null;
 }
 
 interface PartitionState extends MapPartition {
@@ -82,6 +87,8 @@ interface PartitionTrackerOptions {
   /** The progress of an earlier invocation. */
   readonly before: Pick<ReplicationCheckpoint, 'carried' | 'owners'>;
   readonly repassMs: () => number;
+  /** How long the copy of a session lives if its partition is not read again. */
+  readonly expiryMs: () => number;
   readonly nowMs: number;
 }
 
@@ -127,7 +134,7 @@ export const createPartitionTracker = (
         }),
     inherit: (synced, reader, nowMs) =>
       carried(synced, { reader, owner: synced.owner }, synced.entries, nowMs - synced.ageMs),
-    work: (nowMs) => backlogOf(source, states, { nowMs, repassMs: options.repassMs() }),
+    work: (nowMs) => backlogOf(source, states, { nowMs, repassMs: options.repassMs(), expiryMs: options.expiryMs() }),
     unreachable: () => unreachableOf(source, byMap),
     counts: () => countsOf(source, byMap),
     parts: () => ({ carried: states.filter(({ wasCarried }) => wasCarried).length, all: states.length }),
@@ -165,7 +172,7 @@ const isReadable = (source: PartitionedSource, { partition, failedAtMs }: Partit
 const backlogOf = (
   source: PartitionedSource,
   states: readonly PartitionState[],
-  { nowMs, repassMs }: { readonly nowMs: number; readonly repassMs: number },
+  { nowMs, repassMs, expiryMs }: Readonly<Record<'nowMs' | 'repassMs' | 'expiryMs', number>>,
 ): PartitionBacklog => {
   const fresh: PartitionState[] = [];
   const toReread: PartitionState[] = [];
@@ -187,7 +194,9 @@ const backlogOf = (
   }
   // A failed read counts as a turn, so that partitions that keep failing do not hold up the others.
   const triedAtMs = ({ atMs, failedAtMs }: PartitionState): number => failedAtMs ?? atMs;
+  const expiresAtMs = old.reduce((earliest, { atMs }) => Math.min(earliest, atMs + expiryMs), Infinity);
   return {
+    expiredSinceMs: expiresAtMs < nowMs ? expiresAtMs : null,
     urgent: [...fresh, ...toReread, ...failed].map(partOf),
     behindSinceMs,
     old: old.toSorted((a, b) => triedAtMs(a) - triedAtMs(b)).map(partOf),

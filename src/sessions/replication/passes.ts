@@ -51,6 +51,12 @@ const UNREADABLE_PASS_MS = 15_000;
  */
 const REREAD_BATCH_SIZE = 32;
 
+/**
+ * An entry with a shorter max idle time is taken for a ticket or a lock, not for a session. Its copy may expire between
+ * two reads, because no large map could be read again often enough.
+ */
+const SESSION_IDLE_MIN_MS = 300_000;
+
 export const rereadIntervalMs = ({ idleMinMs }: ReplicationProgress): number =>
   Math.max(REREAD_INTERVAL_MS.min, Math.min(REREAD_INTERVAL_MS.max, idleMinMs / 4));
 
@@ -116,6 +122,7 @@ const passContextOf = (context: PassesContext, budget: ByteBudget): PassContext 
         : async (found) => await replicateMissedLogouts({ ...context, budget, stopped, hasEnded }, part, found),
     saw: (map, key, { maxIdleMs }) => {
       if (maxIdleMs > 0) status.idleMinMs = Math.min(status.idleMinMs, maxIdleMs);
+      if (maxIdleMs >= SESSION_IDLE_MIN_MS) status.sessionIdleMs = Math.min(status.sessionIdleMs, maxIdleMs);
       sample.saw(map, key);
     },
     reading: partitions.reading,

@@ -165,6 +165,8 @@ export const HandoverNote = v.looseObject({
   readBack: v.nullable(ReadBack),
   /** The shortest max idle time of any entry; `null`: no entry has one. */
   idleMinMs: v.nullable(v.number()),
+  /** The same for sessions, which leaves out short-lived entries. */
+  sessionIdleMs: v.optional(v.nullable(v.number()), null),
 });
 export type HandoverNote = DataOf<typeof HandoverNote>;
 

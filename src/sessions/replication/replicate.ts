@@ -227,9 +227,9 @@ const resumeFromNote = async (
   const note = await awaitHandoverNote(slice, slice.predecessor);
   if (note === null) return;
   inheritPartitions(partitions, note, { readers: slice.readers, nowMs: slice.clock.nowMs() });
-  const { moved, expired, conflicts, readBack, idleMinMs } = note;
+  const { moved, expired, conflicts, readBack, idleMinMs, sessionIdleMs } = note;
   Object.assign(tally, { moved, expired, conflicts });
-  Object.assign(status, { readBack, idleMinMs: idleMinMs ?? Infinity });
+  Object.assign(status, { readBack, idleMinMs: idleMinMs ?? Infinity, sessionIdleMs: sessionIdleMs ?? Infinity });
 };
 
 const handOver = async (
@@ -244,9 +244,11 @@ const handOver = async (
   const readBack = status.passes === 0 ? await sample.readBack(clock.nowMs(), status.readBack) : status.readBack;
   const { moved, expired, conflicts } = tally;
   const synced = partitions.synced(clock.nowMs()).filter(isDrained);
-  const idleMinMs = Number.isFinite(status.idleMinMs) ? status.idleMinMs : null;
-  await writeHandoverNote(journal, job.holder, { synced, moved, expired, conflicts, readBack, idleMinMs });
+  const idleTimes = { idleMinMs: finiteOrNull(status.idleMinMs), sessionIdleMs: finiteOrNull(status.sessionIdleMs) };
+  await writeHandoverNote(journal, job.holder, { synced, moved, expired, conflicts, readBack, ...idleTimes });
 };
+
+const finiteOrNull = (ms: number): number | null => (Number.isFinite(ms) ? ms : null);
 
 /**
  * Returns the test for whether an entry that is missing on the source was logged out, or `null` if no logout can have
@@ -280,6 +282,7 @@ const createComponents = (slice: InvocationContext, standing: ReplicationRecord)
   const partitions = createPartitionTracker(source, job.maps.length, {
     before: standing.cursor,
     repassMs: () => (job.isRestoring === true ? Infinity : rereadIntervalMs(status)),
+    expiryMs: () => (job.isRestoring === true ? Infinity : status.sessionIdleMs),
     nowMs: clock.nowMs(),
   });
   const locks = createKeyLocks();

@@ -165,7 +165,8 @@ const buildReport = (
   const { stuck, oldestMs } = changes.waiting(readyWith(source));
   const unreadable = partitions.unreachable();
   const nowMs = clock.nowMs();
-  const lagMs = nowMs - Math.min(nowMs, oldestMs ?? nowMs, partitions.work(nowMs).behindSinceMs ?? nowMs);
+  const { behindSinceMs, expiredSinceMs } = partitions.work(nowMs);
+  const lagMs = nowMs - Math.min(nowMs, oldestMs ?? nowMs, behindSinceMs ?? nowMs, expiredSinceMs ?? nowMs);
   return {
     job: job.job,
     beat,
@@ -179,17 +180,22 @@ const buildReport = (
     ...(status.readBack !== null && { readBack: status.readBack }),
     ...(status.maps !== null && { maps: status.maps }),
     ...(progress && { progress }),
-    detail: detailOf(options, unreadable.partitions),
+    detail: detailOf(options, unreadable.partitions, expiredSinceMs !== null),
   };
 };
 
-const detailOf = ({ partitions, status }: ReplicationReporterOptions, unreadable: number): string => {
+const detailOf = (
+  { partitions, status }: ReplicationReporterOptions,
+  unreadable: number,
+  hasExpired: boolean,
+): string => {
   const { carried, all } = partitions.parts();
   const error = status.lastError === '' ? '' : ` (${status.lastError})`;
   return [
     status.origin,
     `${carried} of ${all} partitions carried`,
     unreadable > 0 ? `${unreadable} cannot be read${error}` : '',
+    hasExpired ? "a pass takes longer than the sessions' idle time, so copies expire: raise sessions.entriesPerS" : '',
     status.journalError === '' ? '' : `its journal cannot be written: ${status.journalError}`,
     status.readBack === null ? '' : describeReadBack(status.readBack),
   ]
