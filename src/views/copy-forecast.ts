@@ -16,7 +16,7 @@ export interface SessionVolume {
   readonly bytes: number | null;
 }
 
-export interface CopySettings extends Pick<Policy, 'copyDeadlineMs' | 'vault'> {
+export interface CopySettings extends Pick<Policy, 'copyDeadlineMs' | 'prefer' | 'vault'> {
   readonly entriesPerS: number;
 }
 
@@ -48,12 +48,13 @@ export const volumeOf = ({ maps, bytes }: ReplicationCheck): SessionVolume | nul
 };
 
 export const forecastCopy = (volume: SessionVolume, settings: CopySettings): CopyForecast => {
-  const { copyDeadlineMs, vault } = settings;
+  const { copyDeadlineMs, prefer, vault } = settings;
+  const wait = prefer === 'data' ? 'until it is complete' : `for at most ${seconds(copyDeadlineMs)}`;
   const restore = vault === null ? '' : `, a snapshot restore ${roughly(restoreMsOf(volume, settings))}`;
   const duration = `copying ${describeVolume(volume)} takes ${roughly(copyMsOf(volume, settings))}${restore}`;
   const tooMany = describeTooManyEntries(volume.entries);
   return {
-    duration: `${duration}; after a loss of quorum, users wait for at most ${seconds(copyDeadlineMs)}`,
+    duration: `${duration}; after a loss of quorum, users wait for the copy ${wait}`,
     problems:
       tooMany === null
         ? [lateCopy(volume, settings), lateSnapshot(volume, settings)].filter((each) => each !== null)
@@ -83,11 +84,13 @@ const rateRemedy = (volume: SessionVolume, withinMs: number): string | null => {
 };
 
 const lateCopy = (volume: SessionVolume, settings: CopySettings): SizeProblem | null => {
-  const { copyDeadlineMs, vault } = settings;
+  const { copyDeadlineMs, prefer, vault } = settings;
   const copyMs = copyMsOf(volume, settings);
   const neededMs = vault === null ? copyMs : restoreMsOf(volume, settings);
-  if (neededMs <= copyDeadlineMs) return null;
-  const what = copyMs > copyDeadlineMs ? `the copy takes ${roughly(copyMs)}` : `a restore takes ${roughly(neededMs)}`;
+  // With `prefer: data`, the deadline ends only a restore.
+  const isCopyCut = prefer !== 'data' && copyMs > copyDeadlineMs;
+  if (!isCopyCut && (vault === null || neededMs <= copyDeadlineMs)) return null;
+  const what = isCopyCut ? `the copy takes ${roughly(copyMs)}` : `a restore takes ${roughly(neededMs)}`;
   const rate = rateRemedy(volume, copyDeadlineMs - (neededMs - copyMs));
   const deadline = `raise policy.copyDeadline to ${Math.ceil((neededMs * HEADROOM) / 60_000)}m`;
   return {

@@ -278,7 +278,9 @@ const copy = (tick: PlanContext, failover: Failover): PlanAndState => {
   if (report !== null && report.passes >= 1) return nextPhase(tick, failover, 'isolate');
   if (isCopyLate(tick, failover, policy.copyDeadlineMs)) {
     const why = `the sessions were not copied after ${seconds(policy.copyDeadlineMs)} without progress`;
-    return failover.begunBy === 'loss' ? nextPhase(tick, failover, 'verify') : beginUndo(tick, failover, why);
+    if (failover.begunBy !== 'loss') return beginUndo(tick, failover, why);
+    // With `prefer: data` the wait goes on, but the unhealthy members are no longer spared for it.
+    return nextPhase(tick, failover, policy.prefer === 'data' ? 'isolate' : 'verify');
   }
   return planFailoverActions(...continueReplication(tick, failover), 'copying the sessions');
 };
@@ -390,7 +392,8 @@ const catchUp = (tick: PlanContext, failover: Failover): PlanAndState => {
     return nextPhase(tick, failover, 'verify');
   if (isCopyLate(tick, failover, policy.levelDeadlineMs)) {
     if (failover.begunBy === 'order') {
-      return beginUndo(tick, failover, 'session replication did not catch up in time');
+      const { detail = '' } = reportOf(tick.observation, failover) ?? {};
+      return beginUndo(tick, failover, `session replication did not catch up in time${detail && ` (${detail})`}`);
     }
     if (policy.prefer === 'mitigation') return nextPhase(tick, failover, 'verify');
   }
@@ -405,7 +408,7 @@ const catchUp = (tick: PlanContext, failover: Failover): PlanAndState => {
 const restoreSnapshot = (tick: PlanContext, failover: Failover): PlanAndState => {
   const { policy, observation } = tick;
   const report = reportOf(observation, failover);
-  const isFailing = report?.phase === 'failed' && isLate(tick, failover, RESTORE_RETRY_MS);
+  const isFailing = report?.phase === 'failed' && isLate(tick, sinceLastAdvance(failover), RESTORE_RETRY_MS);
   const isStalled = policy.prefer !== 'data' && isLate(tick, sinceLastAdvance(failover), policy.levelDeadlineMs);
   const isOverdue = isStalled || isLate(tick, failover, policy.copyDeadlineMs);
   const isOver = report?.phase === 'ended' || hasReplicationCaughtUp(tick, failover);
@@ -418,7 +421,7 @@ const restoreSnapshot = (tick: PlanContext, failover: Failover): PlanAndState =>
   return planFailoverActions(tick, asked, all, 'restoring the latest session snapshot');
 };
 
-/** How long a failing restore is retried. A transient error clears within seconds, not minutes. */
+/** How long after its last advance a failing restore is retried. A transient error clears within seconds, not minutes. */
 const RESTORE_RETRY_MS = 15_000;
 
 /** Describes what was restored and its age, for all later messages about this failover. */

@@ -139,9 +139,16 @@ export const withReplicationRequested = (
     beat: reportOf(observation, failover)?.beat ?? -1,
     heardAtMs: observation.nowMs,
     isAwaited: true,
-    ...silenceOf(failover, 1),
+    ...(needsSuccessor(failover) ? null : silenceOf(failover, 1)),
   },
 });
+
+/**
+ * Whether the worker made progress until it stopped reporting, as each one does when its time is up. The request for
+ * its successor is then no retry, and the successor gets as long to report as the first worker.
+ */
+const needsSuccessor = ({ courier }: Failover): boolean =>
+  courier !== null && courier.isAwaited !== true && courier.silence === undefined;
 
 /** The sessions come from a snapshot. */
 export const isRestoring = ({ changed }: Failover): boolean =>

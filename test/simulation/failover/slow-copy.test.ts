@@ -1,8 +1,8 @@
 /** A copy that outlasts its deadline: awaited while it advances, but within a bound if users wait. */
 import { describe, expect, it } from 'vitest';
-import { FAULTS, paused } from '../stories/faults.ts';
-import { endingOf, play, rollbackReasonsOf } from '../stories/play.ts';
-import { minutesIn, ON_BLUE, ON_GREEN, switchover, TWO_HANG } from './common.ts';
+import { event, FAULTS, paused } from '../stories/faults.ts';
+import { actionsOf, endingOf, play, rollbackReasonsOf } from '../stories/play.ts';
+import { ALL_CRASH, minutesIn, ON_BLUE, ON_GREEN, switchover, TWO_HANG } from './common.ts';
 
 const MINUTE_MS = 60_000;
 const copyDeadlineMs = MINUTE_MS;
@@ -34,4 +34,21 @@ describe('a planned switchover', () => {
 it('a failover after a loss of quorum waits no longer than the deadline, even for a copy that advances', async () => {
   const played = await play(5, { policy: { copyDeadlineMs }, replication: { copyMs: 9 * MINUTE_MS } }, TWO_HANG);
   expect([minutesIn(played, 'copy'), endingOf(played).active]).toEqual([1, 'green']);
+});
+
+it('a failover with prefer: data waits beyond the deadline', async () => {
+  const fleet = { policy: { copyDeadlineMs, prefer: 'data' }, replication: { copyMs: 5 * MINUTE_MS } } as const;
+  const played = await play(9, fleet, TWO_HANG);
+  expect([rollbackReasonsOf(played), endingOf(played).active]).toEqual([[], 'green']);
+});
+
+it('the successor of a worker gets as long to start as the first worker', async () => {
+  const fleet = { policy: { vault: { everyMs: MINUTE_MS, maxAgeMs: 10 * MINUTE_MS } } };
+  const rests = event(70, ({ truth }) => Object.assign(truth.sessions.worker!, { diedAtMs: truth.nowMs }));
+  const played = await play(7, { ...fleet, replication: { copyMs: 80_000, coldStartMs: 15_000 } }, [
+    ...ALL_CRASH,
+    rests,
+  ]);
+  expect(actionsOf(played, 'restore')).toHaveLength(2);
+  expect(played.reports.findLast(({ failover }) => failover !== null)?.failover?.because).toContain('100 sessions');
 });

@@ -104,6 +104,7 @@ describe('a total loss of a fleet with snapshots', () => {
 
   it.each([
     ['awaits a restore that advances', { copyMs: 4 * MINUTE_MS }, 4],
+    ['repeats a restore that fails late', { copyMs: 90_000, failsOnceAfterMs: 25_000 }, 2],
     ['gives up a restore that stalls', { copyMs: 9 * MINUTE_MS, stallsAfterMs: MINUTE_MS }, 3],
     ['gives up a restore at the deadline of a copy', { copyMs: 9 * MINUTE_MS }, 5],
   ])('%s', async (_name, replication, minutes) => {

@@ -16,6 +16,8 @@ export interface ReplicationOptions {
   readonly copyMs?: number;
   /** The time into the first pass at which the worker stops advancing, although it keeps reporting. */
   readonly stallsAfterMs?: number;
+  /** The time after which the first worker fails, as it does when it cannot read one part of a snapshot. */
+  readonly failsOnceAfterMs?: number;
   /** The state in which a restore finds the snapshot; default `whole`. */
   readonly snapshot?: 'whole' | 'absent' | 'unreadable';
 }
@@ -28,6 +30,7 @@ interface Worker {
   endAtMs: number;
   /** When the worker crashed. Its last report stays in the table. */
   diedAtMs: number;
+  readonly failsAfterMs: number;
 }
 
 const PASS_MS = 6_000;
@@ -60,6 +63,7 @@ export class Sessions {
         startedAtMs: nowMs + (this.#options.coldStartMs ?? 0),
         endAtMs: NEVER,
         diedAtMs: NEVER,
+        failsAfterMs: (this.worker === null ? this.#options.failsOnceAfterMs : undefined) ?? NEVER,
       };
     } else if (this.worker?.job === act.job) {
       // A worker that has not claimed its row yet finds the job withdrawn, and never reports.
@@ -79,6 +83,9 @@ export class Sessions {
     if (fails || (isRestoring && snapshot !== 'whole')) {
       const phase = snapshot === 'absent' ? 'ended' : 'failed';
       return { ...nothing, beat: startedAtMs, phase, detail: fails ? 'no member answers' : `it is ${snapshot}` };
+    }
+    if (nowMs - startedAtMs >= worker.failsAfterMs) {
+      return { ...nothing, beat: startedAtMs, phase: 'failed', detail: 'the connection was reset' };
     }
     const ranMs = Math.min(nowMs, diedAtMs) - startedAtMs;
     const workedMs = Math.min(ranMs, stallsAfterMs);

@@ -26,7 +26,7 @@ it('states the durations of a fleet that fits, and the longest wait', () => {
       id: 'size',
       status: 'ok',
       detail:
-        'copying 500,000 entries (250 MB) takes about 2 min, a snapshot restore about 2 min; after a loss of quorum, users wait for at most 15 min',
+        'copying 500,000 entries (250 MB) takes about 2 min, a snapshot restore about 2 min; after a loss of quorum, users wait for the copy for at most 15 min',
     },
   ]);
 });
