@@ -25,7 +25,7 @@ import type { Failover } from '../model/stored/failover.ts';
 import { blocksGroupWithTraffic } from '../safety/group.ts';
 import { blocksKept } from '../safety/operator-intent.ts';
 import { harmProblems } from '../safety/ownership.ts';
-import { isReplicationOver, restore, withRetainedGroup } from './rollback.ts';
+import { endReplication, isReplicationOver, restore, withRetainedGroup } from './rollback.ts';
 import {
   ensureReplication,
   hasReplicationCaughtUp,
@@ -111,8 +111,7 @@ export const drain = (tick: PlanContext, failover: Failover, seen: GroupDiagnosi
       ? nextPhase(tick, failover, 'retire')
       : retain(tick, failover);
   }
-  const act = { kind: 'endCarry', side: failover.to, job: failover.fence } as const;
-  return planFailoverActions(tick, failover, [act], 'finishing session replication');
+  return planFailoverActions(tick, failover, endReplication(failover, failover.fence), 'finishing session replication');
 };
 
 /**

@@ -77,18 +77,30 @@ const isToldToEnd = ({ changed }: Failover): boolean =>
 /** The replication worker reports every second, so after a minute of silence it is considered gone. */
 const WORKER_GONE_MS = 60_000;
 
-const rollbackAction = (entry: Exclude<FailoverChange, { what: 'processes' }>, { to }: Failover): GroupAction => {
+/**
+ * Asks a replication job to end. The request is stored, so it is not repeated while the worker finishes its writes:
+ * that can take long enough for the back-off rule (I16) to report the request as useless.
+ */
+export const endReplication = ({ changed, to }: Failover, job: number): readonly GroupAction[] =>
+  changed.some((entry) => entry.what === 'courier' && entry.job === job && entry.isToldToEnd === true)
+    ? []
+    : [{ kind: 'endCarry', side: to, job }];
+
+const rollbackActions = (entry: FailoverChange, failover: Failover): readonly GroupAction[] => {
   switch (entry.what) {
     case 'size': {
       const { min, desired } = entry.isStale === true ? { min: 0, desired: 0 } : entry;
-      return { kind: 'scale', side: entry.side, min, desired };
+      return [{ kind: 'scale', side: entry.side, min, desired }];
     }
     case 'standby':
-      return { kind: 'dismiss', side: entry.side, node: entry.node };
+      return [{ kind: 'dismiss', side: entry.side, node: entry.node }];
     case 'preview':
-      return { kind: 'endPreview', side: entry.side };
+      return [{ kind: 'endPreview', side: entry.side }];
     case 'courier':
-      return { kind: 'endCarry', side: to, job: entry.job };
+      return endReplication(failover, entry.job);
+    case 'processes':
+      // reversible/suspensions.ts resumes the processes.
+      return [];
   }
 };
 
@@ -100,10 +112,7 @@ export const restore = (
   const left = failover.changed.flatMap((entry) =>
     isRestored(tick, failover, entry) ? followUpChanges(entry) : [entry],
   );
-  // reversible/suspensions.ts resumes the processes.
-  const acts = left
-    .toReversed()
-    .flatMap((entry) => (entry.what === 'processes' ? [] : [rollbackAction(entry, failover)]));
+  const acts = left.toReversed().flatMap((entry) => rollbackActions(entry, failover));
   return { left, acts };
 };
 
@@ -203,8 +212,9 @@ const reasonToAbandon = (tick: PlanContext, failover: Failover, entry: FailoverC
       return `Auto Scaling would replace ${marked.instanceId}, which is healthy but cannot be marked Healthy`;
     }
   }
-  if (inventory.ok && entry.what !== 'processes') {
-    const destruction = destructionOf(tick, state, rollbackAction(entry, failover));
+  const [action] = rollbackActions(entry, failover);
+  if (inventory.ok && action !== undefined) {
+    const destruction = destructionOf(tick, state, action);
     const isDue = observation.nowMs - phaseSinceMs >= TRAFFIC_TIMEOUT_MS;
     if (isDue && destruction !== null && 'side' in destruction)
       return blocksGroupWithTraffic(tick, destruction)[0]?.reason ?? null;

@@ -50,8 +50,7 @@ describe('the failover after two of three hang', () => {
   });
 
   it('observes its own changes, and requests none twice', () => {
-    // The request to end session replication is repeated until the worker reports that it has ended.
-    const requests = actionsOf(played).filter((name) => name !== 'endCarry green');
+    const requests = actionsOf(played);
     expect(requests).toEqual([...new Set(requests)]);
   });
 
