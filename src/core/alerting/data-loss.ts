@@ -8,7 +8,7 @@ import { type LostShare, lossWithOnly, probableLossOf } from '../data/loss.ts';
 import { backupsOf } from '../diagnosis/backups.ts';
 import { doubtAboutCopy } from '../failover/copy-problems.ts';
 import { describePercent } from '../failover/forecast.ts';
-import { isRestoring, reportOf } from '../failover/sessions.ts';
+import { isRestoring, readableMembersOf, reportOf } from '../failover/sessions.ts';
 import type { Assessment } from '../model/actions.ts';
 import { describeBackups } from '../model/backup-count.ts';
 import { clusterHasQuorum } from '../model/diagnosis.ts';
@@ -113,7 +113,14 @@ const lossBySwitch = (tick: DataLossContext, failover: Failover | null): Estimat
   if (isRestoring(failover))
     return { extent: 'some', detail: `${moved} were restored from a snapshot, without the changes made since` };
   const share = lossWithOnly(tick.learnt, tick.cluster.core);
-  if (isComplete && (share === null || share.percent === 100)) return null;
+  if (isComplete && share === null) return null;
+  if (isComplete && share?.percent === 100) {
+    // A copy of a new, empty cluster is complete too. Stalled members are not part of the cluster, but can be read.
+    const staying = readableMembersOf(tick.learnt, failover.from).map(({ instanceId }) => instanceId);
+    return lossWithOnly(tick.learnt, staying)?.percent === 100
+      ? { extent: 'unknown', detail: 'no member that held them responded when traffic was switched', isLikely: true }
+      : null;
+  }
   const detail = `${moved} were copied to the new group, but not those that only failed members held`;
   return share === null || share.percent === 100 || !isComplete
     ? { extent: 'some', detail }

@@ -76,15 +76,24 @@ const shareOf = (gone: readonly Holder[], { holders, backups }: DataAccount): Lo
     const of = Math.max(some.length, ...some.map((each) => each.of ?? 0));
     return { gone: some.length, of, percent: lostPercent(some.length, of, backups.count) };
   };
-  // A newcomer that leaves shares data only with the members that were still there when it joined.
-  const withNewcomers = gone.flatMap(({ emptySinceMs }) =>
-    emptySinceMs === undefined ? [] : among(gone.filter(({ goneAtMs = 0 }) => goneAtMs > emptySinceMs)),
-  );
+  // A newcomer that leaves shares data only with the members that were in the cluster at the same time.
+  const withNewcomers = gone
+    .filter(({ emptySinceMs }) => emptySinceMs !== undefined)
+    .map((newcomer) =>
+      among(gone.filter((each) => hasJoinedBefore(newcomer, each) && hasJoinedBefore(each, newcomer))),
+    );
   const worst = withNewcomers.reduce(
     (most, each) => (each.percent > most.percent ? each : most),
     among(gone.filter(({ emptySinceMs }) => emptySinceMs === undefined)),
   );
   const lastMs = gone.at(-1)?.goneAtMs ?? 0;
-  const isUpperBound = holders.some((each) => !isGone(each) && (each.emptySinceMs ?? Infinity) < lastMs);
+  // A survivor had joined a member that held data, so the loss of everything is certain only without survivors.
+  const isUpperBound = holders.some(
+    (each) => !isGone(each) && (worst.percent === 100 || (each.emptySinceMs ?? Infinity) < lastMs),
+  );
   return { ...worst, isUpperBound };
 };
+
+/** Whether the first member had joined before the second one left. */
+const hasJoinedBefore = ({ emptySinceMs = -Infinity }: Holder, { goneAtMs = Infinity }: Holder): boolean =>
+  emptySinceMs < goneAtMs;

@@ -294,6 +294,35 @@ const STORIES: readonly (readonly [string, Partial<Fleet>, readonly Trouble[]])[
     { nodes: 7 },
     [{ at: at(60), what: 'cut', zone: 'a', lastsMs: 68_000 }],
   ],
+  [
+    'a member that joined before the others left may hold sessions, however long ago that was',
+    { nodes: 3, bootMs: 5_000, heartbeatMs: 300_000, resyncMs: 12_000, seed: 26, failover: 'tell' },
+    [
+      { ...STRAIN, at: at(103), on: 'member', node: 2, delayMs: NEVER, lastsMs: 40_000 },
+      { at: at(139), what: 'node', node: 3, fault: { kind: 'zombie', goodIn10: 4 } },
+      { at: at(139), what: 'answer', act: 'replace', as: 'failed', times: 1 },
+      { at: at(173), what: 'service', nodes: [1, 0, 7], how: 'stop', downMs: 10_000, bootMs: 30_000 },
+      { at: at(194), what: 'node', node: 7, fault: { kind: 'hostGone' } },
+      { at: at(218), what: 'leftOut', node: 4, lastsMs: 60_000 },
+    ],
+  ],
+  [
+    'a complete copy of a new, empty cluster does not deny the loss',
+    { nodes: 2, bootMs: 30_000, heartbeatMs: 20_000, resyncMs: 12_000, failover: 'standby' },
+    [
+      { at: at(182), what: 'node', node: 1, fault: { kind: 'zombie', goodIn10: 0 } },
+      { at: at(202), what: 'service', nodes: [1], how: 'reboot', downMs: 90_000, bootMs: 100_000 },
+    ],
+  ],
+  [
+    'newcomers that never met lose nothing beside a member that stays',
+    { nodes: 2, bootMs: 5_000, heartbeatMs: 10_000, resyncMs: 300_000, policy: { restart: true } },
+    [
+      { at: at(121), what: 'node', node: 1, fault: { kind: 'zombie', goodIn10: 0 } },
+      { at: at(238), what: 'node', node: 5, fault: { kind: 'zombie', goodIn10: 0 } },
+      { at: at(262), what: 'service', nodes: [5], how: 'stop', downMs: 40_000, bootMs: 30_000 },
+    ],
+  ],
 ];
 
 export const FOUND: readonly Story[] = STORIES.map(([name, fleet, troubles]) => ({

@@ -295,8 +295,10 @@ export class Nodes {
 
   #rejoin(node: Node, nowMs: number): void {
     // During a network partition the member cannot rejoin yet, unless it has no peers to merge with.
-    if (this.#cut !== null && this.#joined(nowMs).some((other) => other !== node)) return;
-    node.processMs = nowMs;
+    const hasPeers = this.#joined(nowMs).some((other) => other !== node);
+    if (this.#cut !== null && hasPeers) return;
+    // Only a merge gives the member a new UUID.
+    if (hasPeers) node.processMs = nowMs;
     turn(node, 'up', nowMs);
     this.#join(node, nowMs);
   }
