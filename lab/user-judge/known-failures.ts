@@ -49,14 +49,6 @@ export const KNOWN_FAILURES: readonly KnownFailure[] = [
     stories: /^the controller dies|^lab (controller-|woken-by-alarm)/,
     detail: /came ([1-5]?\d|60) s late/,
   },
-  {
-    id: 'short-pauses',
-    cause:
-      'A pause that outlasts a probe (1 s) counts as failing requests, even if it ends before users give up (2 s).',
-    rules: ['false-alarm'],
-    stories: /pauses less than half of the time|^pauses of 1\.7 s, and a hang$/,
-    detail: /but requests are only slow$/,
-  },
 ];
 
 export const knownFailureOf = (story: string, breach: Breach): KnownFailure | undefined =>

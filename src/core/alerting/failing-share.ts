@@ -49,7 +49,10 @@ export const unservedIn = ({ observation, nodes }: Assessment): UnservedData | u
     )
     .toSorted((a, b) => b.share - a.share)[0];
 
-export const failingShareOf = (situation: Assessment, inventory: Inventory): number => {
+/** `paused` names the members whose silence is taken for a pause, which fails no request. */
+type EstimateContext = Assessment & { readonly paused: readonly InstanceId[] };
+
+export const failingShareOf = (situation: EstimateContext, inventory: Inventory): number => {
   const { state, observation } = situation;
   const { nodes, seats } = activeGroupState(state);
   const hasServed = Object.values(nodes).some(
@@ -95,7 +98,7 @@ export const failingShareOf = (situation: Assessment, inventory: Inventory): num
  * target, because the load balancer then fails open. Where target health is unknown, clients are assumed to avoid
  * stopped members.
  */
-const routedTargets = (situation: Assessment, { instances }: Inventory): readonly Instance[] => {
+const routedTargets = (situation: EstimateContext, { instances }: Inventory): readonly Instance[] => {
   const { aside, evictions, summary } = situation.state;
   // A restarting member fails requests only as a target, so its outage is as long as the load balancer takes to avoid
   // it. If no request was failing, it was avoided already.
@@ -120,10 +123,10 @@ const routedTargets = (situation: Assessment, { instances }: Inventory): readonl
 /**
  * Averages `shareOf` over the probers that reach the member's host. A prober that does not reach it is left out,
  * because its own network path may be broken. If no prober reaches it, the result is 0 if the member's peers reach it,
- * and otherwise 1. A prober that gets no answer while a peer does is left out too.
+ * and otherwise 1. A prober that gets no answer is left out too, if a peer gets one or the member has only paused.
  */
 const byProbers = (
-  { observation, nodes, cluster }: Assessment,
+  { observation, nodes, cluster, paused }: EstimateContext,
   instanceId: InstanceId,
   shareOf: (finding: ProbeResult) => number,
 ): number => {
@@ -132,15 +135,16 @@ const byProbers = (
   const condition = nodes.find((node) => node.instanceId === instanceId)?.condition;
   if (condition === 'Ghost' || (findings.length === 0 && condition === 'Dead')) return 1;
   const isReachedByPeer = peerVerdict(instanceId, observation.rounds, cluster.core) === 'reached';
-  if (findings.length > 0 && reached.length === 0) return isReachedByPeer ? 0 : 1;
-  return mean(reached.filter((each) => !(isReachedByPeer && isSilent(each))).map(shareOf));
+  const isSilenceHarmless = isReachedByPeer || paused.includes(instanceId);
+  if (findings.length > 0 && reached.length === 0) return isSilenceHarmless ? 0 : 1;
+  return mean(reached.filter((each) => !(isSilenceHarmless && isSilent(each))).map(shareOf));
 };
 
 /**
  * The share of the requests sent to this target that fail there. All of them count as failed on an island, a member
  * that runs as a cluster of its own, because it does not have its users' sessions.
  */
-const targetShare = (situation: Assessment, instanceId: InstanceId): number => {
+const targetShare = (situation: EstimateContext, instanceId: InstanceId): number => {
   const { nodes, core } = activeGroupState(situation.state);
   const { lastView = null, listedSinceMs = null, coreUuid = null } = nodes[instanceId] ?? {};
   const isIsland = coreUuid !== null && lastView?.length === 1 && listedSinceMs === null && core.length > 1;
@@ -155,7 +159,7 @@ const targetShare = (situation: Assessment, instanceId: InstanceId): number => {
  * The share of the requests for this member's data that fail or hang. It is 0 if the member's process has ended,
  * because its peers drop it before any request times out.
  */
-const ownerShare = (situation: Assessment, instanceId: InstanceId): number =>
+const ownerShare = (situation: EstimateContext, instanceId: InstanceId): number =>
   byProbers(situation, instanceId, ({ judgement, latency }) => {
     if (judgement.says !== 'fails') return (latency?.fastestMs ?? 0) > PATIENCE_MS ? 1 : 0;
     const { late } = activeGroupState(situation.state).nodes[instanceId] ?? {};

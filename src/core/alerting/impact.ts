@@ -23,6 +23,7 @@ import { hasRecentFailures, type MemberState } from '../model/stored/group.ts';
 import type { Impact, Outage, Summary } from '../model/stored/history.ts';
 import { suspensionsOf } from '../remediation/reversible/suspension-records.ts';
 import { errorLevelOf } from './balancer-counts.ts';
+import { brieflyFailing, hasBriefFailureLasted } from './brief-silences.ts';
 import { failingShareOf, unservedIn } from './failing-share.ts';
 import { dueTimesOf, hasConfirmedCause, isOngoing, outageAfter } from './outage.ts';
 import { unreachedTargetsOf } from './unreached-targets.ts';
@@ -101,8 +102,10 @@ export const impactSummaryOf = (situation: Assessment, before: State): Partial<S
   const { impacts: known = [], routingDueAtMs: due } = before.summary ?? {};
   const isSeen = inventory.ok && !isBlind(situation, inventory.value);
   const targets = unreachedTargetsOf(situation, before.summary);
-  const { outage, forms } = isSeen
-    ? outageOf(situation, before, targets.areTargetsUnreached ? 1 : failingShareOf(situation, inventory.value))
+  const { outage, pendingOutage, forms }: OutageUpdate = isSeen
+    ? outageOf(situation, before, (paused) =>
+        targets.areTargetsUnreached ? 1 : failingShareOf({ ...situation, paused }, inventory.value),
+      )
     : { outage: before.summary?.outage, forms: [] };
   const found: readonly ImpactDetails[] = isSeen
     ? otherImpacts(situation, before, inventory.value, forms)
@@ -121,6 +124,7 @@ export const impactSummaryOf = (situation: Assessment, before: State): Partial<S
     ...targets,
     ...(impacts.length > 0 && { impacts }),
     ...(outage && { outage }),
+    ...(pendingOutage && { pendingOutage }),
     ...(unserved && { unserved: { cause: unserved.cause, names: unserved.names.slice(0, 3) } }),
     ...(draining.length > 0 && { draining }),
     ...(cluster.isStalled === true && { isStalled: true }),
@@ -167,18 +171,24 @@ const datedBy =
     };
   };
 
+interface OutageUpdate {
+  readonly outage: Outage | undefined;
+  readonly pendingOutage?: Outage | undefined;
+  readonly forms: readonly Impact[];
+}
+
 /**
  * Updates the record of how long users have been affected (outage.ts), and returns the forms that the outage has in
  * this tick.
  *
- * @param share the estimated share of the requests that fail
+ * @param shareWith estimates the share of the requests that fail, if the given members have only paused
  */
 const outageOf = (
   situation: Assessment,
   before: State,
-  share: number,
-): { readonly outage: Outage | undefined; readonly forms: readonly Impact[] } => {
-  const { policy, nodes, observation } = situation;
+  shareWith: (paused: readonly InstanceId[]) => number,
+): OutageUpdate => {
+  const { policy, state, nodes, observation } = situation;
   const { nowMs, rounds } = observation;
   const members = idsOf(nodes.filter((node) => hurtsCluster(situation, node)));
   const known = before.summary?.impacts ?? [];
@@ -190,16 +200,21 @@ const outageOf = (
     unservedIn(situation) !== undefined &&
     before.summary?.unserved !== undefined &&
     nowMs - (before.summary.outage?.sinceMs ?? nowMs) >= policy.silenceToleranceMs;
-  const outage = outageAfter(policy, before.summary?.outage, {
+  const sample = {
     nowMs,
     sinceLastTickMs: nowMs - lastTickMs,
     wasUnseen: lastTickMs > 0 && activeGroupState(before).cluster === 'Unknown',
     isNewFault: suspicions.length > 0 && suspicions.every(({ sinceMs }) => sinceMs > lastTickMs),
-    share,
     isConfirmed: isUnserved || members.length + cut.length > 0,
     wasConfirmed: isUnserved || hasConfirmedCause(known),
-  });
-  if (outage === undefined || !isOngoing(outage, nowMs)) return { outage, forms: [] };
+  };
+  const { outage: counted, pendingOutage: pending = counted } = before.summary ?? {};
+  const paused = brieflyFailing(state, nowMs);
+  const earlier = hasBriefFailureLasted(before, state, nowMs) ? pending : counted;
+  const outage = outageAfter(policy, earlier, { ...sample, share: shareWith(paused) });
+  const pendingOutage =
+    paused.length > 0 ? outageAfter(policy, pending, { ...sample, share: shareWith([]) }) : undefined;
+  if (outage === undefined || !isOngoing(outage, nowMs)) return { outage, pendingOutage, forms: [] };
   const { sinceMs, seenAtMs } = outage;
   const form = (kind: ImpactKind, ids: readonly InstanceId[]): Impact => {
     const instanceIds = ids.slice(0, MEMBERS_MAX);
@@ -210,7 +225,7 @@ const outageOf = (
     ...(cut.length > 0 ? [form('network', cut)] : []),
   ];
   const forms = causes.length > 0 ? causes : [form('requests', failingApplications(rounds))];
-  return { outage, forms };
+  return { outage, pendingOutage, forms };
 };
 
 /**

@@ -136,7 +136,7 @@ const afterClosing = (state: State): State => {
   };
   return {
     ...state,
-    ...(summary && { summary: without(summary, 'outage') }),
+    ...(summary && { summary: without(without(summary, 'outage'), 'pendingOutage') }),
     ...(incident?.loss && { incident: { ...incident, loss: without(incident.loss, 'isPending') } }),
   };
 };

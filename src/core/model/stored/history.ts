@@ -145,6 +145,8 @@ export const Summary = v.looseObject({
   impacts: v.exactOptional(v.array(Impact)),
   /** The current outage. The field is absent if users were not affected in the last three minutes. */
   outage: v.exactOptional(Outage),
+  /** What `outage` becomes if a brief silence goes on (alerting/brief-silences.ts). */
+  pendingOutage: v.exactOptional(Outage),
   /** Data that the cluster could not serve in this tick (`UnservedData`). */
   unserved: v.exactOptional(v.looseObject({ cause: v.string(), names: v.array(v.string()) })),
   /**
