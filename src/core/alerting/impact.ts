@@ -200,8 +200,10 @@ const outageOf = (
     unservedIn(situation) !== undefined &&
     before.summary?.unserved !== undefined &&
     nowMs - (before.summary.outage?.sinceMs ?? nowMs) >= policy.silenceToleranceMs;
+  const paused = brieflyFailing(state, nowMs);
   const sample = {
     nowMs,
+    hasPause: paused.length > 0,
     sinceLastTickMs: nowMs - lastTickMs,
     wasUnseen: lastTickMs > 0 && activeGroupState(before).cluster === 'Unknown',
     isNewFault: suspicions.length > 0 && suspicions.every(({ sinceMs }) => sinceMs > lastTickMs),
@@ -209,7 +211,6 @@ const outageOf = (
     wasConfirmed: isUnserved || hasConfirmedCause(known),
   };
   const { outage: counted, pendingOutage: pending = counted } = before.summary ?? {};
-  const paused = brieflyFailing(state, nowMs);
   const earlier = hasBriefFailureLasted(before, state, nowMs) ? pending : counted;
   const outage = outageAfter(policy, earlier, { ...sample, share: shareWith(paused) });
   const pendingOutage =

@@ -27,7 +27,7 @@ const PAGE_MS = 26_000;
  * point since the previous tick, which in a healthy fleet is about this long ago.
  */
 const ONSET_MS = 2_500;
-/** A failure starts a new outage if no failure was seen for this long before it. */
+/** A failure starts a new outage if no failure or pause was seen for this long before it. */
 export const GAP_MS = 60_000;
 /**
  * An outage ends once no failure was seen for this long. A shorter break does not end it, because a failing member may
@@ -47,6 +47,8 @@ interface OutageSample {
   readonly nowMs: number;
   readonly sinceLastTickMs: number;
   readonly share: number;
+  /** A member has been silent too briefly to count. Some requests may have failed all the same. */
+  readonly hasPause: boolean;
   /** The last tick could not evaluate the cluster, so the failure may have begun before it. */
   readonly wasUnseen: boolean;
   /**
@@ -67,13 +69,16 @@ interface OutageSample {
 export const outageAfter = (
   { blindGapMs }: Policy,
   known: Outage | undefined,
-  { nowMs, sinceLastTickMs, share, wasUnseen, isNewFault, isConfirmed, wasConfirmed }: OutageSample,
+  { nowMs, sinceLastTickMs, share, hasPause, wasUnseen, isNewFault, isConfirmed, wasConfirmed }: OutageSample,
 ): Outage | undefined => {
   const breakMs = nowMs - (known?.seenAtMs ?? -Infinity);
   const weight = isConfirmed && wasConfirmed ? 1 : share;
-  if (share === 0 && !isConfirmed) return breakMs < WINDOW_MS ? known : undefined;
   const wasFailing = breakMs <= sinceLastTickMs;
-  const same = wasFailing || breakMs < GAP_MS ? known : undefined;
+  const same = wasFailing || Math.min(breakMs, nowMs - (known?.pausedAtMs ?? -Infinity)) < GAP_MS ? known : undefined;
+  if (share === 0 && !isConfirmed) {
+    if (breakMs >= WINDOW_MS) return undefined;
+    return hasPause && same !== undefined ? { ...same, pausedAtMs: nowMs } : known;
+  }
   const unseenMs = wasUnseen && !wasFailing ? ONSET_MS : 0;
   const passedMs = unseenMs + Math.max(0, Math.min(sinceLastTickMs, wasFailing && !isNewFault ? blindGapMs : ONSET_MS));
   // A new outage starts its total from zero if the previous one has paged. Otherwise the time left in the window would

@@ -64,6 +64,8 @@ const Outage = v.looseObject({
   sinceMs: Ms,
   /** The last tick in which users were affected. */
   seenAtMs: Ms,
+  /** The last tick in which a member paused (alerting/brief-silences.ts). */
+  pausedAtMs: v.exactOptional(Ms),
   /**
    * The last tick in which requests failed, the estimated share of failing requests (0 to 1), and the highest share so
    * far. The field is absent if no request has failed and only data is at risk.
