@@ -279,8 +279,9 @@ const copy = (tick: PlanContext, failover: Failover): PlanAndState => {
   if (isCopyLate(tick, failover, policy.copyDeadlineMs)) {
     const why = `the sessions were not copied after ${seconds(policy.copyDeadlineMs)} without progress`;
     if (failover.begunBy !== 'loss') return beginUndo(tick, failover, why);
-    // With `prefer: data` the wait goes on, but the unhealthy members are no longer spared for it.
-    return nextPhase(tick, failover, policy.prefer === 'data' ? 'isolate' : 'verify');
+    // With `prefer: data` an advancing copy is still awaited, but the unhealthy members are no longer spared for it.
+    const isAwaited = policy.prefer === 'data' && !isLate(tick, sinceLastAdvance(failover), policy.levelDeadlineMs);
+    return nextPhase(tick, failover, isAwaited ? 'isolate' : 'verify');
   }
   return planFailoverActions(...continueReplication(tick, failover), 'copying the sessions');
 };
