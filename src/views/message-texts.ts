@@ -65,10 +65,10 @@ export const MESSAGE_TEXTS: Readonly<
     const isRepairable = message.state.summary?.isRepairable === true;
     if (cluster.condition === 'Split') {
       return {
-        title: 'split-brain: no partition has quorum',
+        title: 'split-brain: no side has quorum',
         section: 'split-brain',
         why,
-        users: 'each partition serves its own copy of the data',
+        users: 'each side serves its own copy of the data',
         besides: 'sessions differ between requests',
         quorate,
       };
