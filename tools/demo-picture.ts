@@ -1,4 +1,4 @@
-/** Takes the README's screenshot of an incident report. */
+/** Takes the manual's screenshot of an incident report. */
 import { readFile } from 'node:fs/promises';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { chromium } from 'playwright-core';

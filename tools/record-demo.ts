@@ -1,6 +1,6 @@
 /**
  * `npm run demo:record [-- SCENARIO]`: runs the demo's scenarios in the lab, and replaces their recordings and the
- * README's screenshot.
+ * manual's screenshot.
  */
 import { copyFile, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -60,7 +60,8 @@ The region answers. Its Auto Scaling group is ${GROUP}, the members' cluster lab
 Logs: ${logs}. To use it, in another terminal:
 
   export AWS_ENDPOINT_URL=${endpoint} AWS_REGION=${PLAN.region} AWS_ACCESS_KEY_ID=${PERSON_KEY} AWS_SECRET_ACCESS_KEY=lab
-  npx quorate init --staging    # in a folder of your own; then follow docs/getting-started.md
+
+Then follow docs/getting-started.md, "Rehearse an eviction", in a folder in which Quorate is installed.
 ${isUnprepared ? '' : `\nFor a fleets file of your own: ${network}\n`}
 Ctrl+C ends it, with everything in it.`);
 } catch (error) {

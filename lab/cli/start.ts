@@ -35,7 +35,7 @@ const OPTIONS: Omit<RunOptions, 'controller' | 'heartbeatS' | 'build'> = {
 
 /** Runs `quorate demo` with the recording that is closest to the scenario. @returns its exit code */
 const runDemo = ({ standby }: Scenario): number => {
-  console.log('\nThe lab cannot run on this machine, so `npx quorate demo` runs instead.\n');
+  console.log('\nThe lab cannot run on this machine, so `quorate demo` runs instead.\n');
   mkdirSync(PATHS.work, { recursive: true });
   const recorded = standby === undefined ? [] : ['quorum-loss'];
   const args = [PATHS.cli, 'demo', ...recorded, '--out', join(PATHS.work, 'demo.html')];

@@ -1,6 +1,6 @@
 /** Runs the commands of docs/getting-started.md from the installed tarball, against a fleet without tags and with closed security groups. */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CelEngine, TemplateFile } from '@aws/cloudformation-validate';
@@ -41,17 +41,19 @@ describe.skipIf(!isThorough || missingTools().length > 0)('Getting started', () 
     if (exitCode !== 0) throw new Error(`${line} exited with ${exitCode}:\n${stdout}${stderr}`);
     return stdout;
   };
-  const untilHealthy = async (): Promise<void> => {
-    await expect.poll(async () => await runCommand('npx quorate status'), POLL).toContain('Quorate');
+  const untilHealthy = async (status = 'quorate status'): Promise<void> => {
+    await expect.poll(async () => await runCommand(status), POLL).toMatch(/^api-staging +Healthy/m);
   };
 
   beforeAll(async () => {
     base = mkdtempSync(join(tmpdir(), 'quorate-started-'));
     folder = join(base, 'our-quorate');
-    mkdirSync(folder);
     const signal = AbortSignal.timeout(STEP_MS);
     await mustRun('npm', ['pack', '--pack-destination', base], { signal });
-    for (const command of commandsWith('npm install')) await runCommand(command);
+    await runCommand(commandsWith('npm install').join(' && '), base);
+    // Each command runs in a fresh shell, which reads the line that the reader adds to a profile.
+    environment['BASH_ENV'] = join(base, 'profile');
+    writeFileSync(environment['BASH_ENV'], commandsWith('quorate()').join('\n'));
     const started = await startRegion('--unprepared');
     ({ region } = started);
     environment['AWS_ENDPOINT_URL'] = started.told['AWS_ENDPOINT_URL'] ?? '';
@@ -64,8 +66,13 @@ describe.skipIf(!isThorough || missingTools().length > 0)('Getting started', () 
     spawn('rm', ['-rf', base], { detached: true, stdio: 'ignore' }).unref();
   }, STEP_MS);
 
-  it('leads to an evicted member in four commands', { timeout: 2 * STEP_MS }, async () => {
-    const [init = '', deploy = '', doctor = '', rehearse = ''] = commandsWith('init --staging');
+  it('runs the pinned Quorate in its folder, and nothing elsewhere', { timeout: STEP_MS }, async () => {
+    expect(await runCommand('quorate --version')).toMatch(/^\d+\.\d+\.\d+/);
+    await expect(runCommand('quorate --version', base)).rejects.toThrow('No such file or directory');
+  });
+
+  it('leads to an evicted member', { timeout: 2 * STEP_MS }, async () => {
+    const [init = '', deploy = '', status = '', doctor = '', rehearse = ''] = commandsWith('init --staging');
 
     await runCommand(init);
     expect(readFleetsFile(join(folder, 'fleets.yml'))).toMatchObject([
@@ -75,10 +82,11 @@ describe.skipIf(!isThorough || missingTools().length > 0)('Getting started', () 
       },
     ]);
     await runCommand(deploy);
-    await untilHealthy();
+    await untilHealthy(status);
     await runCommand(doctor);
 
-    expect(await runCommand(rehearse)).toMatch(/was evicted after/);
+    expect(await runCommand(rehearse)).toMatch(/^cured: .*was\sevicted\safter/ms);
+    await expect.poll(async () => await runCommand('quorate report'), POLL).toMatch(/^report .*\.html$/m);
   });
 
   it('generates a standby group that accepts a planned switchover', { timeout: 2 * STEP_MS }, async () => {
@@ -101,7 +109,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)('Getting started', () 
     expect(await runCommand(`${doctor} || [ $? = 3 ]`)).toMatch(/fail over +OK/);
     await runCommand(switchover);
 
-    const status = async () => JSON.parse(await runCommand('npx quorate status --json')) as unknown;
+    const status = async () => JSON.parse(await runCommand('quorate status --json')) as unknown;
     await expect.poll(status, POLL).toMatchObject({ active: 'green' });
   });
 

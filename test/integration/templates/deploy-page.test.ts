@@ -65,4 +65,14 @@ describe('the documentation', () => {
     const sum = reserved.reduce((all, each) => all + each, 0);
     expect(page('docs/deploy.md')).toContain(`reserve ${sum} for one fleet,`);
   });
+
+  it("states the stack's size", () => {
+    const template = new Template(packaged('example').out);
+    const [functions, roles] = ['AWS::Lambda::Function', 'AWS::IAM::Role'].map((type) => template.ofType(type).length);
+    const tens = Math.round(Object.keys(template.resources).length / 10) * 10;
+
+    expect(page('docs/concepts.md')).toContain(
+      `about ${tens} resources, including ${functions} functions and ${roles} IAM roles`,
+    );
+  });
 });

@@ -1,5 +1,4 @@
 /** Checks that the messages and command output in the manual match the real ones. `WRITE=1` regenerates them. */
-import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import type { SeenMessage } from '../../../lab/user-judge/view.ts';
 import { statusLines } from '../../../src/cli/inspect/status-lines.ts';
@@ -8,6 +7,7 @@ import { FAULTS } from '../../simulation/stories/faults.ts';
 import { play as playStory } from '../../simulation/stories/play.ts';
 import { POLICY, play, quorate, type Scene, T0 } from '../../support/core/observations.ts';
 import { LOST } from '../../support/messages.ts';
+import { expectShown } from './shown.ts';
 
 const RUNBOOK = 'docs/runbook.md';
 const TERMINAL = { out: () => {}, error: () => {}, colours: false, nowMs: () => 0, ask: null };
@@ -21,19 +21,6 @@ const asOnAws = <T>(data: T): T =>
       .replaceAll(/(\b|\\n)i-([1-4])\b/g, '$1i-0a1b2c3d4e5f6000$2')
       .replaceAll(/\b10\.0\.0\.([1-4])\b/g, '10.77.$1.4'),
   );
-
-const expectShown = (file: string, name: string, text: string): void => {
-  const page = readFileSync(file, 'utf8');
-  const between = new RegExp(`(<!-- shown: ${name} -->\\n)[^]*?(<!-- /shown -->)`);
-  const block = `\`\`\`\n${text}\n\`\`\`\n`;
-  if (process.env['WRITE'] === '1') {
-    writeFileSync(
-      file,
-      page.replace(between, (_, head, foot) => `${head}${block}${foot}`),
-    );
-  }
-  expect(between.exec(readFileSync(file, 'utf8'))?.[0]).toContain(block);
-};
 
 describe('the messages', () => {
   const expectSent = (name: string, told: readonly SeenMessage[]): void =>

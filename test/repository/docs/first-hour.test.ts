@@ -1,0 +1,91 @@
+/** Checks the first pages of the manual against what Quorate prints. `WRITE=1` regenerates their sample output. */
+import { readFileSync } from 'node:fs';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { statusLines } from '../../../src/cli/inspect/status-lines.ts';
+import { processTerminal } from '../../../src/cli/shared/terminal.ts';
+import { tellPeople } from '../../../src/core/alerting/notifications.ts';
+import type { Observation } from '../../../src/core/model/observation.ts';
+import type { State } from '../../../src/core/model/state.ts';
+import { DEFAULT_POLICY, type Policy } from '../../../src/core/policy.ts';
+import { step } from '../../../src/core/step.ts';
+import { HOME, versionOf } from '../../../src/deploy/home.ts';
+import type { RecordedTick } from '../../../src/incidents/recording/format.ts';
+import { readRecording } from '../../../src/incidents/recording/read.ts';
+import { writeMessage } from '../../../src/views/message.ts';
+import { statusOf } from '../../../src/views/status.ts';
+import { newFile, quorate } from '../../support/cli/cli.ts';
+import { read } from './manual.ts';
+import { expectShown } from './shown.ts';
+
+describe('An incident', () => {
+  const PAGE = 'docs/an-incident.md';
+  const RECORDING = 'assets/demo/metaspace-zombie.jsonl.gz';
+  const FLAGS = '--fleet api';
+  const ticks: RecordedTick[] = [];
+  let policy: Policy = DEFAULT_POLICY;
+
+  beforeAll(async () => {
+    for await (const entry of readRecording([readFileSync(RECORDING)])) {
+      if (entry.type === 'header') policy = { ...policy, ...entry.policy };
+      if (entry.type === 'tick') ticks.push(entry);
+    }
+  });
+
+  const hasNotified = ({ verdict }: RecordedTick): boolean => verdict.notification !== undefined;
+
+  const stateOf = ({ state }: RecordedTick): State => state as unknown as State;
+  const nextOf = (tick: RecordedTick): RecordedTick => ticks[ticks.indexOf(tick) + 1]!;
+
+  /**
+   * A recording has no message texts, so this decides the tick's message again. A message also depends on the outcome
+   * of the tick's actions, which is in the next tick's state.
+   */
+  const messageOf = (tick: RecordedTick): string => {
+    const observation = tick.observation as unknown as Observation;
+    const decision = step(policy, stateOf(tick), observation);
+    const { told: _, ...settled } = stateOf(nextOf(tick));
+    const { told } = stateOf(tick);
+    const { message, state } = tellPeople({ policy, decision, observation }, { ...settled, ...(told && { told }) });
+    expect(message).toMatchObject(tick.verdict.notification!);
+    const input = { ...decision, fleet: 'api', atMs: tick.atMs, mode: policy.mode, incident: state.incident! };
+    const { subject, text } = writeMessage(input, message!, FLAGS);
+    return `${subject}\n\n${text}`;
+  };
+
+  it("shows the demo's timeline, without the conditions that a restart passes through", async () => {
+    const { out } = await quorate('demo', '--out', newFile());
+    const [, timeline = ''] = out.split('\n\n');
+    const events = timeline.split(/\n(?=\S)/).filter((each) => !/ (Dead|Starting|Unknown):| Cluster is /.test(each));
+
+    expectShown(PAGE, 'timeline', events.join('\n'));
+  });
+
+  it('shows both messages, neither of which is a page', () => {
+    const [first, last, ...others] = ticks.filter(hasNotified).map(messageOf);
+
+    expect(others).toEqual([]);
+    expect(`${first}${last}`).not.toContain('needs you');
+    expectShown(PAGE, 'first message', first!);
+    expectShown(PAGE, 'last message', last!);
+  });
+
+  it('shows the status after the first message', () => {
+    const tick = nextOf(ticks.find(hasNotified)!);
+    const row = { version: 1, state: stateOf(tick), lease: null, watcher: null, pause: null, orders: [] };
+    const lines = statusLines(statusOf('api', row, tick.atMs), FLAGS, { ...processTerminal, colours: false });
+
+    expectShown(PAGE, 'status', lines.slice(0, lines.findIndex((line) => line.startsWith('because')) + 1).join('\n'));
+  });
+
+  it("shows the report's summary", async () => {
+    const { out } = await quorate('report', RECORDING, '--out', newFile());
+
+    expectShown(PAGE, 'report', out.replace(/\nreport .*$/, ''));
+  });
+});
+
+describe('Getting started', () => {
+  it("installs this version's tarball", () => {
+    expect(read('docs/getting-started.md')).toContain(`/quorate-${versionOf(HOME)}.tgz`);
+  });
+});
