@@ -2,14 +2,26 @@
 import { globSync, readFileSync } from 'node:fs';
 import { parseAst } from 'rolldown/parseAst';
 import { expect, it } from 'vitest';
+import { PAGES } from './manual.ts';
 
-// This project does not own the name quorate in the public registry, so no printed command may let npx download it.
-it('prints npx only with --no-install', () => {
-  const files = globSync(['src/**/*.ts', 'handlers/*.ts', 'infra/**/*.{cjs,yml,sh}']);
-  const fetching = files.filter((file) => /npx (quorate|\$\{)/.test(readFileSync(file, 'utf8')));
+// This project does not own the name quorate in the public registry, so nothing that users copy may let npx download it.
+const DOWNLOADS = /\bnpx\s+(?:(?!--no-install\b)-\S+\s+)*(?:quorate|\$\{)/;
 
-  expect(files.length).toBeGreaterThan(100);
-  expect(fetching).toEqual([]);
+it('prints, writes and documents npx only with --no-install', () => {
+  const code = globSync(['{src,handlers,lab/cli,lab/scenarios}/**/*.ts', 'infra/**/*.{cjs,yml,sh}', 'bin/*', '*.yml']);
+  const files = [...code, ...globSync(['assets/report/*', 'docs/**/*.{json,svg}']), ...PAGES];
+
+  expect(code.length).toBeGreaterThan(100);
+  expect(files.filter((file) => DOWNLOADS.test(readFileSync(file, 'utf8')))).toEqual([]);
+});
+
+it.each([
+  ['npx quorate pause', true],
+  ['npx --yes quorate pause', true],
+  ['npx\nquorate pause', true],
+  ['npx --no-install quorate pause', false],
+])('knows whether %j downloads a package', (command, downloads) => {
+  expect(DOWNLOADS.test(command)).toBe(downloads);
 });
 
 interface SyntaxNode {
