@@ -256,19 +256,19 @@ const rehearsal: Scenario = {
     return await untilHeld(stage);
   },
   expect: ({ stage }) => {
-    const [refused, cured, history, report] = typed;
+    const [refused, rehearsed, history, report] = typed;
     const labels = [stage.region.mails[0]?.subject, history?.stdout, report?.stdout];
     return [
       ...(labels.every((text = '') => text.includes('rehearsal'))
         ? []
         : ['the message, the history or the report does not say that it was a rehearsal']),
-      ...(cured?.stdout.match(/^(SSM|deregistration|new instance).* s +\d.* s$/gm)?.length === 3
+      ...(rehearsed?.stdout.match(/^(SSM|deregistration|new instance).* s +\d.* s$/gm)?.length === 3
         ? []
         : ['the command did not measure SSM, the deregistration and the boot']),
       ...(/^nothing was begun: .* does not carry the tag/.test(refused?.stderr ?? '')
         ? []
         : ['a fleet without the tag was not refused']),
-      ...(/^cured: users felt it for \d+s\. /.test(cured?.stdout ?? '')
+      ...(/^passed: requests were affected for \d+s\. /.test(rehearsed?.stdout ?? '')
         ? []
         : ['the command did not say what users felt']),
     ];

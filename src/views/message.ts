@@ -184,13 +184,15 @@ const recoveryLines = (input: MessageInput, message: Message, flags: string): re
   const { sinceMs, victims, state } = message;
   const { atMs, cluster, nodes, isScaledToZero = false } = input;
   const failure = state.incident?.failoverFailure;
+  // The closing message waits until the recovery has lasted, and that wait is not part of the incident.
+  const tookMs = Math.max(0, (state.incident?.quietSinceMs ?? atMs) - sinceMs);
   const check = { command: 'failover --dry-run', why: 'the next failover may fail as well' };
   const you = state.retained === undefined ? (failure === undefined ? null : check) : RETIRE;
   const left = nodes.filter(({ condition }) => condition !== 'Healthy');
   // If a failover left the old group running, its members are not reported below as replaced.
   const isOldGroupRunning = state.retained !== undefined && state.retained.sinceMs >= sinceMs;
   return [
-    `${isScaledToZero ? 'The group was scaled to 0' : cluster.because}. It took ${seconds(Math.round((atMs - sinceMs) / 1_000) * 1_000)}.`,
+    `${isScaledToZero ? 'The group was scaled to 0' : cluster.because}. It took ${seconds(Math.round(tookMs / 1_000) * 1_000)}.`,
     `Data: ${isScaledToZero ? 'an empty group holds no sessions' : describeDataStatus(state)}.`,
     ...(failure === undefined ? [] : [`Failover: failed and was rolled back: ${failure}.`]),
     ...(isScaledToZero || isOldGroupRunning ? [] : victims).map((id) =>

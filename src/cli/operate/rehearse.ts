@@ -98,7 +98,7 @@ interface RehearsalResult {
 }
 
 const describeResult = ({ instanceId, evictedAfterMs, wholeAfterMs, feltMs, isRestarted }: RehearsalResult): string =>
-  `cured: users felt it for ${span(feltMs)}. ${instanceId} was evicted after ${span(evictedAfterMs)}, and ${isRestarted ? 'restarted' : 'replaced'} after ${span(wholeAfterMs)}`;
+  `passed: requests were affected for ${span(feltMs)}. ${instanceId} was evicted after ${span(evictedAfterMs)}, and ${isRestarted ? 'restarted' : 'replaced'} after ${span(wholeAfterMs)}`;
 
 const runRehearsal = async (context: RehearsalContext, seconds: number): Promise<RehearsalResult | ApiRefusal> => {
   const { store, options, terminal } = context;

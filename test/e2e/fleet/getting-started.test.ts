@@ -85,7 +85,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)('Getting started', () 
     await untilHealthy(status);
     await runCommand(doctor);
 
-    expect(await runCommand(rehearse)).toMatch(/^cured: .*was\sevicted\safter/ms);
+    expect(await runCommand(rehearse)).toMatch(/^passed: .*was\sevicted\safter/ms);
     await expect.poll(async () => await runCommand('quorate report'), POLL).toMatch(/^report .*\.html$/m);
   });
 
