@@ -43,6 +43,15 @@ export const KNOWN_FAILURES: readonly KnownFailure[] = [
     isOnlyInLab: true,
   },
   {
+    id: 'many-entries',
+    cause:
+      'The estimate assumes one entry a request. A sign-on of CAS needs several, so a hang fails every one (docs/adr/0023).',
+    rules: ['no-message'],
+    stories: /^lab hung-member --app cas$/,
+    detail: /came [1-7] s late/,
+    isOnlyInLab: true,
+  },
+  {
     id: 'controller-down',
     cause: 'Nothing is sent while no controller runs: after a crash, until the next invocation has the lease.',
     rules: ['no-message'],
