@@ -24,7 +24,6 @@ const record = async (scenario: string): Promise<boolean> => {
     build,
     heartbeatS: heartbeatOf(scenario),
     ssmDelayMs: 1_500,
-    isRestOff: true,
     isBrief: true,
     seed: 1,
     offCapMs: 0,
