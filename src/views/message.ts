@@ -185,14 +185,16 @@ const recoveryLines = (input: MessageInput, message: Message, flags: string): re
   const { atMs, cluster, nodes, isScaledToZero = false } = input;
   const failure = state.incident?.failoverFailure;
   // The closing message waits until the recovery has lasted, and that wait is not part of the incident.
-  const tookMs = Math.max(0, (state.incident?.quietSinceMs ?? atMs) - sinceMs);
+  const tookS = Math.round(((state.incident?.quietSinceMs ?? atMs) - sinceMs) / 1_000);
+  // A loss that is noticed only afterwards has no known duration.
+  const took = tookS > 0 ? ` It took ${seconds(tookS * 1_000)}.` : '';
   const check = { command: 'failover --dry-run', why: 'the next failover may fail as well' };
   const you = state.retained === undefined ? (failure === undefined ? null : check) : RETIRE;
   const left = nodes.filter(({ condition }) => condition !== 'Healthy');
   // If a failover left the old group running, its members are not reported below as replaced.
   const isOldGroupRunning = state.retained !== undefined && state.retained.sinceMs >= sinceMs;
   return [
-    `${isScaledToZero ? 'The group was scaled to 0' : cluster.because}. It took ${seconds(Math.round(tookMs / 1_000) * 1_000)}.`,
+    `${isScaledToZero ? 'The group was scaled to 0' : cluster.because}.${took}`,
     `Data: ${isScaledToZero ? 'an empty group holds no sessions' : describeDataStatus(state)}.`,
     ...(failure === undefined ? [] : [`Failover: failed and was rolled back: ${failure}.`]),
     ...(isScaledToZero || isOldGroupRunning ? [] : victims).map((id) =>

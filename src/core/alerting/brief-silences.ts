@@ -1,23 +1,45 @@
 /**
  * A member that has been silent for less time than users wait may only have paused, which delays requests but fails
- * none. Its silence counts toward an outage once it has outlasted that time, and then from its start.
+ * none. So may one that a peer has just failed to reach. Such a silence counts toward an outage once it has outlasted
+ * that time, and then from its start.
  */
 
 import { PATIENCE_MS } from '../diagnosis/request-failures.ts';
-import type { InstanceId } from '../model/observed/identity.ts';
 import { activeGroupState, type State } from '../model/state.ts';
+import type { BrokenLink } from '../model/stored/group.ts';
 
-const failingMembers = (state: State): readonly (readonly [id: InstanceId, sinceMs: number])[] =>
-  Object.entries(activeGroupState(state).nodes).flatMap(([id, { failingSinceMs }]) =>
-    failingSinceMs === null ? [] : [[id, failingSinceMs] as const],
-  );
+export interface BriefSilences {
+  /** The instance ids of the members, and the names of the links, whose silence is still too brief to count. */
+  readonly paused: readonly string[];
+  /** A silence that was too brief in the previous tick has now lasted long enough. */
+  readonly hasLasted: boolean;
+}
 
-/** The members that have failed their probes for less time than users wait. */
-export const brieflyFailing = (state: State, nowMs: number): readonly InstanceId[] =>
-  failingMembers(state).flatMap(([id, sinceMs]) => (nowMs - sinceMs < PATIENCE_MS ? [id] : []));
+export const linkName = ({ via, to }: BrokenLink): string => `${via} ${to}`;
 
-/** Whether a failure that was brief in the previous tick has now outlasted the time that users wait. */
-export const hasBriefFailureLasted = (before: State, state: State, nowMs: number): boolean => {
-  const earlier = brieflyFailing(before, activeGroupState(before).lastTickMs);
-  return failingMembers(state).some(([id, sinceMs]) => earlier.includes(id) && nowMs - sinceMs >= PATIENCE_MS);
+/** Since when each member and each link has failed. */
+const failuresIn = (state: State): ReadonlyMap<string, number> => {
+  const { nodes, cuts } = activeGroupState(state);
+  return new Map([
+    ...Object.entries(nodes).flatMap(([id, { failingSinceMs }]) =>
+      failingSinceMs === null ? [] : [[id, failingSinceMs] as const],
+    ),
+    ...cuts.map((cut) => [linkName(cut), cut.sinceMs] as const),
+  ]);
+};
+
+export const briefSilencesOf = (before: State, state: State, nowMs: number): BriefSilences => {
+  const earlier = failuresIn(before);
+  const wasHeldBack = (sinceMs: number): boolean =>
+    before.summary?.pendingOutage !== undefined && activeGroupState(before).lastTickMs - sinceMs < PATIENCE_MS;
+  // A failure that goes on keeps its earlier start, because a gap between ticks restarts the diagnosis's timers.
+  const uncounted = [...failuresIn(state)].flatMap(([subject, sinceMs]) => {
+    const earlierMs = earlier.get(subject);
+    if (earlierMs !== undefined && !wasHeldBack(earlierMs)) return [];
+    return [{ subject, isNew: earlierMs === undefined, isBrief: nowMs - (earlierMs ?? sinceMs) < PATIENCE_MS }];
+  });
+  return {
+    paused: uncounted.filter(({ isBrief }) => isBrief).map(({ subject }) => subject),
+    hasLasted: uncounted.some(({ isNew, isBrief }) => !isNew && !isBrief),
+  };
 };

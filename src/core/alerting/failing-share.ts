@@ -15,6 +15,7 @@ import { isLeaving } from '../model/observed/lifecycle.ts';
 import { type ProbeResult, passedSelfTest, type UnservedData } from '../model/observed/probes.ts';
 import { activeGroupState } from '../model/state.ts';
 import { hasRecentFailures } from '../model/stored/group.ts';
+import { type BriefSilences, linkName } from './brief-silences.ts';
 import { areRequestsFailing } from './outage.ts';
 
 /**
@@ -49,8 +50,7 @@ export const unservedIn = ({ observation, nodes }: Assessment): UnservedData | u
     )
     .toSorted((a, b) => b.share - a.share)[0];
 
-/** `paused` names the members whose silence is taken for a pause, which fails no request. */
-type EstimateContext = Assessment & { readonly paused: readonly InstanceId[] };
+type EstimateContext = Assessment & Pick<BriefSilences, 'paused'>;
 
 export const failingShareOf = (situation: EstimateContext, inventory: Inventory): number => {
   const { state, observation } = situation;
@@ -194,11 +194,11 @@ const ownersOf = ({ state, observation }: Assessment, instanceId: InstanceId): r
  * recently failed its probes or has no process any more, because a member that was frozen (by a GC pause, for example)
  * or has just left misses peer checks too.
  */
-const isLinkCut = ({ state, observation }: Assessment, ends: readonly InstanceId[]): boolean => {
+const isLinkCut = ({ state, observation, paused }: EstimateContext, ends: readonly InstanceId[]): boolean => {
   const { cuts, nodes } = activeGroupState(state);
   const isGone = (id: InstanceId): boolean => findingsOf(id, observation.rounds).every(isRefusal);
   return (
-    cuts.some(({ via, to }) => ends.includes(via) && ends.includes(to)) &&
+    cuts.some((cut) => ends.includes(cut.via) && ends.includes(cut.to) && !paused.includes(linkName(cut))) &&
     !ends.some((id) => isGone(id) || hasRecentFailures(nodes[id] ?? { owed: {} }))
   );
 };

@@ -23,7 +23,7 @@ import { hasRecentFailures, type MemberState } from '../model/stored/group.ts';
 import type { Impact, Outage, Summary } from '../model/stored/history.ts';
 import { suspensionsOf } from '../remediation/reversible/suspension-records.ts';
 import { errorLevelOf } from './balancer-counts.ts';
-import { brieflyFailing, hasBriefFailureLasted } from './brief-silences.ts';
+import { briefSilencesOf } from './brief-silences.ts';
 import { failingShareOf, unservedIn } from './failing-share.ts';
 import { dueTimesOf, hasConfirmedCause, isOngoing, outageAfter } from './outage.ts';
 import { unreachedTargetsOf } from './unreached-targets.ts';
@@ -181,12 +181,12 @@ interface OutageUpdate {
  * Updates the record of how long users have been affected (outage.ts), and returns the forms that the outage has in
  * this tick.
  *
- * @param shareWith estimates the share of the requests that fail, if the given members have only paused
+ * @param shareWith estimates the share of the requests that fail, if the given silences are only pauses
  */
 const outageOf = (
   situation: Assessment,
   before: State,
-  shareWith: (paused: readonly InstanceId[]) => number,
+  shareWith: (paused: readonly string[]) => number,
 ): OutageUpdate => {
   const { policy, state, nodes, observation } = situation;
   const { nowMs, rounds } = observation;
@@ -200,7 +200,7 @@ const outageOf = (
     unservedIn(situation) !== undefined &&
     before.summary?.unserved !== undefined &&
     nowMs - (before.summary.outage?.sinceMs ?? nowMs) >= policy.silenceToleranceMs;
-  const paused = brieflyFailing(state, nowMs);
+  const { paused, hasLasted } = briefSilencesOf(before, state, nowMs);
   const sample = {
     nowMs,
     hasPause: paused.length > 0,
@@ -211,7 +211,7 @@ const outageOf = (
     wasConfirmed: isUnserved || hasConfirmedCause(known),
   };
   const { outage: counted, pendingOutage: pending = counted } = before.summary ?? {};
-  const earlier = hasBriefFailureLasted(before, state, nowMs) ? pending : counted;
+  const earlier = hasLasted ? pending : counted;
   const outage = outageAfter(policy, earlier, { ...sample, share: shareWith(paused) });
   const pendingOutage =
     paused.length > 0 ? outageAfter(policy, pending, { ...sample, share: shareWith([]) }) : undefined;

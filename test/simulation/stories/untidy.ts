@@ -251,7 +251,7 @@ const ORDINARY: readonly Story[] = [
       lastsMs: 3_000,
     })),
   ),
-  story('pauses of 1.7 s, and a hang', 2, {}, [
+  story('pauses of 1.7 s, and a hang', 3, {}, [
     processFault({ kind: 'waves', pauseMs: 1_700, everyMs: 7_700 })(2),
     hang(3),
   ]),
