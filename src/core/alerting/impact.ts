@@ -201,9 +201,11 @@ const outageOf = (
     before.summary?.unserved !== undefined &&
     nowMs - (before.summary.outage?.sinceMs ?? nowMs) >= policy.silenceToleranceMs;
   const { paused, hasLasted } = briefSilencesOf(before, state, nowMs);
+  const share = shareWith(paused);
+  const pendingShare = paused.length > 0 ? shareWith([]) : share;
   const sample = {
     nowMs,
-    hasPause: paused.length > 0,
+    hasPause: pendingShare > share,
     sinceLastTickMs: nowMs - lastTickMs,
     wasUnseen: lastTickMs > 0 && activeGroupState(before).cluster === 'Unknown',
     isNewFault: suspicions.length > 0 && suspicions.every(({ sinceMs }) => sinceMs > lastTickMs),
@@ -212,9 +214,9 @@ const outageOf = (
   };
   const { outage: counted, pendingOutage: pending = counted } = before.summary ?? {};
   const earlier = hasLasted ? pending : counted;
-  const outage = outageAfter(policy, earlier, { ...sample, share: shareWith(paused) });
+  const outage = outageAfter(policy, earlier, { ...sample, share });
   const pendingOutage =
-    paused.length > 0 ? outageAfter(policy, pending, { ...sample, share: shareWith([]) }) : undefined;
+    paused.length > 0 ? outageAfter(policy, pending, { ...sample, share: pendingShare }) : undefined;
   if (outage === undefined || !isOngoing(outage, nowMs)) return { outage, pendingOutage, forms: [] };
   const { sinceMs, seenAtMs } = outage;
   const form = (kind: ImpactKind, ids: readonly InstanceId[]): Impact => {

@@ -75,9 +75,11 @@ export const outageAfter = (
   const weight = isConfirmed && wasConfirmed ? 1 : share;
   const wasFailing = breakMs <= sinceLastTickMs;
   const same = wasFailing || Math.min(breakMs, nowMs - (known?.pausedAtMs ?? -Infinity)) < GAP_MS ? known : undefined;
+  const isRecurring = same?.isRecurring ?? (same !== undefined && !wasFailing && breakMs > WAVE_MS);
   if (share === 0 && !isConfirmed) {
     if (breakMs >= WINDOW_MS) return undefined;
-    return hasPause && same !== undefined ? { ...same, pausedAtMs: nowMs } : known;
+    // A pause may be the start of the next wave, so the outage is not reported as over meanwhile.
+    return hasPause && same !== undefined ? { ...same, pausedAtMs: nowMs, ...(isRecurring && { isRecurring }) } : known;
   }
   const unseenMs = wasUnseen && !wasFailing ? ONSET_MS : 0;
   const passedMs = unseenMs + Math.max(0, Math.min(sinceLastTickMs, wasFailing && !isNewFault ? blindGapMs : ONSET_MS));
@@ -87,7 +89,6 @@ export const outageAfter = (
   const affected = withTime(earlier ?? [], nowMs, Math.round(weight * passedMs));
   const rounded = Math.ceil(share * 100) / 100;
   const totalMs = affected.reduce((sum, { ms }) => sum + ms, 0);
-  const isRecurring = same?.isRecurring ?? (same !== undefined && !wasFailing && breakMs > WAVE_MS);
   return {
     ...(totalMs >= NOTIFY_MS && { notifyAtMs: nowMs }),
     ...(totalMs >= PAGE_MS && { pageAtMs: nowMs }),
