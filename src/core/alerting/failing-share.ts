@@ -66,14 +66,14 @@ export const failingShareOf = (situation: EstimateContext, inventory: Inventory)
   // Only members that some target still lists can own sessions. A member that every target has dropped delays no
   // request.
   const owners = new Set(targets.flatMap(({ instanceId }) => ownersOf(situation, instanceId)));
-  const waiting = new Map(
-    [...members].filter(([at]) => owners.has(at)).map(([at, id]) => [at, ownerShare(situation, id)]),
-  );
+  const owning = [...members].filter(([at]) => owners.has(at));
+  const waiting = new Map(owning.map(([at, id]) => [at, ownerShare(situation, id)]));
+  // An owner that has only paused fails no request, but it explains failed application checks as well.
+  const delaying = owning.map(([, id]) => ownerShare({ ...situation, paused: [] }, id));
   const unserved = unservedIn(situation)?.share ?? 0;
   const applications = applicationsFailingUsers(situation.policy, nodes, observation);
   const isOneWaiting =
-    [...waiting.values(), unserved].filter((share) => share > 0).length === 1 ||
-    activeGroupState(state).cuts.length > 0;
+    [...delaying, unserved].filter((share) => share > 0).length === 1 || activeGroupState(state).cuts.length > 0;
   return mean(
     targets.map(({ instanceId, address, ec2State }) => {
       if (ec2State !== 'running') return 1;

@@ -396,7 +396,11 @@ const catchUp = (tick: PlanContext, failover: Failover): PlanAndState => {
       const { detail = '' } = reportOf(tick.observation, failover) ?? {};
       return beginUndo(tick, failover, `session replication did not catch up in time${detail && ` (${detail})`}`);
     }
-    if (policy.prefer === 'mitigation') return nextPhase(tick, failover, 'verify');
+    // With `prefer: data`, only a first pass that has stalled ends the wait, as it does in the phase `copy`.
+    const isStalled =
+      reportOf(tick.observation, failover)?.passes === 0 &&
+      isLate(tick, sinceLastAdvance(failover), policy.copyDeadlineMs);
+    if (policy.prefer === 'mitigation' || isStalled) return nextPhase(tick, failover, 'verify');
   }
   return planFailoverActions(...continueReplication(tick, failover), 'copying the sessions');
 };

@@ -55,7 +55,7 @@ const REREAD_BATCH_SIZE = 32;
  * An entry with a shorter max idle time is taken for a ticket or a lock, not for a session. Its copy may expire between
  * two reads, because no large map could be read again often enough.
  */
-const SESSION_IDLE_MIN_MS = 300_000;
+const SESSION_IDLE_MIN_MS = 600_000;
 
 export const rereadIntervalMs = ({ idleMinMs }: ReplicationProgress): number =>
   Math.max(REREAD_INTERVAL_MS.min, Math.min(REREAD_INTERVAL_MS.max, idleMinMs / 4));
