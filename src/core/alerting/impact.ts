@@ -205,7 +205,7 @@ const outageOf = (
   const pendingShare = paused.length > 0 ? shareWith([]) : share;
   const sample = {
     nowMs,
-    hasPause: pendingShare > share,
+    pendingShare,
     sinceLastTickMs: nowMs - lastTickMs,
     wasUnseen: lastTickMs > 0 && activeGroupState(before).cluster === 'Unknown',
     isNewFault: suspicions.length > 0 && suspicions.every(({ sinceMs }) => sinceMs > lastTickMs),

@@ -47,8 +47,8 @@ interface OutageSample {
   readonly nowMs: number;
   readonly sinceLastTickMs: number;
   readonly share: number;
-  /** A member has been silent too briefly to count. Some requests may have failed all the same. */
-  readonly hasPause: boolean;
+  /** The share with the requests that wait for a member whose silence is too brief to count. */
+  readonly pendingShare: number;
   /** The last tick could not evaluate the cluster, so the failure may have begun before it. */
   readonly wasUnseen: boolean;
   /**
@@ -69,7 +69,7 @@ interface OutageSample {
 export const outageAfter = (
   { blindGapMs }: Policy,
   known: Outage | undefined,
-  { nowMs, sinceLastTickMs, share, hasPause, wasUnseen, isNewFault, isConfirmed, wasConfirmed }: OutageSample,
+  { nowMs, sinceLastTickMs, share, pendingShare, wasUnseen, isNewFault, isConfirmed, wasConfirmed }: OutageSample,
 ): Outage | undefined => {
   const breakMs = nowMs - (known?.seenAtMs ?? -Infinity);
   const weight = isConfirmed && wasConfirmed ? 1 : share;
@@ -79,7 +79,9 @@ export const outageAfter = (
   if (share === 0 && !isConfirmed) {
     if (breakMs >= WINDOW_MS) return undefined;
     // A pause may be the start of the next wave, so the outage is not reported as over meanwhile.
-    return hasPause && same !== undefined ? { ...same, pausedAtMs: nowMs, ...(isRecurring && { isRecurring }) } : known;
+    return pendingShare > 0 && same !== undefined
+      ? { ...same, pausedAtMs: nowMs, ...(isRecurring && { isRecurring }) }
+      : known;
   }
   const unseenMs = wasUnseen && !wasFailing ? ONSET_MS : 0;
   const passedMs = unseenMs + Math.max(0, Math.min(sinceLastTickMs, wasFailing && !isNewFault ? blindGapMs : ONSET_MS));
@@ -87,7 +89,8 @@ export const outageAfter = (
   // make it page at once.
   const earlier = same === undefined && known?.pageAtMs !== undefined ? [] : known?.affected;
   const affected = withTime(earlier ?? [], nowMs, Math.round(weight * passedMs));
-  const rounded = Math.ceil(share * 100) / 100;
+  // Messages state the share that fails or hangs, which includes the requests that have only just begun to wait.
+  const rounded = Math.ceil(Math.max(share, pendingShare) * 100) / 100;
   const totalMs = affected.reduce((sum, { ms }) => sum + ms, 0);
   return {
     ...(totalMs >= NOTIFY_MS && { notifyAtMs: nowMs }),
