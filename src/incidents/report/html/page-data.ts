@@ -61,12 +61,17 @@ export const pageDataOf = (report: IncidentReport): Markup => {
 const clausesOf = (sentence: string): readonly string[] =>
   sentence.replace(/(: \w+ (done|failed|deferred|unknown|skipped)\b.*|\.)$/, '').split('; ');
 
-/** The page opens on the first action against a member, or else on the first block, or else on the start of the incident. */
+/**
+ * The page opens on the first action against a member, or else on the first block, or else on the start of the incident.
+ * An early drain decides nothing, so it comes after a block.
+ */
 const firstTurningPoint = ({ events, summary: { startedAtMs } }: IncidentReport): number => {
   const during = events.filter(({ atMs }) => atMs >= startedAtMs);
+  const actions = during.filter(({ type, instanceId }) => type === 'action' && instanceId !== null);
   const event =
-    during.find(({ type, instanceId }) => type === 'action' && instanceId !== null) ??
+    actions.find(({ name }) => name !== 'deregister' && name !== 'register') ??
     during.find(({ type }) => type === 'block') ??
+    actions[0] ??
     during[0];
   return event?.atMs ?? startedAtMs;
 };
