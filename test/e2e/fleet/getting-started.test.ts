@@ -1,6 +1,6 @@
 /** Runs the commands of docs/getting-started.md from the installed tarball, against a fleet without tags and with closed security groups. */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CelEngine, TemplateFile } from '@aws/cloudformation-validate';
@@ -32,7 +32,9 @@ describe.skipIf(!isThorough || missingTools().length > 0)('Getting started', () 
   const runCommand = async (command: string, cwd = folder): Promise<string> => {
     const line = /quorate (init|rehearse|failover)/.test(command) ? `${command} --yes` : command;
     const signal = AbortSignal.timeout(STEP_MS);
-    const { exitCode, stdout, stderr } = await run('bash', ['-c', line], {
+    // Each command runs in a fresh shell, after the line that the reader adds to a profile.
+    const script = [...commandsWith('quorate()'), line].join('\n');
+    const { exitCode, stdout, stderr } = await run('bash', ['-c', script], {
       cwd,
       environment,
       signal,
@@ -51,9 +53,6 @@ describe.skipIf(!isThorough || missingTools().length > 0)('Getting started', () 
     const signal = AbortSignal.timeout(STEP_MS);
     await mustRun('npm', ['pack', '--pack-destination', base], { signal });
     await runCommand(commandsWith('npm install').join(' && '), base);
-    // Each command runs in a fresh shell, which reads the line that the reader adds to a profile.
-    environment['BASH_ENV'] = join(base, 'profile');
-    writeFileSync(environment['BASH_ENV'], commandsWith('quorate()').join('\n'));
     const started = await startRegion('--unprepared');
     ({ region } = started);
     environment['AWS_ENDPOINT_URL'] = started.told['AWS_ENDPOINT_URL'] ?? '';
