@@ -9,9 +9,9 @@ useWire(goodAudit);
 
 // The versions whose interface is recorded in a list. `interfaceFacts` wrote each list at that version's commit. Never
 // remove a line from these lists.
-const RELEASED = ['0.1.0', 'b196375'];
+const RELEASED = ['0.1.0', 'b196375', 'ed52cd0'];
 
-it(`still offers every flag, JSON field, event, metric and stack output of ${RELEASED.join(' and ')}`, async () => {
+it(`still offers every flag, JSON field, event, metric and stack output of ${RELEASED.join(', ')}`, async () => {
   const released = RELEASED.flatMap((version) =>
     readFileSync(`test/fixtures/interface-${version}.txt`, 'utf8').trim().split('\n'),
   );
