@@ -12,10 +12,13 @@ import { parseDocument } from 'yaml';
 import { run } from '../../../lab/sandbox/command.ts';
 import { missingTools } from '../../../lab/setup/tools.ts';
 import manifest from '../../../package.json' with { type: 'json' };
+import { RELEASE_COMMITS } from '../../support/package/releases.ts';
 import { isThorough } from '../hazelcast/selection.ts';
 import { startRegion, stopRegion, userEnvironment } from './region.ts';
 
-const PREVIOUS = { commit: 'b196375', version: '0.2.0' };
+const PREVIOUS = { version: '0.3.0', commit: RELEASE_COMMITS['0.3.0'] };
+/** The definition that docs/getting-started.md gives. */
+const QUORATE = 'quorate() { "$(npm root)/.bin/quorate" "$@"; }';
 const STEP_MS = 300_000;
 /**
  * How long to wait after a deploy, because an invocation of the replaced version can hold the lease for up to a minute.
@@ -33,7 +36,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)(`a fleet of ${PREVIOUS
 
   const runCommand = async (line: string, cwd = folder): Promise<string> => {
     const signal = AbortSignal.timeout(STEP_MS);
-    const { exitCode, stdout, stderr } = await run('bash', ['-c', line], {
+    const { exitCode, stdout, stderr } = await run('bash', ['-c', `${QUORATE}\n${line}`], {
       cwd,
       environment,
       signal,
@@ -44,24 +47,25 @@ describe.skipIf(!isThorough || missingTools().length > 0)(`a fleet of ${PREVIOUS
   };
   const install = async (version: string): Promise<void> => {
     await runCommand(`npm install --save-dev ../../quorate-${version}.tgz`);
-    expect(await runCommand('npx quorate --version')).toContain(version);
+    expect(await runCommand('quorate --version')).toContain(version);
   };
   const untilHealthy = async (): Promise<void> => {
-    await expect.poll(async () => await runCommand('npx quorate status'), POLL).toContain('Quorate');
+    const status = async () => JSON.parse(await runCommand('quorate status --json')) as unknown;
+    await expect.poll(status, POLL).toMatchObject({ cluster: { condition: 'Quorate' } });
   };
   /**
    * Deploys `version` and rehearses an eviction. The recording shows which version of the function evicted the member.
    */
   const expectEvictionWith = async (version: string, waitMs: number): Promise<void> => {
     await install(version);
-    await runCommand('npx quorate check && npx quorate deploy');
+    await runCommand('quorate check && quorate deploy');
     await sleep(waitMs);
     await untilHealthy();
-    expect(await runCommand('npx quorate rehearse hung-member --yes')).toMatch(/was evicted after/);
+    expect(await runCommand('quorate rehearse hung-member --yes')).toMatch(/was evicted after/);
     await expect
-      .poll(async () => await runCommand('npx quorate replay latest || true'), POLL)
+      .poll(async () => await runCommand('quorate replay latest || true'), POLL)
       .toContain(`recorded by Quorate ${version}`);
-    await expect.poll(async () => await runCommand('npx quorate status'), POLL).toMatch(/in flight +nothing/);
+    await expect.poll(async () => await runCommand('quorate status'), POLL).toMatch(/in flight +nothing/);
   };
 
   beforeAll(async () => {
@@ -77,14 +81,14 @@ describe.skipIf(!isThorough || missingTools().length > 0)(`a fleet of ${PREVIOUS
     ({ region } = started);
     environment['AWS_ENDPOINT_URL'] = started.told['AWS_ENDPOINT_URL'] ?? '';
     environment['AWS_REGION'] = started.told['AWS_REGION'] ?? '';
-    await runCommand('npx quorate init --staging --email ops@example.com --yes');
+    await runCommand('quorate init --staging --email ops@example.com --yes');
     // Allow two kills per member slot, because both rehearsals may pick the same slot.
     const file = join(folder, 'fleets.yml');
     const fleets = parseDocument(readFileSync(file, 'utf8'));
     const [name] = Object.keys(fleets.toJS().fleets);
     fleets.setIn(['fleets', name, 'policy', 'seatKillsMax'], 2);
     writeFileSync(file, fleets.toString());
-    await runCommand('npx quorate deploy');
+    await runCommand('quorate deploy');
   }, 3 * STEP_MS);
 
   afterAll(async () => {
@@ -102,6 +106,6 @@ describe.skipIf(!isThorough || missingTools().length > 0)(`a fleet of ${PREVIOUS
     timeout: 2 * STEP_MS,
   }, async () => {
     await expectEvictionWith(PREVIOUS.version, QUIET_MS);
-    expect(JSON.parse(await runCommand('npx quorate history --json')).incidents).toHaveLength(2);
+    expect(JSON.parse(await runCommand('quorate history --json')).incidents).toHaveLength(2);
   });
 });
