@@ -124,17 +124,26 @@ const isKeptOut = ({ aside }: State, node: Pick<Affected, 'instanceId'>): boolea
   aside.some((each) => isSame(node)(each) && each.isOut);
 
 /**
- * Whether this tick confirms the eviction of an island (a member running apart from the cluster) that may have served
- * users. An island that was deregistered early is excluded, because it had no users when it resumed.
+ * Whether this is the first tick to see the confirmed eviction of an island (a member running apart from the cluster)
+ * that may have served users. The final check confirms an eviction between two ticks.
  */
 const evictsServingIsland = ({ state, before }: IncidentContext): boolean =>
   evictionsOf(state).some(
     (each) =>
       each.condition === 'Island' &&
-      each.confirmedAtMs !== null &&
-      (evictionsOf(before).find(isSame(each))?.confirmedAtMs ?? null) === null &&
-      !before.aside.some((aside) => isSame(each)(aside) && aside.isEarly === true && aside.isOut),
+      (each.confirmedAtMs ?? 0) > activeGroupState(before).lastTickMs &&
+      !isAccountedFor(before, each),
   );
+
+/**
+ * Whether an island's eviction is no news to its users. One that was deregistered early had none when it resumed, and a
+ * process that never joined the cluster was reported when it was deregistered.
+ */
+const isAccountedFor = (state: State, island: Pick<Affected, 'instanceId'>): boolean => {
+  const member = activeGroupState(state).nodes[island.instanceId];
+  const hasNeverJoined = member !== undefined && member.coreUuid !== member.uuid;
+  return state.aside.some((each) => isSame(island)(each) && each.isOut && (each.isEarly === true || hasNeverJoined));
+};
 
 /** Why a failover is being rolled back; `null` if it is not, an operator aborted it, or the cluster recovered first. */
 export const failureOf = (failover: Failover | null): string | null =>

@@ -265,6 +265,9 @@ const RESTART: readonly Story[] = [
   story('a drained member wakes as an island', 4, { ...RESTARTING, heartbeatMs: 10_000 }, [
     processFault({ kind: 'pause', lastsMs: 11_500 })(2),
   ]),
+  story('a member wakes as an island before it is drained', 4, { ...RESTARTING, heartbeatMs: 3_000 }, [
+    processFault({ kind: 'pause', lastsMs: 4_000 })(2),
+  ]),
   story('restart: hangs again', 6, RESTARTING, [hang(2), hang(2, 90)]),
   story('restart: the service fails again', 5, RESTARTING, [{ at: at(), what: 'badRelease' }, hang(2)]),
   story('restart: the start is refused', 6, RESTARTING, [hang(2), failingAction('start', 'failed')]),

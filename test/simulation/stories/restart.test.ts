@@ -48,6 +48,11 @@ describe('the early drain', () => {
     expect(played.messages.map(({ subject }) => subject).join()).not.toContain('needs you');
   });
 
+  it('comes too late for an island that has served users, so its eviction pages', async () => {
+    const { messages } = await play('a member wakes as an island before it is drained');
+    expect(messages.map(({ subject }) => subject)).toContain('api needs you: some sessions were probably lost');
+  });
+
   it('does not apply to two members that fail together', async () => {
     const played = await play('fast: two hang');
     expect(firstS(played, 'deregister')).toBeGreaterThan(10);
