@@ -55,11 +55,13 @@ try {
   await startRelay({ path: socket }, { host: PLAN.endpoint, port: PLAN.endpointPort });
   const { subnets, securityGroups } = stage.world;
   const network = `subnetA=${subnets.a} subnetB=${subnets.b} securityGroup=${securityGroups.observers}`;
+  // Version 1 of the AWS CLI reads only the second variable.
+  const regions = `AWS_REGION=${PLAN.region} AWS_DEFAULT_REGION=${PLAN.region}`;
   console.log(`
 The region answers. Its Auto Scaling group is ${GROUP}, the members' cluster lab, ${host === 'unit' ? 'their service api-server.service' : `each run by a ${host}`}.
 Logs: ${logs}. To use it, in another terminal:
 
-  export AWS_ENDPOINT_URL=${endpoint} AWS_REGION=${PLAN.region} AWS_ACCESS_KEY_ID=${PERSON_KEY} AWS_SECRET_ACCESS_KEY=lab
+  export AWS_ENDPOINT_URL=${endpoint} ${regions} AWS_ACCESS_KEY_ID=${PERSON_KEY} AWS_SECRET_ACCESS_KEY=lab
 
 Then follow docs/getting-started.md, "Rehearse an eviction", in a folder in which Quorate is installed.
 ${isUnprepared ? '' : `\nFor a fleets file of your own: ${network}\n`}
