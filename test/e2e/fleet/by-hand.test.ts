@@ -7,13 +7,13 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { printedCommand } from '../../../lab/aws/cli-commands.ts';
 import { GROUP } from '../../../lab/aws/world/world.ts';
 import { PLAN } from '../../../lab/run/interfaces.ts';
 import { run } from '../../../lab/sandbox/command.ts';
 import { missingTools } from '../../../lab/setup/tools.ts';
 import type { PlanReport } from '../../../src/views/plan.ts';
 import type { statusReport } from '../../../src/views/status-report.ts';
+import { rebuildCommands } from '../../support/runbook.ts';
 import { isThorough } from '../hazelcast/selection.ts';
 import { startRegion, stopRegion, userEnvironment } from './region.ts';
 
@@ -126,12 +126,9 @@ describe.skipIf(!canRun())('manual remediation in shadow mode', { timeout: 600_0
   it("evicts a hung member with the runbook's commands", async () => {
     const [victim = ''] = await untilAllHealthy();
     await hang([victim]);
-    const blocks = ['suspend-processes', 'AWS-RunShellScript', 'resume-processes'].map((keyword) =>
-      printedCommand('docs/runbook.md', keyword),
-    );
     const names = `set -e; instance=${victim} service=${SERVICE} group=${GROUP}`;
 
-    expect(await paste([names, ...blocks].join('\n'))).toMatchObject({ exitCode: 0 });
+    expect(await paste([names, ...rebuildCommands()].join('\n'))).toMatchObject({ exitCode: 0 });
     expect(await inService()).not.toContain(victim);
     await untilAllHealthy([victim]);
   });

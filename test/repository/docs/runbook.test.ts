@@ -6,6 +6,7 @@ import { CLUSTER_CONDITIONS, NODE_CONDITIONS, namesOf } from '../../../src/core/
 import { ruleName } from '../../../src/core/safety/names.ts';
 import { RULES } from '../../../src/doctor/audit/findings.ts';
 import { REMEDY_FINDINGS } from '../../../src/doctor/audit/remedies.ts';
+import { rebuildCommands } from '../../support/runbook.ts';
 import { headingsOf, read, rowNamesIn, sectionOf } from './manual.ts';
 
 const RUNBOOK = 'docs/runbook.md';
@@ -68,4 +69,8 @@ describe('the manual', () => {
 
     expect(incomplete.map((entry) => entry.split('\n')[0])).toEqual(['Reminders']);
   });
+});
+
+it('has the commands that test/e2e/fleet/by-hand.test.ts runs on real members', () => {
+  expect(rebuildCommands()).toHaveLength(3);
 });
