@@ -19,6 +19,7 @@ import { startRegion, stopRegion, userEnvironment } from './region.ts';
 const PREVIOUS = { version: '0.3.0', commit: RELEASE_COMMITS['0.3.0'] };
 /** The definition that docs/getting-started.md gives. */
 const QUORATE = 'quorate() { "$(npm root)/.bin/quorate" "$@"; }';
+const GIT = 'git -c user.name=operator -c user.email=ops@example.com';
 const STEP_MS = 300_000;
 /**
  * How long to wait after a deploy, because an invocation of the replaced version can hold the lease for up to a minute.
@@ -45,22 +46,22 @@ describe.skipIf(!isThorough || missingTools().length > 0)(`a fleet of ${PREVIOUS
     if (exitCode !== 0) throw new Error(`${line} exited with ${exitCode}:\n${stdout}${stderr}`);
     return stdout;
   };
-  const install = async (version: string): Promise<void> => {
-    await runCommand(`npm install --save-dev ../../quorate-${version}.tgz`);
-    expect(await runCommand('quorate --version')).toContain(version);
-  };
+  const commit = async (subject: string): Promise<string> =>
+    await runCommand(`git add -A && ${GIT} commit -qm ${subject}`);
   const untilHealthy = async (): Promise<void> => {
     const status = async () => JSON.parse(await runCommand('quorate status --json')) as unknown;
     await expect.poll(status, POLL).toMatchObject({ cluster: { condition: 'Quorate' } });
   };
   /**
-   * Deploys `version` and rehearses an eviction. The recording shows which version of the function evicted the member.
+   * Deploys the installed `version` and rehearses an eviction. The recording shows which version of the function
+   * evicted the member.
    */
   const expectEvictionWith = async (version: string, waitMs: number): Promise<void> => {
-    await install(version);
+    expect(await runCommand('quorate --version')).toContain(version);
     await runCommand('quorate check && quorate deploy');
     await sleep(waitMs);
     await untilHealthy();
+    await runCommand('quorate doctor');
     expect(await runCommand('quorate rehearse hung-member --yes')).toMatch(/was evicted after/);
     await expect
       .poll(async () => await runCommand('quorate replay latest || true'), POLL)
@@ -76,7 +77,8 @@ describe.skipIf(!isThorough || missingTools().length > 0)(`a fleet of ${PREVIOUS
     await runCommand(`npm pack --silent --pack-destination ${base}`, '.');
     await runCommand(`git archive ${PREVIOUS.commit} | tar -x -C ${previous}`, '.');
     await runCommand('npm ci && npm pack --silent --pack-destination ..', previous);
-    await install(PREVIOUS.version);
+    await runCommand(`echo '{ "private": true }' > package.json`);
+    await runCommand(`npm install --save-dev ../quorate-${PREVIOUS.version}.tgz`);
     const started = await startRegion('--unprepared');
     ({ region } = started);
     environment['AWS_ENDPOINT_URL'] = started.told['AWS_ENDPOINT_URL'] ?? '';
@@ -88,7 +90,8 @@ describe.skipIf(!isThorough || missingTools().length > 0)(`a fleet of ${PREVIOUS
     const [name] = Object.keys(fleets.toJS().fleets);
     fleets.setIn(['fleets', name, 'policy', 'seatKillsMax'], 2);
     writeFileSync(file, fleets.toString());
-    await runCommand('quorate deploy');
+    await runCommand('quorate deploy && git init -q');
+    await commit('first');
   }, 3 * STEP_MS);
 
   afterAll(async () => {
@@ -99,12 +102,16 @@ describe.skipIf(!isThorough || missingTools().length > 0)(`a fleet of ${PREVIOUS
 
   it('evicts a hung member after the upgrade', { timeout: 2 * STEP_MS }, async () => {
     await untilHealthy();
+    const tarball = `quorate-${manifest.version}.tgz`;
+    await runCommand(`cp ../${tarball} vendor/ && npm install --save-dev ./vendor/${tarball}`);
+    await commit('upgrade');
     await expectEvictionWith(manifest.version, OVERLAP_MS);
   });
 
   it('evicts a hung member after the rollback, and keeps both incidents in the history', {
-    timeout: 2 * STEP_MS,
+    timeout: 3 * STEP_MS,
   }, async () => {
+    await runCommand(`${GIT} revert --no-edit HEAD && npm ci`);
     await expectEvictionWith(PREVIOUS.version, QUIET_MS);
     expect(JSON.parse(await runCommand('quorate history --json')).incidents).toHaveLength(2);
   });
