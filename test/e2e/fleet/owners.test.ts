@@ -66,7 +66,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)('members without a sys
       { member: { port, service: null, cluster: 'lab', version: '5.x' } },
     ]);
     await quorate('deploy');
-    await expect.poll(async () => await quorate('status'), POLL).toContain('Quorate');
+    await expect.poll(async () => await quorate('status'), POLL).toMatch(/^api-staging Healthy/);
     expect(await quorate('doctor')).toContain(`the member runs as ${owner}`);
 
     const [instanceId = ''] = /\bi-[0-9a-f]{8,}/.exec(await quorate('status', '--json')) ?? [];
