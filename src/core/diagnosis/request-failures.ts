@@ -34,14 +34,16 @@ const PARTIAL_FAILURE_TOLERANCE_MS = 600_000;
 export const PATIENCE_MS = 2_000;
 
 /**
- * The members whose failed application check shows that users' requests fail there. Two kinds of failed check do not:
+ * The members whose failed application check shows that users' requests fail there. Three kinds of failed check do not:
  * - The member's own probes got no answer either, so the cause is the member or the path to it.
  * - The check only missed the probe deadline. The member's reads miss it too but take less than a user waits, and the
  *   load balancer, whose timeout is longer, finds the target healthy.
+ * - The check gets no connection to a healthy target, as when a security group blocks the probers. An application whose
+ *   accept queue is full gives no connection either, but its checks have failed before, so they keep counting.
  */
 export const applicationsFailingUsers = (
   { probeDeadlineMs }: Policy,
-  nodes: GroupState['nodes'],
+  { nodes, symptomsSinceMs }: Pick<GroupState, 'nodes' | 'symptomsSinceMs'>,
   observation: Pick<Observation, 'rounds' | 'inventory'>,
 ): readonly InstanceId[] =>
   failingApplications(observation.rounds).filter((id) => {
@@ -50,9 +52,12 @@ export const applicationsFailingUsers = (
     const isOnlySlow =
       reached.every(({ application }) => application.answer === 'silent') &&
       tookMs > probeDeadlineMs &&
-      tookMs <= PATIENCE_MS &&
-      instanceIn(observation, id)?.target === 'healthy';
-    return reached.length > 0 && !isOnlySlow;
+      tookMs <= PATIENCE_MS;
+    const isOnlyBlocked =
+      symptomsSinceMs === null &&
+      reached.every(({ application }) => application.answer === 'silent' && application.cause === 'connectTimeout');
+    const isServing = (isOnlySlow || isOnlyBlocked) && instanceIn(observation, id)?.target === 'healthy';
+    return reached.length > 0 && !isServing;
   });
 
 interface ClusterFindings {
@@ -70,10 +75,11 @@ type RequestFailureFields = Pick<GroupState, 'usersFail' | 'symptomsSinceMs'>;
  */
 export const requestFailuresAfter = (
   policy: Policy,
-  { usersFail: before, symptomsSinceMs, nodes: known }: RequestFailureFields & Pick<GroupState, 'nodes'>,
+  group: RequestFailureFields & Pick<GroupState, 'nodes'>,
   { rounds, inventory, nowMs }: Pick<Observation, 'rounds' | 'inventory' | 'nowMs'>,
   { nodes, cluster, listed }: ClusterFindings,
 ): RequestFailureFields => {
+  const { usersFail: before, symptomsSinceMs } = group;
   // A member that no peer lists does not affect the cluster, so it cannot explain the failures.
   const isExplained = nodes.some(
     ({ suspicion, condition, address }) => listed.has(address) && (suspicion !== null || condition === 'Starting'),
@@ -85,7 +91,7 @@ export const requestFailuresAfter = (
   const healthy = nodes.flatMap(({ instanceId, suspicion, condition }) =>
     suspicion === null && condition !== 'Starting' && condition !== 'Unknown' ? instanceId : [],
   );
-  const failing = applicationsFailingUsers(policy, known, { rounds, inventory }).filter((id) => healthy.includes(id));
+  const failing = applicationsFailingUsers(policy, group, { rounds, inventory }).filter((id) => healthy.includes(id));
   const toleranceMs =
     failing.length > 0 && failing.length === healthy.length
       ? ALL_FAILING_TOLERANCE_MS

@@ -143,3 +143,19 @@ it.each([0, 720])('nothing is reported for a member that is silent for five seco
   expect(played.users.requests.some(({ failed }) => failed > 0)).toBe(true);
   expect(played.messages).toEqual([]);
 });
+
+describe("probers that get no connection to the application's port", () => {
+  const blockedFrom = (seconds: number): Trouble => ({ ...FOR_GOOD, at: at(seconds), what: 'applicationPortBlocked' });
+
+  it('cause no message and no action while the load balancer reaches it', async () => {
+    const played = await play(5, TELL, [blockedFrom(0)]);
+
+    expect([kindsOf(played), actionsOf(played)]).toEqual([[], []]);
+  });
+
+  it('do not end an outage that their checks have shown', async () => {
+    const played = await play(5, TELL, [{ ...FOR_GOOD, what: 'application', seenBy: 'everyone' }, blockedFrom(2)]);
+
+    expect(kindsOf(played)).toEqual(['notice', 'page']);
+  });
+});

@@ -112,6 +112,8 @@ export type Trouble =
   | (OnGroup & { readonly what: 'membersUnreadable' })
   /** A security group keeps the load balancer's requests and health checks from the targets. */
   | (OnGroup & { readonly what: 'targetsBlocked' })
+  /** A security group keeps the probers from the application's port. */
+  | (OnGroup & { readonly what: 'applicationPortBlocked' })
   /**
    * The application fails while the members are healthy. With `everyone`, its health page fails too, as when its
    * database is down. With `users`, its health page stays green. With `probers`, only Quorate's requests fail.
