@@ -228,7 +228,8 @@ export const IN_NETWORK: readonly (readonly Mistake[])[] = [
     },
     {
       name: "the probers' egress rules lack the application port",
-      fails: ['detect/application-port', 'replace/launch-network', 'failover/launch-network'],
+      // In this round the standby has no launch template whose network could be checked.
+      fails: ['detect/application-port', 'replace/launch-network'],
       plant: async (site) => await closeEgress(site, tcp(site.world.securityGroups.nodes, PLAN.applicationPort)),
     },
   ],
