@@ -58,7 +58,7 @@ try {
   // Version 1 of the AWS CLI reads only the second variable.
   const regions = `AWS_REGION=${PLAN.region} AWS_DEFAULT_REGION=${PLAN.region}`;
   console.log(`
-The region answers. Its Auto Scaling group is ${GROUP}, the members' cluster lab, ${host === 'unit' ? 'their service api-server.service' : `each run by a ${host}`}.
+The lab is ready. Its Auto Scaling group is ${GROUP}, the members' cluster lab, ${host === 'unit' ? 'their service api-server.service' : `each run by a ${host}`}.
 Logs: ${logs}. To use it, in another terminal:
 
   export AWS_ENDPOINT_URL=${endpoint} ${regions} AWS_ACCESS_KEY_ID=${PERSON_KEY} AWS_SECRET_ACCESS_KEY=lab

@@ -40,9 +40,14 @@ const fleetsLines = (file: string, fleets: readonly Fleet[], terminal: Terminal)
   ];
 };
 
+const PREFERENCES: Readonly<Record<Policy['prefer'], string>> = {
+  mitigation: 'mitigation: evicts members that fail together, losing sessions',
+  data: 'data: pages and waits when members fail together',
+};
+
 const fleetLines = (fleet: Fleet, terminal: Terminal): readonly string[] => {
   const { name, group, member, application, networks, policy, standby, routing } = fleet;
-  const recovery = standby === null ? 'rebuilt in place' : `moved to ${standby.group}`;
+  const recovery = standby === null ? 'rebuilds in place' : `fails over to ${standby.group}`;
   const how = policy.failover === 'act' ? 'by itself' : 'on your command';
   return [
     `${paint(terminal, 'bold', name)}  ${describeMode(policy)}`,
@@ -57,10 +62,11 @@ const fleetLines = (fleet: Fleet, terminal: Terminal): readonly string[] => {
       ? ['  warning      without a unit, only a container can be restarted: doctor checks that']
       : []),
     `  grace        ${formatDuration(policy.startupGraceMs)} for startup, until five boots have been measured`,
-    `  lost         ${recovery}, ${how} (failover: ${policy.failover})`,
-    ...(routing === null ? [] : [`  led by       ${describeRouting(routing)}`]),
+    `  prefer       ${PREFERENCES[policy.prefer]}`,
+    `  quorum loss  ${recovery}, ${how} (failover: ${policy.failover})`,
+    ...(routing === null ? [] : [`  routing      ${describeRouting(routing)}`]),
     ...sessionAndWebhookLines(fleet),
-    `  at most      ${policy.seatKillsMax} per member slot in ${formatDuration(policy.seatBudgetWindowMs)}, ${policy.fleetKillsMax} in ${formatDuration(policy.fleetBudgetWindowMs)}`,
+    `  kill limit   ${policy.seatKillsMax} per member slot in ${formatDuration(policy.seatBudgetWindowMs)}, ${policy.fleetKillsMax} per fleet in ${formatDuration(policy.fleetBudgetWindowMs)}`,
   ];
 };
 
@@ -107,8 +113,8 @@ const sessionAndWebhookLines = ({ standby, sessions, announce }: Fleet): readonl
   const snapshots = sessions?.vault ?? null;
   const left = standby === null ? 'there is no standby' : 'users who are moved to the standby are logged out';
   return [
-    `  sessions     ${sessions === null ? `not carried: ${left}` : `carried: ${sessions.maps.join(', ')}`}`,
-    `  vault        ${snapshots === null ? 'none' : `${snapshots.bucket}, every ${formatDuration(snapshots.everyMs)}, used until ${formatDuration(snapshots.maxAgeMs)} old`}`,
+    `  sessions     ${sessions === null ? `not copied: ${left}` : `copied in a failover: ${sessions.maps.join(', ')}`}`,
+    `  snapshots    ${snapshots === null ? 'none' : `${snapshots.bucket}, every ${formatDuration(snapshots.everyMs)}, used until ${formatDuration(snapshots.maxAgeMs)} old`}`,
     `  webhook      ${announce === null ? 'none' : `${announce.webhook}, with the secret ${announce.secret}`}`,
   ];
 };

@@ -33,7 +33,7 @@ describe('quorate check', () => {
   });
 
   it.each([
-    [`{ listener: "${LISTENER}" }`, /led by {7}Application Load Balancer, arn:aws:/],
+    [`{ listener: "${LISTENER}" }`, /routing {6}Application Load Balancer, arn:aws:/],
     [
       `{ listener: "${LISTENER.replace('/app/', '/net/')}" }`,
       /Network Load Balancer \(unproven: see docs\/failover\.md\), arn:aws:/,

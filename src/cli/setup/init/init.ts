@@ -137,6 +137,7 @@ const nextSteps = (folder: string, { staging }: InitOptions): readonly string[] 
   ...(resolve(folder) === resolve('.') ? [] : [`cd ${folder}`]),
   ...(existsSync(join(folder, 'node_modules/quorate')) ? [] : ['npm install']),
   'npx --no-install quorate deploy',
+  'npx --no-install quorate status',
   'npx --no-install quorate doctor',
   ...(staging === true ? ['npx --no-install quorate rehearse hung-member'] : []),
 ];

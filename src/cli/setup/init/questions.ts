@@ -106,7 +106,7 @@ export const askRest = async (dialogue: Dialogue, found: Discovered): Promise<An
   const application = await askFor(HEALTH, options.health, 'The health endpoint', health);
   const memory = await askFor(METRICS, options.metrics, 'JVM metrics', host.metrics ?? NONE);
   const follows = await askFollow(dialogue, around);
-  const question = 'An existing standby group to fail over to (init --standby generates one later)';
+  const question = 'An existing standby group to fail over to, or Enter for none (init --standby adds one later)';
   const standby = follows ? '' : await ask(options.standbyGroup, question, '');
   const known = { around, host, group: standby, cluster: member.cluster, line: member.version };
   const side = standby === '' ? null : await askStandby(dialogue, known);
@@ -196,7 +196,7 @@ const askMember = async (dialogue: Dialogue, host: DiscoveredMemberSettings): Pr
   const unit = `The systemd unit that runs the member, or ${NONE} for a container or a script`;
   const service = await ask(options.service, unit, host.service, 'api-server.service');
   const port = await ask(options.memberPort, "Hazelcast's port", host.port, '5701');
-  const line = 'The line of Hazelcast: 2.x, 3.x, 4.x or 5.x';
+  const line = "Hazelcast's version: 2.x, 3.x, 4.x or 5.x";
   const version = await ask(options.hazelcast, line, host.line, '5.x');
   const cluster = await ask(options.cluster, "Hazelcast's cluster name", host.cluster, 'dev');
   if (guessed.length > 0) {
