@@ -116,5 +116,6 @@ export const timesLines = (times: RehearsalTimings): readonly string[] => [
     const ms = times[key];
     return row(what, ms === null ? 'not measured' : seconds(ms), seconds(LAB_TIMES[key]));
   }),
-  "The lab's deregistration ends with the last request; see your access logs.",
+  'Where your times are longer, outages last longer than the benchmark shows.',
+  'A deregistered target may still get requests: see your access logs.',
 ];

@@ -98,7 +98,7 @@ interface RehearsalResult {
 }
 
 const describeResult = ({ instanceId, evictedAfterMs, wholeAfterMs, feltMs, isRestarted }: RehearsalResult): string =>
-  `passed: requests were affected for ${span(feltMs)}. ${instanceId} was evicted after ${span(evictedAfterMs)}, and ${isRestarted ? 'restarted' : 'replaced'} after ${span(wholeAfterMs)}`;
+  `passed: requests were affected for ${span(feltMs)}. ${instanceId} was evicted after ${span(evictedAfterMs)}, and then ${isRestarted ? 'restarted' : 'replaced'}. The fleet had fully recovered after ${span(wholeAfterMs)}.`;
 
 const runRehearsal = async (context: RehearsalContext, seconds: number): Promise<RehearsalResult | ApiRefusal> => {
   const { store, options, terminal } = context;
@@ -121,7 +121,7 @@ const runRehearsal = async (context: RehearsalContext, seconds: number): Promise
       const who = options.node === undefined ? 'no member' : `${options.node} is no member that`;
       return refusal('refused', `nothing was begun: ${who} works in ${fleet.group}`);
     }
-    const consequence = `holds ${victim} still for ${span(seconds * 1_000)} at most; Quorate will ${remedyFor(fleet, status, victim)} it`;
+    const consequence = `suspends the member on ${victim} for up to ${span(seconds * 1_000)}; Quorate will ${remedyFor(fleet, status, victim)} it`;
     const who = { name: fleet.name, options, terminal };
     const where = targetSuffix(options.target);
     if (!(await confirm(`rehearse a hung member in fleet ${fleet.name}${where}`, consequence, who))) {
@@ -216,7 +216,7 @@ const awaitRecovery = async (
     if (text !== lastMessage) terminal.error(`${span(terminal.nowMs() - beganMs).padEnd(8)}${text}`);
     lastMessage = text;
   };
-  printProgress(`${instanceId} is hung, and resumes when the time is over`);
+  printProgress(`${instanceId} is suspended, and resumes by itself if Quorate takes no action`);
   while (!signal.aborted && terminal.nowMs() - beganMs < RECOVERY_TIMEOUT_MS) {
     const state = await stateOf(context);
     if (state !== null) await stopwatch.note(state);
@@ -253,9 +253,10 @@ const awaitRecovery = async (
   );
 };
 
-const progressOf = (state: State, { instanceId, fate, restart }: Affected): string => {
+const progressOf = (state: State, { instanceId, fate, sinceMs }: Affected): string => {
   if (fate !== 'evicted') return 'Quorate has detected the fault';
-  if (restart === 'rejoined') return `${instanceId} has rejoined the cluster`;
+  const restart = restartOf(state, instanceId);
+  if (restart?.phase === 'rejoined' && restart.startedAtMs >= sinceMs) return `${instanceId} has rejoined the cluster`;
   const isComingBack = isRestarting(state, instanceId) || state.summary?.restarting?.includes(instanceId) === true;
   return `${instanceId} is evicted; waiting for its ${isComingBack ? 'restart' : 'replacement'}`;
 };

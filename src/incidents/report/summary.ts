@@ -1,4 +1,5 @@
 /** The first screen of a report: what happened, for how long, what users lost, the probable cause, and what to change. */
+import { isRehearsal } from '../../core/alerting/incident.ts';
 import type { Affected, Incident } from '../../core/model/stored/history.ts';
 import { conditionOf, isOnlyRestarted } from '../../text/affected-members.ts';
 import { describeData, describeImpact } from '../../text/impact.ts';
@@ -82,7 +83,7 @@ const FAILURES: Readonly<Record<Cause['kind'], string>> = {
   'stuck-threads': 'had stuck partition threads',
   'process-stopped': 'hung',
   instance: 'had an instance problem',
-  operator: 'had to go at the request of an operator',
+  operator: 'was removed at the request of an operator',
   unknown: 'became unhealthy',
 };
 
@@ -95,6 +96,7 @@ const titleOf = (timeline: Timeline, incident: Incident, causes: readonly Cause[
   const failure =
     CLUSTER_FAILURES.get(clusterFailureOf(timeline, incident) ?? '') ??
     (isRequested ? `An operator requested the restart of ${subject.toLowerCase()}` : undefined) ??
+    (isRehearsal(incident) ? `${subject} hung in a rehearsal` : undefined) ??
     (cause && `${subject} ${FAILURES[others.length === 0 ? cause.kind : 'unknown']}`) ??
     (failover ? 'A switchover was requested' : sentence(impactsOf(incident)).slice(0, -1));
   const response = responseOf(timeline, incident);
@@ -305,6 +307,7 @@ const figuresOf = (timeline: Timeline): readonly Figure[] => {
 
 const caveatsOf = ({ gaps, damagedLines, moments, incident }: Timeline): readonly string[] => {
   const missingMs = gaps.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
+  const when = incident !== null && gaps.every(({ toMs }) => toMs <= incident.sinceMs) ? ', before the incident' : '';
   return [
     ...(damagedLines > 0
       ? ['The recording is truncated or damaged. This report shows the part that can be read.']
@@ -313,7 +316,7 @@ const caveatsOf = ({ gaps, damagedLines, moments, incident }: Timeline): readonl
       ? ['No tick was recorded in this period. This report rests on the history alone.']
       : []),
     ...(gaps.length > 0 && moments.length > 0
-      ? [`The recording has ${plural(gaps.length, 'gap')} of ${duration(missingMs)} in total.`]
+      ? [`The recording has ${plural(gaps.length, 'gap')} of ${duration(missingMs)} in total${when}.`]
       : []),
   ];
 };

@@ -47,7 +47,7 @@ const monitoredStore = async (changes: Partial<State> = {}, groupState: Partial<
 const ARGS = ['rehearse', 'hung-member', '--fleets', FLEETS, '--store'] as const;
 
 /** Writes the state that the controller leaves once the member's outcome is known. */
-const endsAs = async (where: string, fate: string, more: object = {}): Promise<void> => {
+const endsAs = async (where: string, fate: string, more: object = {}, changes: Partial<State> = {}): Promise<void> => {
   await vi.waitFor(() => expect(inputsOf('SendCommand')).toHaveLength(1), 20_000);
   const store = createFileStore(where.slice('file:'.length));
   const { state, version, lease } = await store.load('shop');
@@ -60,7 +60,7 @@ const endsAs = async (where: string, fate: string, more: object = {}): Promise<v
   const sides = { ...state.sides, blue: { ...state.sides.blue, boots: [71_000] } };
   await store.save('shop', {
     expectedVersion: version,
-    state: { ...state, sides, incident },
+    state: { ...state, ...changes, sides, incident },
     lease,
   });
   store.close();
@@ -94,7 +94,7 @@ describe('a rehearsal', () => {
     expect(inputsOf('CreateTags')).toMatchObject([{ 'ResourceId.1': VICTIM, 'Tag.1.Key': 'quorate:rehearsing-until' }]);
     expect([exit, result.replaceAll('\n', ' ')]).toEqual([
       0,
-      `passed: requests were affected for 14s. ${VICTIM} was evicted after 12s, and replaced after 1m 30s`,
+      `passed: requests were affected for 14s. ${VICTIM} was evicted after 12s, and then replaced. The fleet had fully recovered after 1m 30s.`,
     ]);
     expect(inputsOf('SendCommand')).toMatchObject([
       {
@@ -120,7 +120,23 @@ describe('a rehearsal', () => {
       endsAs(store, 'evicted', { restart: 'rejoined' }),
     ]);
 
-    expect(out).toMatch(/and\srestarted\safter\s1m\s30s/);
+    expect(out).toMatch(/and\sthen\srestarted/);
+  });
+
+  it.each([
+    ['has rejoined the cluster', NOW_MS + 15_000],
+    ['is evicted; waiting for its replacement', NOW_MS - 600_000],
+  ])('says that the member %s, by the time of its last restart', async (progress, startedAtMs) => {
+    const store = await monitoredStore();
+    const member = { instanceId: VICTIM, address: '10.0.0.3', fence: 1, orderId: null, commandId: null };
+    const restarts = [{ ...member, cause: 'killed', startedAtMs, phase: 'rejoined', phaseSinceMs: startedAtMs }];
+
+    const [{ error }] = await Promise.all([
+      quorate(...ARGS, store, '--yes'),
+      endsAs(store, 'evicted', {}, { restarts }),
+    ]);
+
+    expect(error).toContain(`${VICTIM} ${progress}`);
   });
 
   it("quotes the lab's own assumptions", () => {

@@ -48,6 +48,12 @@ const FULL_METASPACE = 'sun.gc.metaspace.capacity 67043328\nMaxMetaspaceSize 671
 const FULL_HEAP = 'sun.gc.generation.1.space.0.used 99000000\nsun.gc.generation.1.space.0.maxCapacity 100000000';
 
 describe('the summary', () => {
+  it('of a rehearsal says so in its title', async () => {
+    const edited = JSON.stringify(linesIn(eviction.bytes)).replaceAll('"fate":', '"isRehearsal":true,"fate":');
+    const { summary } = await reportFrom(packed(JSON.parse(edited) as object[]));
+    expect(summary.title).toBe('A member hung in a rehearsal; Quorate evicted it');
+  });
+
   it('of an eviction names the cause with its evidence, and what to change', async () => {
     const { summary, events } = await reportFrom(eviction.bytes);
     expect(summary).toMatchObject({
