@@ -8,7 +8,7 @@ import { type LostShare, lossWithOnly, probableLossOf } from '../data/loss.ts';
 import { backupsOf } from '../diagnosis/backups.ts';
 import { doubtAboutCopy } from '../failover/copy-problems.ts';
 import { describePercent } from '../failover/forecast.ts';
-import { isRestoring, readableMembersOf, reportOf } from '../failover/sessions.ts';
+import { awaitsSnapshot, isRestoring, readableMembersOf, reportOf } from '../failover/sessions.ts';
 import type { Assessment } from '../model/actions.ts';
 import { describeBackups } from '../model/backup-count.ts';
 import { clusterHasQuorum } from '../model/diagnosis.ts';
@@ -44,7 +44,10 @@ export const dataOutcomeOf = (tick: DataLossContext): DataOutcome => {
   }
   const gone = holders.filter(isGone);
   const estimate = lossByDepartures(tick, account);
-  const isNew = estimate !== null && estimate.detail !== lossByDepartures(tick, dataAccountOf(before))?.detail;
+  const known = before.incident?.loss;
+  // A loss can become total without any change in the account, as when a snapshot becomes too old.
+  const isNowTotal = estimate?.extent === 'all' && known?.isPending === true && known.extent !== 'all';
+  const isNew = isNowTotal || estimate?.detail !== lossByDepartures(tick, dataAccountOf(before))?.detail;
   return {
     holders,
     loss: ownerlessData(tick) ?? (isNew ? estimate : null),
@@ -62,8 +65,11 @@ const lossByDepartures = (tick: DataLossContext, account: DataAccount): Estimate
   const share = probableLossOf(account);
   if (share === null) return null;
   if (share.percent < 100 || share.isUpperBound) return partialLoss(share, account);
-  return isOldGroupIntact(tick.state)
-    ? { extent: 'some', detail: 'those created since the switch; the old group still holds the earlier ones' }
+  if (isOldGroupIntact(tick.state))
+    return { extent: 'some', detail: 'those created since the switch; the old group still holds the earlier ones' };
+  const { failover } = tick.state;
+  return awaitsSnapshot(tick) || (failover !== null && isRestoring(failover))
+    ? { extent: 'unknown', detail: 'no member that held them survived, but a failover can restore a snapshot' }
     : { extent: 'all', percent: 100, detail: 'no member that held them survived' };
 };
 

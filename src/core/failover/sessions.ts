@@ -213,6 +213,12 @@ export const latestSnapshotAgeMs = (vault: SnapshotState | null, nowMs: number):
   return takenAtMs === null ? null : Math.max(0, nowMs - takenAtMs);
 };
 
+/** Whether all members are lost, and a failover to the standby group could restore a session snapshot. */
+export const awaitsSnapshot = ({ policy: { standby, vault }, state, cluster, observation }: Assessment): boolean => {
+  const ageMs = latestSnapshotAgeMs(state.vault, observation.nowMs) ?? Infinity;
+  return cluster.core.length === 0 && standby && vault !== null && ageMs <= vault.maxAgeMs;
+};
+
 /**
  * The wait before a snapshot that is still due is requested again. Repeating the request is safe, because a snapshot
  * that is still running rejects a second one.

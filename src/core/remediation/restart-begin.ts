@@ -1,6 +1,6 @@
 /** Decides which members are started again on their host. Every other failed member has its instance replaced. */
 
-import { latestSnapshotAgeMs } from '../failover/sessions.ts';
+import { awaitsSnapshot } from '../failover/sessions.ts';
 import type { Assessment, Member, PlanContext } from '../model/actions.ts';
 import { instanceIn } from '../model/observation.ts';
 import { type InstanceId, type InstanceRef, isSame, targetOf } from '../model/observed/identity.ts';
@@ -70,6 +70,7 @@ export const withCrashRestarts = (tick: PlanContext): State => {
   const { policy, state, nodes, holds } = tick;
   if (policy.restart !== true || holds.length > 0 || state.failover !== null) return state;
   const crashed = nodes.filter((node) => hasCrashed(tick, node));
+  // A restarted member would be empty, and only a failover to the standby group restores a snapshot.
   if (crashed.length === 0 || mayFormOwnCluster(tick) || awaitsSnapshot(tick)) return state;
   const fence = state.fence + 1;
   const about = { fence, cause: 'crashed', phase: 'start', orderId: null };
@@ -106,12 +107,3 @@ export const mayFormOwnCluster = ({ state, nodes, facts: { cluster } }: Assessme
     const isMember = coreUuid === uuid && (facts.isListed || !cluster.canServe);
     return isMember && facts.mayBeRunning && !facts.isHealthy && !isRestarting(state, instanceId);
   });
-
-/**
- * Whether all members are lost and a usable session snapshot exists. Crashed members are then not restarted, because
- * only a failover to the standby group restores the snapshot.
- */
-const awaitsSnapshot = ({ policy: { standby, vault }, state, cluster, observation }: PlanContext): boolean => {
-  const ageMs = latestSnapshotAgeMs(state.vault, observation.nowMs) ?? Infinity;
-  return cluster.core.length === 0 && standby && vault !== null && ageMs <= vault.maxAgeMs;
-};

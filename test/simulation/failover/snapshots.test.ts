@@ -61,6 +61,20 @@ describe('a total loss of a fleet with snapshots', () => {
     expect(endingOf(played)).toEqual(ON_GREEN);
   });
 
+  it('never says that all sessions were lost while the snapshot can restore them', async () => {
+    const played = await play(3, FLEET, ALL_CRASH);
+    const texts = [...played.messages, ...played.statuses].map(({ text }) => text).join();
+    expect(texts).toContain('can restore a snapshot');
+    expect(texts).not.toContain('all sessions were lost');
+  });
+
+  it('pages that all sessions were lost once nobody has restored the snapshot in time', async () => {
+    const policy = { vault: { ...vault, maxAgeMs: 2 * MINUTE_MS }, failover: 'tell' } as const;
+    const { messages } = await play(3, { policy }, ALL_CRASH);
+    const page = messages.find(({ subject }) => subject.endsWith('needs you: all sessions were lost'));
+    expect(page?.atMs).toBeGreaterThan(at(60));
+  });
+
   it('retries the restore at once when no worker was started', async () => {
     const times = timesOf(await play(3, FLEET, [failingAction('restore', 'deferred', 2), ...ALL_CRASH]), 'restore');
     expect(times).toHaveLength(3);
