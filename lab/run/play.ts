@@ -68,7 +68,7 @@ export const play = async (given: Scenario, options: PlayOptions): Promise<Scena
     ...(drainS !== undefined && { drainS }),
     hasVault,
     hasElbChecks,
-    load: { ...load, ...(options.watchMs !== undefined && { mix: { ...DEFAULT_MIX, logout: 0 } }) },
+    load,
     ...(javaOptions !== undefined && { javaOptions }),
     onCalls: (calls) => {
       run.calls.push(...calls);
@@ -113,12 +113,16 @@ const sizedFor = (scenario: Scenario, { app }: PlayOptions): Scenario => {
   return size !== undefined && scenario.standby !== undefined ? { ...scenario, size } : scenario;
 };
 
-const loadOf = ({ load }: Scenario, { app, sessions }: PlayOptions): Required<NonNullable<Scenario['load']>> => {
-  const { users = DEFAULT_USERS, perSecond = DEFAULT_PER_SECOND } = load ?? {};
+const loadOf = (
+  { load }: Scenario,
+  { app, sessions, watchMs }: PlayOptions,
+): Required<NonNullable<Scenario['load']>> => {
+  const { users = DEFAULT_USERS, perSecond = DEFAULT_PER_SECOND, mix = DEFAULT_MIX } = load ?? {};
   const { maxUsers = Infinity, maxPerSecond = Infinity } = appOf(app);
   return {
     users: Math.min(users, maxUsers),
     perSecond: Math.min(perSecond, maxPerSecond, sessions === undefined ? Infinity : BULK_MAX_PER_SECOND),
+    mix: watchMs === undefined ? mix : { ...mix, logout: 0 },
   };
 };
 

@@ -4,6 +4,7 @@ import { ListObjectsV2Command } from '@aws-sdk/client-s3';
 import { PLAN } from '../run/interfaces.ts';
 import type { Stage } from '../run/stage/stage.ts';
 import type { Session } from '../traffic/clients/call.ts';
+import { DEFAULT_MIX } from '../traffic/clients/clients.ts';
 import { totalLoss } from './quorum.ts';
 import type { Played, Scenario } from './scenario.ts';
 import { moved } from './standby.ts';
@@ -15,6 +16,8 @@ const POLL_EVERY_MS = 500;
  * changes.
  */
 const SINCE_MS = 8_000;
+/** About one logout and login a second. At the default rate, `SINCE_MS` often passes without any. */
+const BUSY_MIX = { ...DEFAULT_MIX, logout: 0.02 };
 
 const generations = async ({ region }: Stage): Promise<readonly string[]> => {
   const command = new ListObjectsV2Command({ Bucket: PLAN.vault.bucket });
@@ -68,6 +71,7 @@ const expected = (played: Played): readonly string[] => {
   const ageMs = told.ageS * 1_000;
   const wrong: readonly (readonly [boolean, string])[] = [
     [kept.length === 0, 'no user had a session in the generation'],
+    [census.sessions.every(({ end }) => end?.how !== 'forced'), 'no user had logged in since the snapshot'],
     [lost.length > 0, `${lost.length} of ${kept.length} sessions in the generation were lost`],
     [told.restored < kept.length, `${told.restored} restored, of ${kept.length} that were open`],
     [wrongly.length > 0, `${wrongly.length} sessions came back that had ended before it`],
@@ -85,6 +89,7 @@ export const totalLossWithSnapshots: Scenario = {
     'the new cluster is restored from the snapshot. Sessions in the snapshot continue. Users who logged in since must log in again, and ' +
     'users who logged out since are logged in again.',
   hasVault: true,
+  load: { ...totalLoss.load, mix: BUSY_MIX },
   bringsBack: true,
   prelude: untilTaken,
   expect: expected,
