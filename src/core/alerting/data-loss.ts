@@ -44,13 +44,10 @@ export const dataOutcomeOf = (tick: DataLossContext): DataOutcome => {
   }
   const gone = holders.filter(isGone);
   const estimate = lossByDepartures(tick, account);
-  const known = before.incident?.loss;
-  // A loss can become total without any change in the account, as when a snapshot becomes too old.
-  const isNowTotal = estimate?.extent === 'all' && known?.isPending === true && known.extent !== 'all';
-  const isNew = isNowTotal || estimate?.detail !== lossByDepartures(tick, dataAccountOf(before))?.detail;
+  const isNew = estimate !== null && estimate.detail !== lossByDepartures(tick, dataAccountOf(before))?.detail;
   return {
     holders,
-    loss: ownerlessData(tick) ?? (isNew ? estimate : null),
+    loss: ownerlessData(tick) ?? unrestoredData(tick) ?? (isNew ? estimate : null),
     isUnchecked:
       holders.length === 0 ||
       gone.length > (backupsOf(activeGroupState(before)).members.length > 0 ? backups.count : 0) ||
@@ -67,11 +64,21 @@ const lossByDepartures = (tick: DataLossContext, account: DataAccount): Estimate
   if (share.percent < 100 || share.isUpperBound) return partialLoss(share, account);
   if (isOldGroupIntact(tick.state))
     return { extent: 'some', detail: 'those created since the switch; the old group still holds the earlier ones' };
-  const { failover } = tick.state;
-  return awaitsSnapshot(tick) || (failover !== null && isRestoring(failover))
-    ? { extent: 'unknown', detail: 'no member that held them survived, but a failover can restore a snapshot' }
-    : { extent: 'all', percent: 100, detail: 'no member that held them survived' };
+  return mayRestore(tick) ? LOSS_SINCE_SNAPSHOT : TOTAL_LOSS;
 };
+
+const TOTAL_LOSS: Estimate = { extent: 'all', percent: 100, detail: 'no member that held them survived' };
+const LOSS_SINCE_SNAPSHOT: Estimate = {
+  extent: 'some',
+  detail: 'those created since the snapshot, from which a failover can restore the others',
+};
+
+const mayRestore = (tick: DataLossContext): boolean =>
+  awaitsSnapshot(tick) || (tick.state.failover !== null && isRestoring(tick.state.failover));
+
+/** The loss becomes total if the snapshot gets too old, or the cluster forms again without it. */
+const unrestoredData = (tick: DataLossContext): Estimate | null =>
+  tick.before.incident?.loss?.detail === LOSS_SINCE_SNAPSHOT.detail && !mayRestore(tick) ? TOTAL_LOSS : null;
 
 const partialLoss = (share: LostShare, { backups }: DataAccount): Estimate => {
   const { gone, of, percent } = share;

@@ -63,8 +63,8 @@ describe('a total loss of a fleet with snapshots', () => {
 
   it('never says that all sessions were lost while the snapshot can restore them', async () => {
     const played = await play(3, FLEET, ALL_CRASH);
-    const texts = [...played.messages, ...played.statuses].map(({ text }) => text).join();
-    expect(texts).toContain('can restore a snapshot');
+    const texts = [...played.messages, ...played.statuses].map(({ text }) => text.replaceAll(/\s+/g, ' ')).join();
+    expect(texts).toContain('can restore the others');
     expect(texts).not.toContain('all sessions were lost');
   });
 
