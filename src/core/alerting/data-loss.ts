@@ -73,8 +73,12 @@ const LOSS_SINCE_SNAPSHOT: Estimate = {
   detail: 'those created since the snapshot, from which a failover can restore the others',
 };
 
-const mayRestore = (tick: DataLossContext): boolean =>
-  awaitsSnapshot(tick) || (tick.state.failover !== null && isRestoring(tick.state.failover));
+/** A rebuild in place restores no snapshot, and a restore helps only until the traffic is switched. */
+const mayRestore = (tick: DataLossContext): boolean => {
+  const { failover, active } = tick.state;
+  if (failover?.path === 'rebuild') return false;
+  return awaitsSnapshot(tick) || (failover !== null && failover.to !== active && isRestoring(failover));
+};
 
 /** The loss becomes total if the snapshot gets too old, or the cluster forms again without it. */
 const unrestoredData = (tick: DataLossContext): Estimate | null =>

@@ -127,8 +127,7 @@ export class Probes {
       .filter((each) => !isTorn || each === node || this.#draw(2) === 0)
       .map(({ address, processMs }) => ({ address, uuid: `u-${address}-${processMs}` }));
     const isWaiting = applicationMs(node) > deadlineMs || this.#truth.failsApplication(node, 'probers');
-    const isBlocked = this.#truth.lastingOn(node.side, 'applicationPortBlocked').length > 0;
-    const application = isBlocked ? w.NO_CONNECTION : isWaiting ? w.NO_ANSWER : WORKS.application;
+    const application = isWaiting ? w.NO_ANSWER : WORKS.application;
     return {
       ...WORKS,
       canary: node.isLite
