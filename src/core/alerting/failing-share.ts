@@ -71,7 +71,7 @@ export const failingShareOf = (situation: EstimateContext, inventory: Inventory)
   // An owner that has only paused fails no request, but it explains failed application checks as well.
   const delaying = owning.map(([, id]) => ownerShare({ ...situation, paused: [] }, id));
   const unserved = unservedIn(situation)?.share ?? 0;
-  const applications = applicationsFailingUsers(situation.policy, activeGroupState(state), observation);
+  const applications = applicationsFailingUsers(situation.policy, nodes, observation);
   const isOneWaiting =
     [...delaying, unserved].filter((share) => share > 0).length === 1 || activeGroupState(state).cuts.length > 0;
   return mean(

@@ -400,7 +400,7 @@ const networkCut = ({ nodes, state }: Assessment, known: readonly Impact[]): rea
  */
 const routedAround = ({ policy, state, observation }: Assessment): readonly ImpactDetails[] => {
   const { nodes } = activeGroupState(state);
-  const instanceIds = applicationsFailingUsers(policy, activeGroupState(state), observation).filter(
+  const instanceIds = applicationsFailingUsers(policy, nodes, observation).filter(
     (id) => nodes[id]?.unservedSinceMs !== undefined && nodes[id].listedSinceMs !== null,
   );
   return instanceIds.length > 1 ? [{ kind: 'requests', instanceIds }] : [];

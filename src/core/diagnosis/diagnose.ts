@@ -31,7 +31,12 @@ import { findMajorityPartition, isMemberListConfirmed, listsAfter, withEc2Addres
 import { neighbourAfter } from './neighbour.ts';
 import { cutsAfter, withoutLinksOf } from './peers.ts';
 import { answeredAfter, judgementFor, NO_ANSWERS, type Process, processIn } from './process.ts';
-import { applicationFailureAfter, onlyMemberFailingRequests, requestFailuresAfter } from './request-failures.ts';
+import {
+  applicationFailureAfter,
+  applicationResultAfter,
+  onlyMemberFailingRequests,
+  requestFailuresAfter,
+} from './request-failures.ts';
 import { canaryRejectedSince, findingsOf, unansweredIn, type Verdict, verdictOf } from './round.ts';
 import { runTimers, STOPPED_TIMERS, type Timers } from './timers.ts';
 
@@ -75,6 +80,7 @@ const diagnoseGroup = (
     memory: {
       ...withCore(policy, each, members, nowMs),
       ...applicationFailureAfter(each, unserved, { rounds, nowMs }),
+      ...applicationResultAfter(each, rounds),
       ...memoryUsageOf(state.nodes[each.instance.instanceId], each, operations, observation),
     },
   }));

@@ -9,7 +9,7 @@ import type { ClusterDiagnosis, Diagnosis } from '../model/diagnosis.ts';
 import { instanceIn, type Observation } from '../model/observation.ts';
 import type { Address, InstanceId } from '../model/observed/identity.ts';
 import type { Instance, Inventory } from '../model/observed/inventory.ts';
-import { failingApplications, passedSelfTest } from '../model/observed/probes.ts';
+import { failingApplications, type ProbeResult, passedSelfTest } from '../model/observed/probes.ts';
 import type { GroupState, MemberState } from '../model/stored/group.ts';
 import type { Policy } from '../policy.ts';
 import { findingsOf, isSilent } from './round.ts';
@@ -43,7 +43,7 @@ export const PATIENCE_MS = 2_000;
  */
 export const applicationsFailingUsers = (
   { probeDeadlineMs }: Policy,
-  { nodes, symptomsSinceMs }: Pick<GroupState, 'nodes' | 'symptomsSinceMs'>,
+  nodes: GroupState['nodes'],
   observation: Pick<Observation, 'rounds' | 'inventory'>,
 ): readonly InstanceId[] =>
   failingApplications(observation.rounds).filter((id) => {
@@ -53,12 +53,13 @@ export const applicationsFailingUsers = (
       reached.every(({ application }) => application.answer === 'silent') &&
       tookMs > probeDeadlineMs &&
       tookMs <= PATIENCE_MS;
-    const isOnlyBlocked =
-      symptomsSinceMs === null &&
-      reached.every(({ application }) => application.answer === 'silent' && application.cause === 'connectTimeout');
+    const isOnlyBlocked = nodes[id]?.hasApplicationFailed !== true && reached.every(hasNoConnection);
     const isServing = (isOnlySlow || isOnlyBlocked) && instanceIn(observation, id)?.target === 'healthy';
     return reached.length > 0 && !isServing;
   });
+
+const hasNoConnection = ({ application }: ProbeResult): boolean =>
+  application.answer === 'silent' && application.cause === 'connectTimeout';
 
 interface ClusterFindings {
   readonly nodes: readonly Diagnosis[];
@@ -75,11 +76,10 @@ type RequestFailureFields = Pick<GroupState, 'usersFail' | 'symptomsSinceMs'>;
  */
 export const requestFailuresAfter = (
   policy: Policy,
-  group: RequestFailureFields & Pick<GroupState, 'nodes'>,
+  { usersFail: before, symptomsSinceMs, nodes: known }: RequestFailureFields & Pick<GroupState, 'nodes'>,
   { rounds, inventory, nowMs }: Pick<Observation, 'rounds' | 'inventory' | 'nowMs'>,
   { nodes, cluster, listed }: ClusterFindings,
 ): RequestFailureFields => {
-  const { usersFail: before, symptomsSinceMs } = group;
   // A member that no peer lists does not affect the cluster, so it cannot explain the failures.
   const isExplained = nodes.some(
     ({ suspicion, condition, address }) => listed.has(address) && (suspicion !== null || condition === 'Starting'),
@@ -91,7 +91,7 @@ export const requestFailuresAfter = (
   const healthy = nodes.flatMap(({ instanceId, suspicion, condition }) =>
     suspicion === null && condition !== 'Starting' && condition !== 'Unknown' ? instanceId : [],
   );
-  const failing = applicationsFailingUsers(policy, group, { rounds, inventory }).filter((id) => healthy.includes(id));
+  const failing = applicationsFailingUsers(policy, known, { rounds, inventory }).filter((id) => healthy.includes(id));
   const toleranceMs =
     failing.length > 0 && failing.length === healthy.length
       ? ALL_FAILING_TOLERANCE_MS
@@ -165,7 +165,18 @@ export const applicationFailureAfter = (
   return { unservedSinceMs: alone === instanceId ? (before ?? nowMs) : null };
 };
 
+/** Tracks `hasApplicationFailed`. Checks that get no connection leave it as it is. */
+export const applicationResultAfter = (
+  { instance: { instanceId }, memory }: TrackedMember,
+  rounds: Observation['rounds'],
+): Pick<MemberState, 'hasApplicationFailed'> => {
+  const connected = findingsOf(instanceId, rounds).filter((each) => !hasNoConnection(each));
+  if (connected.length === 0) return {};
+  const hasApplicationFailed = connected.every(({ application }) => application.answer !== 'ok');
+  return hasApplicationFailed || memory.hasApplicationFailed === true ? { hasApplicationFailed } : {};
+};
+
 interface TrackedMember {
   readonly instance: Pick<Instance, 'instanceId'>;
-  readonly memory: Pick<MemberState, 'unservedSinceMs'>;
+  readonly memory: Pick<MemberState, 'unservedSinceMs' | 'hasApplicationFailed'>;
 }

@@ -153,6 +153,12 @@ describe("probers that get no connection to the application's port", () => {
     expect([kindsOf(played), actionsOf(played)]).toEqual([[], []]);
   });
 
+  it('cause no page when a new member joins meanwhile', async () => {
+    const played = await play(8, TELL, [blockedFrom(0), hang(3, 20)]);
+
+    expect(kindsOf(played)).toEqual(['notice', 'closing']);
+  });
+
   it('do not end an outage that their checks have shown', async () => {
     const played = await play(5, TELL, [{ ...FOR_GOOD, what: 'application', seenBy: 'everyone' }, blockedFrom(2)]);
 

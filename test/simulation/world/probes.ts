@@ -52,7 +52,7 @@ export class Probes {
     const nodes = this.#truth.nodes.filter(
       (node) => ids.includes(node.instanceId) && hasAddress(node, this.#truth.nowMs),
     );
-    const sights = nodes.map((node) => [node.instanceId, this.#sight(observer, node, asked)]);
+    const sights = nodes.map((node) => [node.instanceId, this.#filtered(node, this.#sight(observer, node, asked))]);
     return {
       observer,
       // A prober can always reach the load balancer, which has a node in every zone, including an isolated one.
@@ -76,6 +76,12 @@ export class Probes {
     const names = silent.map(({ address }) => address);
     const share = silent.length / owners.length;
     return share === 0 ? {} : { unserved: { share, cause: 'outsideOwner', names } };
+  }
+
+  /** A security group drops the packets, whatever the state of the application behind it. */
+  #filtered(node: Node, responses: ProbeResponses): ProbeResponses {
+    const isBlocked = this.#truth.lastingOn(node.side, 'applicationPortBlocked').length > 0;
+    return isBlocked ? { ...responses, application: w.NO_CONNECTION } : responses;
   }
 
   #isReached(observer: string, node: Node): boolean {

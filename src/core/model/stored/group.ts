@@ -251,6 +251,8 @@ const MemberState = v.looseObject({
   strayingSinceMs: v.optional(MsOrNull, null),
   /** Since when the application check has failed on this member alone. Absent until the check has first passed. */
   unservedSinceMs: v.exactOptional(MsOrNull),
+  /** The last application check that got a connection, or was refused one, failed. Absent: none has failed yet. */
+  hasApplicationFailed: v.exactOptional(v.boolean()),
   /** A run of late canary replies (diagnosis/latency.ts). */
   late: v.exactOptional(
     v.looseObject({
