@@ -66,7 +66,7 @@ const fleetLines = (fleet: Fleet, terminal: Terminal): readonly string[] => {
     `  quorum loss  ${recovery}, ${how} (failover: ${policy.failover})`,
     ...(routing === null ? [] : [`  routing      ${describeRouting(routing)}`]),
     ...sessionAndWebhookLines(fleet),
-    `  kill limit   ${policy.seatKillsMax} per member slot in ${formatDuration(policy.seatBudgetWindowMs)}, ${policy.fleetKillsMax} per fleet in ${formatDuration(policy.fleetBudgetWindowMs)}`,
+    `  kill limit   ${policy.seatKillsMax} per member slot in ${formatDuration(policy.seatBudgetWindowMs)}, in up to ${policy.fleetKillsMax} incidents per ${formatDuration(policy.fleetBudgetWindowMs)}`,
   ];
 };
 
