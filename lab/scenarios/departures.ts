@@ -13,7 +13,9 @@ import { SPOT_NOTICE_MS } from '../aws/ec2/spot.ts';
 import { AWS_PACE } from '../aws/pace.ts';
 import { changeUserData, GROUP } from '../aws/world/world.ts';
 import { readUserData } from '../hosts/user-data.ts';
+import type { JournalAction } from '../measure/measure.ts';
 import { forcedLogouts } from '../measure/sessions.ts';
+import { actionsOf } from '../run/stage/controller-actions.ts';
 import type { Stage } from '../run/stage/stage.ts';
 import { calls, commandsOfKind, onlyActions, soon } from './evidence.ts';
 import { notPaged, paged } from './notifications.ts';
@@ -62,6 +64,23 @@ export const nothingHarmed = (played: Played, broken?: string): readonly string[
 const stopped = (played: Played, expected: number): readonly string[] => {
   const { size } = new Set(commandsOfKind(played, 'stop').map(({ instanceId }) => instanceId));
   return size === expected ? [] : [`Quorate stopped ${size} members, expected ${expected}`];
+};
+
+/**
+ * The actions against a ghost, if every fence was aimed at one. A host can power off while a peer is connecting to its
+ * stopped member, and the peer then keeps the member until that connection times out. The lab's own polls of the member
+ * lists decide whether this has happened.
+ */
+const ghostActions = ({ stage, victims }: Played): readonly string[] => {
+  const wasGhost = ({ target, atMs }: JournalAction): boolean =>
+    victims.some(
+      ({ instanceId, address }) =>
+        instanceId === target &&
+        (stage.region.instances.require(instanceId).terminatedAtMs ?? Infinity) < atMs &&
+        (stage.truth.goneAtMs(address) ?? Infinity) > atMs,
+    );
+  const fences = actionsOf(stage.region.journal.find()).filter(({ kind }) => kind === 'fence');
+  return fences.length > 0 && fences.every(wasGhost) ? ['fence', 'lift'] : [];
 };
 
 export const ANNOUNCED = {
@@ -126,7 +145,7 @@ const scaleIn = (leaving: number, drainS: number) => {
       ...nothingHarmed(played),
       ...noMessage(played),
       ...stopped(played, leaving - 1),
-      ...onlyActions(played, leaving > 1 ? ['deregister', 'stop'] : []),
+      ...onlyActions(played, [...(leaving > 1 ? ['deregister', 'stop'] : []), ...ghostActions(played)]),
     ],
   } satisfies Partial<Scenario>;
 };
@@ -193,7 +212,7 @@ const healthyRefresh: Scenario = {
     ...nothingHarmed(played),
     ...noMessage(played),
     ...refreshEnded(played, 'Successful'),
-    ...onlyActions({ ...played, launched: [] }, ['suspend', 'unsuspend']),
+    ...onlyActions({ ...played, launched: [] }, ['suspend', 'unsuspend', ...ghostActions(played)]),
   ],
 };
 
