@@ -41,7 +41,7 @@ const spotWithoutCapacity: Scenario = {
   expect: (played) => [
     ...nothingHarmed(played),
     ...paged(played.stage, NO_CAPACITY, /no session loss expected/),
-    ...neverMailed(played, /evicting|quorate failover|expected loss: (about|every)/),
+    ...neverMailed(played, /evicting|quorate failover|[Ee]xpected loss: (about|every)/),
   ],
 };
 

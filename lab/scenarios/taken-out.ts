@@ -7,6 +7,7 @@ import { DetachInstancesCommand, EnterStandbyCommand } from '@aws-sdk/client-aut
 import { GROUP } from '../aws/world/world.ts';
 import { isFullyHealthy, type Stage } from '../run/stage/stage.ts';
 import { said, soon } from './evidence.ts';
+import { mailed } from './notifications.ts';
 import { at, type Cast, type Played, type Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';
 import { type } from './typed.ts';
@@ -74,7 +75,8 @@ const standBy = async ({ region, ...stage }: Stage, cast: Cast): Promise<void> =
 };
 
 /** The command that Quorate recommends to operators. */
-const recommendedCommand = ({ victim }: Cast): string => `quorate evict ${victim.instanceId}`;
+const recommendedCommand = ({ victim }: Cast): RegExp =>
+  new RegExp(`^You: .*quorate evict .*${victim.instanceId}`, 'm');
 
 const hangsInStandby: Scenario = {
   ...hang,
@@ -87,7 +89,7 @@ const hangsInStandby: Scenario = {
   strike: async (stage, cast) => {
     await standBy(stage, cast);
     soon(async () => {
-      const order = new RegExp(`^You: .*quorate evict .*${cast.victim.instanceId}`, 'm');
+      const order = recommendedCommand(cast);
       while (!stage.region.mails.some(({ text }) => order.test(text))) {
         await sleep(POLL_EVERY_MS);
       }
@@ -95,8 +97,10 @@ const hangsInStandby: Scenario = {
     });
     return await hang.strike(stage, cast);
   },
-  expect: (played) =>
-    said(played, new RegExp(`the cluster waits for it: npx --no-install ${recommendedCommand(played)}`)),
+  expect: (played) => [
+    ...said(played, /the cluster waits for it/),
+    ...mailed(played.stage, /the cluster waits for it/, recommendedCommand(played)),
+  ],
 };
 
 export const TAKEN_OUT: readonly Scenario[] = [detachedMember, hangsInStandby];
