@@ -3,6 +3,7 @@
  * recording.
  */
 import type { ProfileName } from '../../config/profiles.ts';
+import { describeBlock } from '../../core/safety/names.ts';
 import { readRecording } from '../../incidents/recording/read.ts';
 import { type Replay, replay as run, type TickDecision } from '../../incidents/recording/replay.ts';
 import { clockTime, duration, plural } from '../../incidents/report/units.ts';
@@ -63,5 +64,5 @@ export const replayLines = (result: Replay, terminal: Terminal): readonly string
 const describeDecision = ({ actions, blocks }: TickDecision): string =>
   [
     ...actions.map(({ kind, target }) => (target === null ? kind : `${kind} ${target}`)),
-    ...blocks.map(({ rail, reason }) => `blocked by ${rail}: ${reason}`),
+    ...blocks.map((block) => `blocked by ${describeBlock(block)}`),
   ].join(', ') || 'no action';

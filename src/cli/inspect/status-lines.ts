@@ -13,6 +13,7 @@ import { type Failover, reasonToUndo } from '../../core/model/stored/failover.ts
 import type { GroupState, MemberState, NodeCondition } from '../../core/model/stored/group.ts';
 import { operationsOf } from '../../core/operations.ts';
 import { keptSuspended } from '../../core/remediation/reversible/protection.ts';
+import { ruleName } from '../../core/safety/names.ts';
 import { clusterLabelOf } from '../../text/conditions.ts';
 import { progressSuffix } from '../../text/copy-progress.ts';
 import { describeDepartures, describeLoss, describeOutage, describeUnserved } from '../../text/impact.ts';
@@ -142,7 +143,7 @@ const reasonLines = (state: State, nowMs: number): readonly string[] => {
   return [
     ...labelled('because', summary?.because ?? `${filledSlots} of ${seats.length} member slots are filled`),
     ...(main === undefined ? [] : safetyBlockLines('blocked by', [main], nowMs)),
-    ...optional('', others.length === 0 ? null : `also by ${others.join(', ')}: see explain`),
+    ...optional('', others.length === 0 ? null : `also by ${others.map(ruleName).join(', ')}: see explain`),
   ];
 };
 
