@@ -187,25 +187,41 @@ export const MESSAGE_TEXTS: Readonly<
       you: replaceSlow(state),
     };
   },
-  sessions: (_, { state: { incident, failover } }) =>
-    failover?.copyProblem === undefined
-      ? {
-          title: incident?.loss === undefined ? 'sessions were lost' : lossHeadline(incident.loss),
-          section: 'sessions-lost',
-          why: [],
-          users: 'have to log in again if their session was lost',
-          quorate: 'cannot restore them',
-          you: { command: 'history', why: 'shows what happened' },
-        }
-      : {
-          title: 'traffic was switched without a verified copy of the sessions',
-          section: 'unverified-copy',
-          why: [failover.copyProblem],
-          users: `are served by the ${failover.to} group`,
-          besides: 'how many lost their session is unknown',
-          quorate: `keeps the ${failover.from} group running if any of its members responds`,
-          you: { command: 'history', why: 'shows what happened' },
-        },
+  sessions: (input, message) => {
+    const { incident, failover, summary } = message.state;
+    const you = { command: 'history', why: 'shows what happened' };
+    if (failover?.copyProblem !== undefined) {
+      return {
+        title: 'traffic was switched without a verified copy of the sessions',
+        section: 'unverified-copy',
+        why: [failover.copyProblem],
+        users: `are served by the ${failover.to} group`,
+        besides: 'how many lost their session is unknown',
+        quorate: `keeps the ${failover.from} group running if any of its members responds`,
+        you,
+      };
+    }
+    const title = incident?.loss === undefined ? 'sessions were lost' : lossHeadline(incident.loss);
+    const unserved = describeUnserved(summary);
+    // An outage pages only once. While the cluster cannot serve its data, this is that page, so it leads with the outage.
+    if (unserved !== null) {
+      return {
+        title: `${IMPACT_TEXTS.requests}, and ${title}`,
+        section: 'requests-are-failing',
+        why: [unserved],
+        users: 'requests fail',
+        quorate: describeResponse(input, message),
+      };
+    }
+    return {
+      title,
+      section: 'sessions-lost',
+      why: [],
+      users: 'have to log in again if their session was lost',
+      quorate: 'cannot restore them',
+      you,
+    };
+  },
   departure: (_, { state }) => departureText(state),
   refresh: (input, { state: { refreshHold } }) => ({
     title: 'the instance refresh is halted: its new members do not join',

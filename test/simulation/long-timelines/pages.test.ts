@@ -44,6 +44,12 @@ const CASES: readonly (readonly [string, string, Partial<Script>, readonly Troub
   ['hung-in-standby', 'evict', {}, [putInStandby(3), hang(3)]],
   ['untagged-group', 'plan', {}, [UNTAGGED, hang(3)]],
   ['hung-in-standby-of-an-untagged-group', 'explain', {}, [UNTAGGED, putInStandby(3), hang(3)]],
+  [
+    'only-lite-members-are-left',
+    'explain',
+    { outsider: 'data' },
+    [{ at: at(), what: 'outsider', fault: { kind: 'kill' } }],
+  ],
   ['eviction-does-not-help', 'explain', {}, [...NOTHING_HELPS, hang(3)]],
 ];
 
