@@ -96,6 +96,7 @@ export const describeReprieve = ({ instanceId, reprieve }: Suspect): string | nu
     restart: `waiting for ${instanceId} to restart, within its startup grace`,
     unreached: `waiting for a second source on ${instanceId}, which no prober reaches`,
     symptoms: `watching ${instanceId} until one of its symptoms outlasts its tolerance`,
+    partial: `giving ${instanceId} time to recover, because only some of its partitions are stalled`,
   } satisfies Record<Reprieve, string>;
   return texts[reprieve] ?? `watching ${instanceId}`;
 };

@@ -19,8 +19,9 @@ import { type BriefSilences, linkName } from './brief-silences.ts';
 import { areRequestsFailing } from './outage.ts';
 
 /**
- * The share of a member's requests that are assumed to fail when it is partly stalled: one of four Hazelcast partition
- * threads, the number on a host with four cores.
+ * The typical share of a member's requests that fail when it is partly stalled: one of four Hazelcast partition
+ * threads, the number on a host with four cores. The probes cannot measure it. With two cores, the lab has seen one
+ * stuck thread fail as many requests as a hung member.
  */
 const PARTIAL_STALL_SHARE = 0.25;
 /**
@@ -50,7 +51,12 @@ export const unservedIn = ({ observation, nodes }: Assessment): UnservedData | u
     )
     .toSorted((a, b) => b.share - a.share)[0];
 
-type EstimateContext = Assessment & Pick<BriefSilences, 'paused'>;
+export interface Assumptions extends Pick<BriefSilences, 'paused'> {
+  /** Whether a partial stall is taken to block all of the member's data. A member that replies late is only slow. */
+  readonly isWorstCase?: true;
+}
+
+type EstimateContext = Assessment & Assumptions;
 
 export const failingShareOf = (situation: EstimateContext, inventory: Inventory): number => {
   const { state, observation } = situation;
@@ -170,7 +176,7 @@ const ownerShare = (situation: EstimateContext, instanceId: InstanceId): number 
     if (judgement.isRefused || isRetiring) return 0;
     // A slow member looks stalled until each late reply arrives, so it is judged by how long its last late reply took.
     if (judgement.evidence === 'stuck' && late !== undefined && late.tookMs > PATIENCE_MS) return 1;
-    if (judgement.isPartial) return PARTIAL_STALL_SHARE;
+    if (judgement.isPartial) return situation.isWorstCase === true && late === undefined ? 1 : PARTIAL_STALL_SHARE;
     return judgement.evidence === 'stuck' && late !== undefined ? 0 : 1;
   });
 

@@ -24,7 +24,7 @@ import type { Impact, Outage, Summary } from '../model/stored/history.ts';
 import { suspensionsOf } from '../remediation/reversible/suspension-records.ts';
 import { errorLevelOf } from './balancer-counts.ts';
 import { briefSilencesOf } from './brief-silences.ts';
-import { failingShareOf, unservedIn } from './failing-share.ts';
+import { type Assumptions, failingShareOf, unservedIn } from './failing-share.ts';
 import { dueTimesOf, hasConfirmedCause, isOngoing, outageAfter } from './outage.ts';
 import { unreachedTargetsOf } from './unreached-targets.ts';
 
@@ -103,8 +103,8 @@ export const impactSummaryOf = (situation: Assessment, before: State): Partial<S
   const isSeen = inventory.ok && !isBlind(situation, inventory.value);
   const targets = unreachedTargetsOf(situation, before.summary);
   const { outage, pendingOutage, forms }: OutageUpdate = isSeen
-    ? outageOf(situation, before, (paused) =>
-        targets.areTargetsUnreached ? 1 : failingShareOf({ ...situation, paused }, inventory.value),
+    ? outageOf(situation, before, (assumptions) =>
+        targets.areTargetsUnreached ? 1 : failingShareOf({ ...situation, ...assumptions }, inventory.value),
       )
     : { outage: before.summary?.outage, forms: [] };
   const found: readonly ImpactDetails[] = isSeen
@@ -181,12 +181,12 @@ interface OutageUpdate {
  * Updates the record of how long users have been affected (outage.ts), and returns the forms that the outage has in
  * this tick.
  *
- * @param shareWith estimates the share of the requests that fail, if the given silences are only pauses
+ * @param shareWith estimates the share of the requests that fail
  */
 const outageOf = (
   situation: Assessment,
   before: State,
-  shareWith: (paused: readonly string[]) => number,
+  shareWith: (assumptions: Assumptions) => number,
 ): OutageUpdate => {
   const { policy, state, nodes, observation } = situation;
   const { nowMs, rounds } = observation;
@@ -201,11 +201,15 @@ const outageOf = (
     before.summary?.unserved !== undefined &&
     nowMs - (before.summary.outage?.sinceMs ?? nowMs) >= policy.silenceToleranceMs;
   const { paused, hasLasted } = briefSilencesOf(before, state, nowMs);
-  const share = shareWith(paused);
-  const pendingShare = paused.length > 0 ? shareWith([]) : share;
+  const share = shareWith({ paused });
+  const pendingShare = paused.length > 0 ? shareWith({ paused: [] }) : share;
+  const stalledSince = suspicions.flatMap(({ evidence, sinceMs }) => (evidence === 'stuck' ? [sinceMs] : []));
   const sample = {
     nowMs,
     pendingShare,
+    ...(stalledSince.length > 0 && {
+      stall: { sinceMs: Math.max(...stalledSince), furtherShare: shareWith({ paused, isWorstCase: true }) - share },
+    }),
     sinceLastTickMs: nowMs - lastTickMs,
     wasUnseen: lastTickMs > 0 && activeGroupState(before).cluster === 'Unknown',
     isNewFault: suspicions.length > 0 && suspicions.every(({ sinceMs }) => sinceMs > lastTickMs),

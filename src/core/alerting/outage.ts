@@ -49,6 +49,8 @@ interface OutageSample {
   readonly share: number;
   /** The share with the requests that wait for a member whose silence is too brief to count. */
   readonly pendingShare: number;
+  /** A stall, and the share of the requests that it may fail beyond `share`. */
+  readonly stall?: { readonly sinceMs: number; readonly furtherShare: number };
   /** The last tick could not evaluate the cluster, so the failure may have begun before it. */
   readonly wasUnseen: boolean;
   /**
@@ -69,8 +71,9 @@ interface OutageSample {
 export const outageAfter = (
   { blindGapMs }: Policy,
   known: Outage | undefined,
-  { nowMs, sinceLastTickMs, share, pendingShare, wasUnseen, isNewFault, isConfirmed, wasConfirmed }: OutageSample,
+  { stall, ...sample }: OutageSample,
 ): Outage | undefined => {
+  const { nowMs, sinceLastTickMs, share, pendingShare, wasUnseen, isNewFault, isConfirmed, wasConfirmed } = sample;
   const breakMs = nowMs - (known?.seenAtMs ?? -Infinity);
   const weight = isConfirmed && wasConfirmed ? 1 : share;
   const wasFailing = breakMs <= sinceLastTickMs;
@@ -92,8 +95,10 @@ export const outageAfter = (
   // Messages state the share that fails or hangs, which includes the requests that have only just begun to wait.
   const rounded = Math.ceil(Math.max(share, pendingShare) * 100) / 100;
   const totalMs = affected.reduce((sum, { ms }) => sum + ms, 0);
+  // The notification allows for the worst case of a stall. The page does not, because an eviction usually comes first.
+  const furtherMs = stall === undefined ? 0 : stall.furtherShare * (ONSET_MS + nowMs - stall.sinceMs);
   return {
-    ...(totalMs >= NOTIFY_MS && { notifyAtMs: nowMs }),
+    ...(totalMs + furtherMs >= NOTIFY_MS && { notifyAtMs: nowMs }),
     ...(totalMs >= PAGE_MS && { pageAtMs: nowMs }),
     sinceMs: nowMs,
     ...same,

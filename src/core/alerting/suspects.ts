@@ -24,8 +24,9 @@ export const suspectsOf = (situation: Assessment): readonly Suspect[] =>
  * - `restart`: its process is gone, so it gets its startup grace (I15).
  * - `unreached`: no prober reaches its host, so a second source must confirm the failure, and it may be rebooting.
  * - `symptoms`: it is also slow or partly stalled, and each symptom has a tolerance of its own.
+ * - `partial`: only some of its partitions are stalled. That tolerance is long, and starts again if the symptom changes.
  */
-export type Reprieve = 'leaving' | 'restart' | 'unreached' | 'symptoms';
+export type Reprieve = 'leaving' | 'restart' | 'unreached' | 'symptoms' | 'partial';
 
 const reprieveOf = ({ state, observation }: Assessment, instanceId: InstanceId): Reprieve | null => {
   const instance = instanceIn(observation, instanceId);
@@ -37,5 +38,6 @@ const reprieveOf = ({ state, observation }: Assessment, instanceId: InstanceId):
   const hasChanged = Object.values(streaks).some(
     ({ stall, failedMs }) => stall !== undefined && stall.anyMs > 0 && failedMs > 0,
   );
-  return late !== undefined || hasChanged ? 'symptoms' : null;
+  if (late !== undefined || hasChanged) return 'symptoms';
+  return findings.some(({ judgement }) => judgement.says === 'fails' && judgement.isPartial) ? 'partial' : null;
 };

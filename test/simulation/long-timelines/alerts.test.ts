@@ -4,7 +4,7 @@ import { EMPTY_TALLY, metricsOf, tallied } from '../../../src/aws/telemetry/repo
 import type { TickReport } from '../../../src/controller/ports.ts';
 import { statusVerdict } from '../../../src/views/status-report.ts';
 import { BLOCKED } from '../../support/aws/reports.ts';
-import { event, FAULTS, failingAction, paused, processFault, serviceFault } from '../stories/faults.ts';
+import { event, FAULTS, failingAction, paused, processFault, serviceFault, threadFault } from '../stories/faults.ts';
 import { actionsOf, play } from '../stories/play.ts';
 import { story } from '../stories/story.ts';
 import { expectTranscript, kindsOf, sentAt } from '../stories/transcript.ts';
@@ -120,6 +120,13 @@ describe('impact without a loss of quorum', () => {
     expect(sentAt(played, 'notice')[0]).toBeLessThan(30);
     expect(sentAt(played, 'page')[0]).toBeLessThan(withinS);
     await expectTranscript(played, name);
+  });
+
+  it('notifies before the eviction, if one stuck thread holds nearly all of the data of its member', async () => {
+    const played = await play(2, TELL, [threadFault({ isPartial: true, share: 0.95 })(2)]);
+
+    expect(kindsOf(played)).toEqual(['notice', 'notice', 'closing']);
+    expect(sentAt(played, 'notice')[0]).toBeLessThan(28);
   });
 
   it('does not close an eviction while backups stay out of sync, and pages', async () => {

@@ -42,6 +42,8 @@ export interface Strain {
   readonly replyMs?: number;
   /** Only some of the member's partitions are affected, and the others respond in time. */
   readonly isPartial: boolean;
+  /** With `isPartial`: the share of the member's requests that need the affected partitions; default a quarter. */
+  readonly share?: number;
   /** With `all`: the members are hit in three waves that are this far apart. */
   readonly staggerMs: number;
   readonly lastsMs: number;

@@ -11,7 +11,7 @@ import type { Truth } from './world.ts';
 
 /** The request timeout, which is the same as for the lab's simulated users. */
 const TIMEOUT_MS = 2_000;
-/** A partial stall blocks one of four partition threads, as in the lab. */
+/** A partial stall blocks one of four partition threads, as on a host with four cores. */
 const PARTIAL_SHARE = 0.25;
 
 const MINUTE_MS = 60_000;
@@ -221,5 +221,7 @@ const track = (periods: Period[], holds: boolean, nowMs: number): void => {
 const stalledShare = ({ strains }: Node): number =>
   Math.max(
     0,
-    ...strains.filter(({ delayMs }) => delayMs > TIMEOUT_MS).map(({ isPartial }) => (isPartial ? PARTIAL_SHARE : 1)),
+    ...strains
+      .filter(({ delayMs }) => delayMs > TIMEOUT_MS)
+      .map(({ isPartial, share = PARTIAL_SHARE }) => (isPartial ? share : 1)),
   );
