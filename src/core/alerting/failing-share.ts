@@ -20,7 +20,7 @@ import { areRequestsFailing } from './outage.ts';
 
 /**
  * The typical share of a member's requests that fail when it is partly stalled: one of four Hazelcast partition
- * threads, the number on a host with four cores. The probes cannot measure it. With two cores, the lab has seen one
+ * threads, the number on a host with four cores. The probes do not measure it. With two cores, the lab has seen one
  * stuck thread fail as many requests as a hung member.
  */
 const PARTIAL_STALL_SHARE = 0.25;
