@@ -96,6 +96,7 @@ export const play = async (given: Scenario, options: PlayOptions): Promise<Scena
     const breaches = await judgeUsers?.(outcome, census);
     await stopListening();
     await keepNotifications(stage, options.logs);
+    await keepFailedRequests(run);
     const result = {
       ...(await judge(stage, run, { ...outcome, census })),
       ...(breaches && { breaches }),

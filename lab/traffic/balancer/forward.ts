@@ -84,8 +84,14 @@ export interface Connections {
   close(): void;
 }
 
+/**
+ * The load balancer must close an unused connection before its target does, or a request that crosses the close fails
+ * with a 502. The JDK's HTTP server closes it after 30 s.
+ */
+const UNUSED_CONNECTION_MS = 20_000;
+
 export const openConnections = (): Connections => {
-  const agent = new Agent({ keepAlive: true });
+  const agent = new Agent({ keepAlive: true, timeout: UNUSED_CONNECTION_MS });
   return { agent, close: () => agent.destroy() };
 };
 
