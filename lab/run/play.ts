@@ -238,3 +238,9 @@ const strikeAndWatch = async (stage: Stage, run: Run): Promise<Outcome> => {
   const launched = newcomers.ids();
   return { ...struck, endedAtMs, recoveredAtMs, launched, newcomer: newcomers.working() };
 };
+
+const keepFailedRequests = ({ calls, options }: Run): Promise<void> =>
+  writeFile(
+    join(options.logs, 'failed-requests.jsonl'),
+    calls.flatMap((call) => (call.failed ? [`${JSON.stringify(call)}\n`] : [])).join(''),
+  );
