@@ -28,7 +28,7 @@ import { intactBulk, loadBulk } from './stage/bulk-sessions.ts';
 import { startController } from './stage/controller.ts';
 import type { TickLine } from './stage/controller-log.ts';
 import { watchNewcomers } from './stage/newcomers.ts';
-import { letGracePass, openStage, type Stage, untilFormed } from './stage/stage.ts';
+import { letGracePass, openStage, type Stage, type StageOptions, untilFormed } from './stage/stage.ts';
 import { isGoing, type RecoveryWatch, watchRecovery } from './watch-recovery.ts';
 
 const LOGIN_PATIENCE_MS = 120_000;
@@ -117,13 +117,13 @@ const sizedFor = (scenario: Scenario, { app }: PlayOptions): Scenario => {
 const loadOf = (
   { load }: Scenario,
   { app, sessions, watchMs }: PlayOptions,
-): Required<NonNullable<Scenario['load']>> => {
-  const { users = DEFAULT_USERS, perSecond = DEFAULT_PER_SECOND, mix = DEFAULT_MIX } = load ?? {};
+): Required<NonNullable<StageOptions['load']>> => {
+  const { users = DEFAULT_USERS, perSecond = DEFAULT_PER_SECOND } = load ?? {};
   const { maxUsers = Infinity, maxPerSecond = Infinity } = appOf(app);
   return {
     users: Math.min(users, maxUsers),
     perSecond: Math.min(perSecond, maxPerSecond, sessions === undefined ? Infinity : BULK_MAX_PER_SECOND),
-    mix: watchMs === undefined ? mix : { ...mix, logout: 0 },
+    mix: watchMs === undefined ? DEFAULT_MIX : { ...DEFAULT_MIX, logout: 0 },
   };
 };
 

@@ -128,7 +128,7 @@ export interface Scenario {
    */
   readonly drainS?: number;
   /** The number of users, their request rate and their kinds of request; the lab's defaults when absent. */
-  readonly load?: Pick<ClientsOptions, 'users' | 'perSecond' | 'mix'>;
+  readonly load?: Pick<ClientsOptions, 'users' | 'perSecond'>;
   /**
    * After the fault, the surviving members report which sessions they hold. Only those must survive. Users whose
    * sessions are gone log in again with backoff, not all at once.

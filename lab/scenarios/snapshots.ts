@@ -18,6 +18,8 @@ const POLL_EVERY_MS = 500;
 const SINCE_MS = 8_000;
 /** About one logout and login a second. At the default rate, `SINCE_MS` often passes without any. */
 const BUSY_MIX = { ...DEFAULT_MIX, logout: 0.02 };
+/** A logout that fails during the outage would leave the fate of its session unknown. */
+const NO_LOGOUTS = { ...DEFAULT_MIX, logout: 0 };
 
 const generations = async ({ region }: Stage): Promise<readonly string[]> => {
   const command = new ListObjectsV2Command({ Bucket: PLAN.vault.bucket });
@@ -31,7 +33,9 @@ const untilTaken = async (stage: Stage): Promise<void> => {
     if (Date.now() > untilMs) throw new Error('no generation was taken in time');
     await sleep(POLL_EVERY_MS);
   }
+  stage.clients.changeMix(BUSY_MIX);
   await sleep(SINCE_MS);
+  stage.clients.changeMix(NO_LOGOUTS);
 };
 
 interface RestoreReport {
@@ -89,7 +93,6 @@ export const totalLossWithSnapshots: Scenario = {
     'the new cluster is restored from the snapshot. Sessions in the snapshot continue. Users who logged in since must log in again, and ' +
     'users who logged out since are logged in again.',
   hasVault: true,
-  load: { ...totalLoss.load, mix: BUSY_MIX },
   bringsBack: true,
   prelude: untilTaken,
   expect: expected,

@@ -48,6 +48,7 @@ export interface Clients {
   logIn(patienceMs: number): Promise<void>;
   /** Starts sending requests at the fixed rate, until `finish` is called. */
   begin(): void;
+  changeMix(mix: Mix): void;
   /**
    * Stops the load. Then every user reads its session, retrying for up to `patienceMs`. Rejects when the process is
    * gone or does not respond, so that a missing census is not mistaken for an empty one.
@@ -92,6 +93,7 @@ export const startClients = async (options: ClientsOptions): Promise<Clients> =>
       if (count < users) throw new Error(`only ${count} of ${users} users could log in`);
     },
     begin: () => child.send({ order: 'begin' }),
+    changeMix: (changed) => child.send({ order: 'changeMix', mix: changed }),
     finish: async (patienceMs) => {
       child.send({ order: 'finish', patienceMs });
       return await within(census.promise, patienceMs);

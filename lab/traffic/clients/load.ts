@@ -38,7 +38,7 @@ export interface Load {
 }
 
 /** @param random numbers in [0, 1) that pick each call's kind. */
-export const startLoad = (users: readonly User[], perSecond: number, mix: Mix, random: () => number): Load => {
+export const startLoad = (users: readonly User[], perSecond: number, mixNow: () => Mix, random: () => number): Load => {
   const startedMs = performance.now();
   const open = new Set<Promise<void>>();
   let started = 0;
@@ -46,7 +46,7 @@ export const startLoad = (users: readonly User[], perSecond: number, mix: Mix, r
     const user = nextUser(users, started);
     started += 1;
     if (user === undefined) return;
-    const done = act(user, random(), mix).finally(() => open.delete(done));
+    const done = act(user, random(), mixNow()).finally(() => open.delete(done));
     open.add(done);
   };
   const timer = setInterval(() => {

@@ -20,6 +20,7 @@ export interface ClientsProtocol {
   readonly toChild:
     | { readonly order: 'logIn'; readonly patienceMs: number }
     | { readonly order: 'begin' }
+    | { readonly order: 'changeMix'; readonly mix: Mix }
     | { readonly order: 'finish'; readonly patienceMs: number };
   readonly toParent: { readonly calls: readonly Call[] } | { readonly loggedIn: number } | { readonly census: Census };
 }

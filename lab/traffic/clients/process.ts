@@ -18,10 +18,12 @@ let load: Load | null = null;
 
 const parent = followParent<ClientsProtocol>((message) => {
   if (message.order === 'logIn') void logIn(message.patienceMs);
-  if (message.order === 'begin') load = startLoad(users, perSecond, mix, randomFrom(seed));
+  if (message.order === 'begin') load = startLoad(users, perSecond, () => mix, randomFrom(seed));
+  if (message.order === 'changeMix') mix = message.mix;
   if (message.order === 'finish') void finish(message.patienceMs);
 });
-const { perSecond, mix, seed, to, timeoutMs, app } = parent.argument;
+const { perSecond, seed, to, timeoutMs, app } = parent.argument;
+let { mix } = parent.argument;
 const backOffOf = (user: number): BackOff | null =>
   parent.argument.backsOff ? createBackOff(randomFrom(seed + user)) : null;
 const record = (call: Call): void => void pending.push(call);
