@@ -96,7 +96,9 @@ const cas: App = {
     MAIN_CLASS: 'quorate.lab.CasServer',
     WARM_UP: 'on',
     METASPACE_MB: '320',
-    APP_OPTS: `-Xms512m -Xmx512m -Xmn256m -XX:MetaspaceSize=192m ${UNVERIFIED}`,
+    // The old generation must outlast a run. With 256 MB it fills after three minutes, and the full collection pauses a
+    // healthy member for 1.7 s (measured), which fails a request.
+    APP_OPTS: `-Xms1024m -Xmx1024m -Xmn256m -XX:MetaspaceSize=192m ${UNVERIFIED}`,
   },
 };
 
