@@ -4,6 +4,7 @@ import { mainBlock, protectsData } from '../core/alerting/alerts.ts';
 import { confirmedImpacts, impactOf, isOutage } from '../core/alerting/impact.ts';
 import { SHORT_MS } from '../core/alerting/notifications.ts';
 import { isEstablished } from '../core/alerting/outage.ts';
+import { repeatedlySilentMembers } from '../core/alerting/repeated-silences.ts';
 import { isPartlyServed, requestsFailingSince } from '../core/diagnosis/request-failures.ts';
 import { overrideCommand } from '../core/model/actions.ts';
 import { EVICTABLE } from '../core/model/diagnosis.ts';
@@ -68,7 +69,7 @@ export const advisoryOf = (status: FleetStatus): Advisory => {
     resumedHealthChecksOf(state) ??
     deploymentOf(state) ??
     defaultAdvisoryOf(known);
-  if (found.you === null) return unhandledOf(state, found.now) ?? retainedOf(state, found);
+  if (found.you === null) return unhandledOf(state, found.now) ?? retainedOf(state, found) ?? silencesOf(known, found);
   return isAccepted(state, found.you) ? found : { ...found, you: INVESTIGATE };
 };
 
@@ -137,10 +138,17 @@ const unhandledOf = (state: State, now: string): Advisory | null => {
 const isOfApplication = (impact: Impact): boolean =>
   impact.kind === 'errors' || (impact.kind === 'requests' && !isOutage(impact));
 
-const retainedOf = ({ retained }: State, found: Advisory): Advisory =>
+const retainedOf = ({ retained }: State, found: Advisory): Advisory | null =>
   retained === undefined || retained.retiring !== undefined
-    ? found
+    ? null
     : { now: `${found.now}; the old ${retained.side} group is still running`, you: RETIRE };
+
+/** Silences need no operator while Quorate is already acting, for example by evicting the member. */
+const silencesOf = ({ state, nowMs }: WatchedStatus, found: Advisory): Advisory => {
+  const members = repeatedlySilentMembers(state, nowMs).join(', ');
+  if (members === '' || operationsOf(state).length > 0) return found;
+  return { now: `requests may have failed in repeated silences of ${members}; ${found.now}`, you: INVESTIGATE };
+};
 
 const unroutedOf = ({ summary, active }: State): Advisory | null =>
   impactOf(summary, 'unrouted') === undefined

@@ -6,6 +6,7 @@ import { type ImpactKind, impactOf } from '../core/alerting/impact.ts';
 import { failureOf, hasLoneMemberServed, isFullyRecovered } from '../core/alerting/incident.ts';
 import type { Message } from '../core/alerting/message.ts';
 import { areRequestsFailing } from '../core/alerting/outage.ts';
+import { repeatedlySilentMembers } from '../core/alerting/repeated-silences.ts';
 import { lossWithOnly } from '../core/data/loss.ts';
 import { expectedLossOf, isForecast } from '../core/failover/forecast.ts';
 import { unfinishedRestarts } from '../core/model/restarts.ts';
@@ -253,6 +254,14 @@ export const MESSAGE_TEXTS: Readonly<
     users: 'are served by the new group',
     quorate: `keeps the old group running${retained?.processes.length ? `, with ${retained.processes.join(', ')} suspended,` : ''} until you retire it`,
     you: RETIRE,
+  }),
+  silences: ({ atMs }, { state }) => ({
+    title: `repeated silences of ${repeatedlySilentMembers(state, atMs).join(', ')}`,
+    section: 'repeated-silences',
+    why: ['probes went unanswered several times in the last minute, as they do during long garbage collections'],
+    users: 'some requests may have failed',
+    quorate: 'evicts only a member that outlasts its tolerance',
+    you: INVESTIGATE,
   }),
   suspended: (_, { state: { still } }) => ({
     title: 'Auto Scaling health checks are still suspended',

@@ -16,6 +16,7 @@ export const FIRST_STEPS = {
   'missing-members': "check the group's scaling activities, the last release and the launch template",
   'member-runs-alone': "look for discovery errors in the member's log",
   'running-out-of-memory': 'roll the last release back, or add members if the cluster holds more data than before',
+  'repeated-silences': 'check the garbage collection log and the heap size, and then the CPU and the network',
   'slow-members': 'for one member, look for a hot key or a busy host; for all, for overload or a slow dependency',
   'members-are-leaving-together':
     'stop the leaving members one at a time, each once backups are in sync, or raise the desired capacity',

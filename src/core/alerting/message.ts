@@ -15,7 +15,7 @@ export interface Message {
    * arrives; `memory`: a member will run out of memory; `release`: most members will; `left`: requests fail, and
    * remediation is left to Auto Scaling; `discovery`: a new member has formed a cluster of its own.
    * The topics from `member` to `slow` are kinds of impact (core/alerting/impact.ts);
-   * `paused`, `retained` and `suspended` are reminders (reminders.ts).
+   * `paused`, `retained`, `suspended` and `silences` are reminders (reminders.ts).
    */
   readonly topic:
     | 'lost'
@@ -45,6 +45,7 @@ export interface Message {
     | 'paused'
     | 'retained'
     | 'suspended'
+    | 'silences'
     | 'deployment'
     | 'over';
   /** When the incident began. This also identifies the incident. */

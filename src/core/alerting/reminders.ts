@@ -5,6 +5,7 @@ import type { State } from '../model/state.ts';
 import type { Policy } from '../policy.ts';
 import { impactOf } from './impact.ts';
 import type { Message } from './message.ts';
+import { repeatedlySilentMembers } from './repeated-silences.ts';
 
 interface ReminderContext {
   readonly policy: Pick<Policy, 'mode'>;
@@ -18,7 +19,8 @@ interface Reminder {
   readonly topic: Message['topic'];
   readonly firstMs: number;
   readonly everyMs: number;
-  readonly applies: (tick: ReminderContext, state: State) => boolean;
+  /** @param dueAtMs when it is due next, if it applied in the previous tick */
+  readonly applies: (tick: ReminderContext, state: State, dueAtMs?: number) => boolean;
 }
 
 const REMINDERS: readonly Reminder[] = [
@@ -55,6 +57,15 @@ const REMINDERS: readonly Reminder[] = [
     everyMs: 4 * HOUR_MS,
     applies: (_, { following }) => (following?.doubt ?? null) !== null,
   },
+  {
+    // It applies until it is due again, so that silences that come and go do not send it more often. It is not sent
+    // during an incident, which has messages of its own.
+    topic: 'silences',
+    firstMs: 0,
+    everyMs: 4 * HOUR_MS,
+    applies: ({ observation: { nowMs } }, state, dueAtMs = 0) =>
+      nowMs < dueAtMs || (repeatedlySilentMembers(state, nowMs).length > 0 && (state.told?.atMs ?? null) === null),
+  },
 ];
 
 /** @returns the state with the next due times, and at most one reminder to send now */
@@ -63,7 +74,7 @@ export const remind = (
   { reminders: known = {}, ...state }: State,
 ): { readonly state: State; readonly message: Message | null } => {
   const { nowMs, pause } = tick.observation;
-  const standing = REMINDERS.filter(({ applies }) => applies(tick, state));
+  const standing = REMINDERS.filter(({ topic, applies }) => applies(tick, state, known[topic]));
   if (standing.length === 0) return { state, message: null };
   const dueAtMs = ({ topic, firstMs }: Reminder): number => known[topic] ?? nowMs + firstMs;
   const due = standing.find((each) => nowMs >= dueAtMs(each));

@@ -228,3 +228,39 @@ describe('a pause', () => {
     expect(played.messages).toEqual([]);
   });
 });
+
+describe('brief silences', () => {
+  const waves = (pauseMs: number, everyMs: number) => processFault({ kind: 'waves', pauseMs, everyMs });
+  const topicsOf = ({ reports }: Played) => reports.flatMap(({ message }) => message?.topic ?? []);
+
+  it.each([2_300, 2_500])('of %d ms every 7 s get one message, and the member stays', async (pauseMs) => {
+    const played = await play(3.5, TELL, [waves(pauseMs, 7_000)(2)]);
+
+    expect(topicsOf(played)).toEqual(['silences']);
+    expect(actionsOf(played, 'kill', 'replace')).toEqual([]);
+  });
+
+  it('add up over all members', async () => {
+    const inTurn = [1, 2, 3].map((member) => waves(2_300, 21_000)(member, member * 7));
+    const played = await play(3, TELL, inTurn);
+
+    expect(topicsOf(played)).toEqual(['silences']);
+    await expectTranscript(played, 'repeated-silences');
+  });
+
+  it('are reported if all members pause together', async () => {
+    const together = [1, 2, 3].map((member) => waves(1_700, 7_000)(member));
+
+    expect(topicsOf(await play(3, TELL, together))).toEqual(['silences']);
+  });
+
+  it('do not hold back the messages about a later hang', async () => {
+    const played = await play(4, TELL, [waves(2_300, 7_000)(2), hang(2, 90)]);
+
+    expect(topicsOf(played)).toEqual(['silences', 'eviction', 'over']);
+  });
+
+  it('send nothing if they are rare', async () => {
+    expect(topicsOf(await play(3.5, TELL, [waves(2_300, 45_000)(2)]))).toEqual([]);
+  });
+});

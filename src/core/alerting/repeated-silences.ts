@@ -1,0 +1,27 @@
+/**
+ * Finds members that keep falling silent for a moment. The probes are too far apart to tell whether a silence of about
+ * two seconds has outlasted the users' patience, so the outage clock counts none of them (brief-silences.ts). Frequent
+ * ones can still fail over 5 % of the requests.
+ *
+ * They are not an incident, because they may go on for days, and an open incident sends each kind of page only once.
+ */
+
+import type { InstanceId } from '../model/observed/identity.ts';
+import { activeGroupState, type State } from '../model/state.ts';
+
+const WINDOW_MS = 60_000;
+/** Such silences fail 5 % of the requests only at five or more a minute, and the probes see most of those. */
+const SILENCES_MIN = 3;
+/** Silences that all ended within this time are one event, such as a brief network failure. */
+const SPREAD_MIN_MS = 5_000;
+
+/** The members that were silent in the last minute, if such silences were frequent. Ended processes do not count. */
+export const repeatedlySilentMembers = (state: State, nowMs: number): readonly InstanceId[] => {
+  const { nodes } = activeGroupState(state);
+  const silences = (state.silences?.recent ?? []).filter(
+    ({ instanceId, endedAtMs }) => endedAtMs > Math.max(nowMs - WINDOW_MS, nodes[instanceId]?.uuidSinceMs ?? Infinity),
+  );
+  const ends = silences.map(({ endedAtMs }) => endedAtMs);
+  const isFrequent = ends.length >= SILENCES_MIN && Math.max(...ends) - Math.min(...ends) >= SPREAD_MIN_MS;
+  return isFrequent ? [...new Set(silences.map(({ instanceId }) => instanceId))] : [];
+};
