@@ -12,6 +12,8 @@ import { User } from './user.ts';
 
 const FLUSH_EVERY_MS = 200;
 const RETRY_AFTER_MS = 100;
+/** Of 200 simultaneous logins on servers that have just started, some time out (measured: 5). */
+const LOGINS_AT_ONCE = 60;
 
 let pending: Call[] = [];
 let load: Load | null = null;
@@ -46,7 +48,7 @@ const logIn = async (patienceMs: number): Promise<void> => {
       await user.login();
     }
   };
-  const width = appOf(app).loginsAtOnce ?? users.length;
+  const width = appOf(app).loginsAtOnce ?? LOGINS_AT_ONCE;
   for (let first = 0; first < users.length; first += width) {
     await Promise.all(users.slice(first, first + width).map(logInOne));
   }
