@@ -127,7 +127,7 @@ export interface Scenario {
    * The target groups' deregistration delay, for scenarios that would wait for it repeatedly; AWS's 300 s when absent.
    */
   readonly drainS?: number;
-  /** The number of users, their request rate and their kinds of request; the lab's defaults when absent. */
+  /** The number of users and their request rate; the lab's defaults when absent. */
   readonly load?: Pick<ClientsOptions, 'users' | 'perSecond'>;
   /**
    * After the fault, the surviving members report which sessions they hold. Only those must survive. Users whose

@@ -1,4 +1,4 @@
-/** Reminders of states that are harmless for a while and easy to forget. They belong to no incident and page nobody. */
+/** Reminders of states that can wait for an operator and are easy to miss. They belong to no incident and page nobody. */
 
 import type { Pause } from '../model/observed/commands.ts';
 import type { State } from '../model/state.ts';

@@ -10,7 +10,7 @@ import type { InstanceId } from '../model/observed/identity.ts';
 import { activeGroupState, type State } from '../model/state.ts';
 
 const WINDOW_MS = 60_000;
-/** Such silences fail 5 % of the requests only at five or more a minute, and the probes see most of those. */
+/** In the lab, eight pauses of 2.5 s a minute failed about 5 % of the requests, and the probes saw five of six. */
 const SILENCES_MIN = 3;
 /** Silences that all ended within this time are one event, such as a brief network failure. */
 const SPREAD_MIN_MS = 5_000;
