@@ -92,7 +92,7 @@ const partialLoss = (share: LostShare, { backups }: DataAccount): Estimate => {
   const left = `${gone} of ${of} members left`;
   return backups.count === 0
     ? estimate(`, because ${left}, and the maps have no synchronous backup`)
-    : estimate(` ${describeBackups(backups)}, because ${left} before backups were in sync again`);
+    : estimate(` ${describeBackups(backups)}, because ${left} before backups were confirmed in sync`);
 };
 
 const isOldGroupIntact = ({ failover, sides }: State): boolean =>
