@@ -70,12 +70,20 @@ const FIVE = 5;
 const MAJORITY_OF_FIVE = 3;
 const SAFE_WITHIN_MS = 30_000;
 const POLL_EVERY_MS = 100;
+/**
+ * The lab's few sessions have new backups within a second, which is between two ticks. Quorate cannot tell crashes at
+ * that pace from crashes that lose data, and pages for both (docs/notifications.md#session-loss).
+ */
+const STAYS_SAFE_MS = 5_000;
 
 /** Kills the members in sequence, each once the previous member's data has been re-replicated. */
 const killInTurn = async (stage: Stage, { victims, peers }: Cast): Promise<number> => {
   let beganAtMs = Date.now();
   for (const [index, { instanceId }] of victims.entries()) {
-    if (index > 0) await untilSafe(stage, [...victims.slice(index), ...peers]);
+    if (index > 0) {
+      await untilSafe(stage, [...victims.slice(index), ...peers]);
+      await sleep(STAYS_SAFE_MS);
+    }
     beganAtMs = Date.now();
     await stage.faults.killProcess(instanceId);
   }
@@ -117,8 +125,8 @@ const quorumLossRepairable: Scenario = {
   name: 'quorum-loss-repairable',
   title: 'Three of five members crash, one at a time',
   story:
-    'Three of five members crash, each after backups are in sync again. The remaining two hold every session and serve all requests, ' +
-    'but have no quorum. No failover is needed: the missing members are replaced in place, and no user is logged out.',
+    'Three of five members crash, each 5 s after backups are in sync again. The remaining two hold every session and serve all ' +
+    'requests, but have no quorum. No failover is needed: the missing members are replaced in place, and no user is logged out.',
   evidence: 'fault',
   removesItself: true,
   replaces: true,
