@@ -77,14 +77,14 @@ const POLL_EVERY_MS = 100;
 const STAYS_SAFE_MS = 5_000;
 
 /** Kills the members in sequence, each once the previous member's data has been re-replicated. */
-const killInTurn = async (stage: Stage, { victims, peers }: Cast): Promise<number> => {
-  let beganAtMs = Date.now();
+const killInTurn = async (stage: Stage, { victims, peers }: Cast): Promise<Readonly<Record<string, number>>> => {
+  const beganAtMs: Record<string, number> = {};
   for (const [index, { instanceId }] of victims.entries()) {
     if (index > 0) {
       await untilSafe(stage, [...victims.slice(index), ...peers]);
       await sleep(STAYS_SAFE_MS);
     }
-    beganAtMs = Date.now();
+    beganAtMs[instanceId] = Date.now();
     await stage.faults.killProcess(instanceId);
   }
   return beganAtMs;
