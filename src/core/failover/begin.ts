@@ -226,11 +226,15 @@ const blocksWhileRestarting = (tick: PlanContext): readonly SafetyBlock[] => {
   if (expected.length + seats.filter(isSlotFilledFrom(cluster.core)).length < quorumOf(seats.length)) return [];
   const stopped = expected.filter(({ untilMs }) => untilMs === null);
   if (stopped.length > 0) {
-    const reason = `the services of ${stopped.length} members were stopped on their hosts. Start them, or fail over`;
+    const reason =
+      stopped.length === 1
+        ? 'the service of a member was stopped on its host. Start it, or fail over'
+        : `the services of ${stopped.length} members were stopped on their hosts. Start them, or fail over`;
     return [withOverride(blockedBy('I5', reason), 'failover')];
   }
   const untilMs = Math.min(...expected.map((each) => each.untilMs ?? Infinity));
-  return expected.length === 0 ? [] : [blockedBy('I15', `${expected.length} members may be restarting`, null, untilMs)];
+  const members = expected.length === 1 ? 'a member' : `${expected.length} members`;
+  return expected.length === 0 ? [] : [blockedBy('I15', `${members} may be restarting`, null, untilMs)];
 };
 
 /**

@@ -309,7 +309,7 @@ const replaceReason = (eviction: Eviction): string => {
   if (eviction.evictedAtMs !== null) return 'it is out of the cluster';
   const fence = evictionStepOf(eviction, 'fence');
   const tried = fence === undefined ? '' : `, and its peers could not fence it (${fence.detail})`;
-  return `it is still a cluster member, and ${unconfirmedKillReason(eviction)}${tried}`;
+  return `it may still be a cluster member, and ${unconfirmedKillReason(eviction)}${tried}`;
 };
 
 const unconfirmedKillReason = (eviction: Eviction): string =>
