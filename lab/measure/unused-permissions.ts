@@ -5,17 +5,14 @@ import type { ScenarioResult } from './result.ts';
 const UNPLAYED: Readonly<Record<string, string>> = {
   query: 'people ask by hand; test/integration/aws/refusals.test.ts asks everything, and judges its rights as here',
   doctor: 'once a day, or asked by people; test/integration/aws/doctor.test.ts plays it',
-  routing: 'the same, for fleets with a standby',
   'stack/SeeConnections events:DescribeConnection':
     'doctor runs in no scenario with a pager; test/integration/aws/doctor.test.ts plays it',
-  'watch/Deregister elasticloadbalancing:RegisterTargets':
-    'the undo of an eviction that is not wanted any more; lab/test/emulator/permissions.test.ts calls it',
+  'watch/HoldStill autoscaling:SetInstanceHealth':
+    'a member that was marked unhealthy before the suspension; lab/test/emulator/standby-permissions.test.ts calls it',
   'watch/Replace autoscaling:ExitStandby':
     'the undo of a retirement without a spare; lab/test/emulator/permissions.test.ts calls it',
   'watch/Replace autoscaling:SetDesiredCapacity':
     'the same undo, where no instance came that could be taken out; lab/test/emulator/permissions.test.ts calls it',
-  'watch/Schedule scheduler:UpdateSchedule':
-    'an incident of more than five minutes; lab/test/emulator/permissions.test.ts calls it',
   audit: 'once a day; lab/test/emulator/permissions.test.ts plays it',
   resume: 'a controller that is gone for good; lab/test/emulator/permissions.test.ts plays that',
   'carry/Keep0 s3:DeleteObject':
