@@ -7,6 +7,7 @@ import { targetGroupSettingsOf } from '../../../src/aws/inventory/target-group-s
 import { run } from '../../../src/cli/program.ts';
 import { healthCheckOf, proposeHealth } from '../../../src/cli/setup/init/endpoints.ts';
 import { discoveryScript, parseHostReport } from '../../../src/cli/setup/init/host.ts';
+import { specFor } from '../../../src/cli/setup/init/repository.ts';
 import { readFleetsFile } from '../../../src/config/read-fleets.ts';
 import { HOME } from '../../../src/deploy/home.ts';
 import { NOW_MS } from '../../support/cli/cli.ts';
@@ -179,6 +180,21 @@ it('copies a tarball from outside into the repository, so that a clone installs'
   expect(read('vendor/quorate-0.2.0.tgz')).toBe('tarball');
   expect(read('package.json')).toContain('"file:vendor/quorate-0.2.0.tgz"');
   expect(read('package-lock.json')).toContain('"file:vendor/quorate-0.2.0.tgz"');
+});
+
+it.each([
+  ['https://example.com/quorate-0.4.0.tgz', 'https://example.com/quorate-0.4.0.tgz'],
+  ['git+ssh://git@example.com/quorate.git#1234', 'git+ssh://git@example.com/quorate.git#1234'],
+  ['file:quorate-0.4.0.tgz', 'file:../quorate-0.4.0.tgz'],
+  [undefined, 'file:../node_modules/quorate'],
+])('depends on the source of the installed package (%s), and never on a version in the registry', (resolved, spec) => {
+  const base = newFolder();
+  const home = join(base, 'node_modules/quorate');
+  mkdirSync(home, { recursive: true });
+  const packages = { 'node_modules/quorate': { resolved } };
+  writeFileSync(join(base, 'node_modules/.package-lock.json'), JSON.stringify({ packages }));
+
+  expect(specFor(join(base, 'ours'), home)).toBe(spec);
 });
 
 describe('the proposed health endpoint', () => {

@@ -6,7 +6,7 @@
 import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, isAbsolute, join, relative, resolve } from 'node:path';
 import * as v from 'valibot';
-import { HOME, versionOf } from '../../../deploy/home.ts';
+import { HOME } from '../../../deploy/home.ts';
 
 const Installed = v.object({
   packages: v.object({ 'node_modules/quorate': v.object({ resolved: v.string() }) }),
@@ -14,20 +14,17 @@ const Installed = v.object({
 
 /**
  * Returns the npm spec that installs the running version of Quorate in `folder`: the spec it was installed from, or the
- * checkout itself.
+ * checkout itself. It is never a bare version, which npm would look up in its registry, where the name is not ours.
  */
-const specFor = (folder: string): string => {
-  const modules = resolve(HOME, '..');
+export const specFor = (folder: string, home: string = HOME): string => {
+  const modules = resolve(home, '..');
   const record = join(modules, '.package-lock.json');
-  if (basename(modules) !== 'node_modules' || !existsSync(record)) {
-    return `file:${relative(folder, HOME)}`;
-  }
+  const checkout = `file:${relative(folder, home)}`;
+  if (basename(modules) !== 'node_modules' || !existsSync(record)) return checkout;
   const parsed = v.safeParse(Installed, JSON.parse(readFileSync(record, 'utf8')));
-  if (!parsed.success) return versionOf(HOME);
+  if (!parsed.success) return checkout;
   const { resolved } = parsed.output.packages['node_modules/quorate'];
-  if (!resolved.startsWith('file:')) {
-    return resolved.startsWith('git') ? resolved : versionOf(HOME);
-  }
+  if (!resolved.startsWith('file:')) return resolved;
   const path = resolved.slice('file:'.length);
   return `file:${relative(folder, isAbsolute(path) ? path : resolve(modules, '..', path))}`;
 };
