@@ -92,7 +92,7 @@ const diagnoseWithoutQuorum = (parts: ClusterInputs, healthyCount: number, count
       : [];
   const unclear = doubtful + unprobed.length + undiagnosedNewMembers(observation, nodes, seats).length;
   if (healthyCount + apart >= needed) {
-    const because = `${count}; ${apart} more ${apart === 1 ? 'runs' : 'run'} in separate partitions`;
+    const because = `${count}; ${apart} more ${apart === 1 ? 'is' : 'are'} running, but split off`;
     return { condition: 'Split', because, core };
   }
   if (healthyCount + apart + unclear >= needed) {
