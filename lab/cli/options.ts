@@ -2,7 +2,7 @@
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { APP_NAMES, type AppName, appOf, SESSION_FORMATS, type SessionFormat } from '../apps/apps.ts';
 import { HOST_KINDS, type HostKind } from '../hosts/kinds.ts';
-import { TUNING } from '../hosts/tuning.ts';
+import { RECOMMENDED, TUNING } from '../hosts/tuning.ts';
 import { PROFILES } from '../measure/result.ts';
 import { type Conditions, extraBootMsOf, PRODUCTION, QUICK } from '../run/conditions.ts';
 import { CONTROLLERS, type Controller } from '../run/controllers.ts';
@@ -47,6 +47,7 @@ export interface LabOptions extends ConditionOptions {
   readonly elb?: boolean;
   readonly restOff?: boolean;
   readonly tuned?: boolean;
+  readonly recommended?: boolean;
   readonly icmp?: boolean;
   readonly watch?: number;
   readonly settle?: number;
@@ -171,6 +172,7 @@ export const readLabOptions = (argv: readonly string[]): LabOptions => {
     .option('--elb', 'Auto Scaling replaces instances that fail the ELB health check')
     .option('--rest-off', "disable the members' REST API (Hazelcast's default)")
     .option('--tuned', 'heartbeat every 1 s with a 10 s timeout, ExitOnOutOfMemoryError, and a unit that restarts')
+    .option('--recommended', 'the settings of docs/tuning.md; --tuned, --heartbeat and --elb override them')
     .option('--icmp', "enable Hazelcast's ICMP failure detector")
     .option('--no-restart', 'Quorate replaces a failed member instead of restarting it on its host')
     .option('--watch <s>', 'end the run this long after the fault, to compare controllers', count)
@@ -203,7 +205,7 @@ export const runOptionsOf = (
 ): Omit<RunOptions, 'build'> => ({
   controller: options.controller,
   profile: options.profile,
-  heartbeatS: heartbeatOf(name, options.heartbeat ?? (options.tuned ? TUNING.heartbeatS : undefined)),
+  heartbeatS: heartbeatOf(name, options.heartbeat ?? presetHeartbeatS(options)),
   ssmDelayMs: options.ssmDelay,
   hasElbChecks: options.elb === true,
   ...(options.app && { app: options.app }),
@@ -212,6 +214,7 @@ export const runOptionsOf = (
   ...(options.sessions !== undefined && options.sessions > 0 && { sessions: options.sessions }),
   ...(options.restOff && { isRestOff: true }),
   ...(options.tuned && { isTuned: true }),
+  ...(options.recommended && { isRecommended: true }),
   ...(options.icmp && { hasIcmp: true }),
   ...(options.restart === false && { restart: false }),
   ...(options.watch !== undefined && { watchMs: options.watch * 1_000 }),
@@ -223,6 +226,11 @@ export const runOptionsOf = (
     usualCapS(name, options.controller) * 1_000 + extraBootMsOf(conditionsOf(options).conditions),
   ),
 });
+
+const presetHeartbeatS = ({ tuned, recommended }: Pick<LabOptions, 'tuned' | 'recommended'>): number | undefined => {
+  if (tuned) return TUNING.heartbeatS;
+  return recommended ? RECOMMENDED.heartbeatS : undefined;
+};
 
 const usualCapS = (name: string, controller: Controller): number =>
   Math.max(OFF_CAP_S[controller], findScenario(name)?.offCapS ?? 0);

@@ -1,7 +1,48 @@
-/** The settings of `--tuned`: Hazelcast and systemd as a team configures them to recover quickly without Quorate. */
+/** The settings of `--tuned` and `--recommended`. With both, those of `--tuned` win where they differ. */
+
+/** Hazelcast and systemd as a team configures them to recover quickly without Quorate. */
 export const TUNING = {
   /** `hazelcast.max.no.heartbeat.seconds`. */
   heartbeatS: 10,
-  javaOptions: '-Dhazelcast.heartbeat.interval.seconds=1 -XX:+ExitOnOutOfMemoryError',
+  javaOptions: ['-Dhazelcast.heartbeat.interval.seconds=1', '-XX:+ExitOnOutOfMemoryError'],
   unit: { restart: 'always' },
 } as const;
+
+/** The settings of docs/tuning.md. A partition group is not needed, because each member has a zone of its own. */
+export const RECOMMENDED = {
+  heartbeatS: 60,
+  javaOptions: ['-Dhazelcast.shutdownhook.policy=GRACEFUL', '-XX:+ExitOnOutOfMemoryError'],
+  /** Prevents the split that a short heartbeat timeout can cause (ADR 19). */
+  javaOptionsWhenTuned: ['-Dhazelcast.io.selectionKeyWakeupEnabled=false'],
+  unit: { restart: 'always' },
+  backupsWithStandby: 2,
+  checkTiming: { intervalS: 10, timeoutS: 5, unhealthyCount: 3, healthyCount: 2 },
+  /** The deregistration delay. */
+  drainS: 60,
+} as const;
+
+export interface Tuning {
+  /** The fleet has the settings of `TUNING`. */
+  readonly isTuned?: boolean;
+  /** The fleet has the settings of `RECOMMENDED`. */
+  readonly isRecommended?: boolean;
+}
+
+export const javaOptionsOf = ({ isTuned, isRecommended }: Tuning): string =>
+  [
+    ...(isRecommended ? RECOMMENDED.javaOptions : []),
+    ...(isTuned ? TUNING.javaOptions : []),
+    ...(isRecommended && isTuned ? RECOMMENDED.javaOptionsWhenTuned : []),
+  ].join(' ');
+
+export const unitOf = ({ isTuned, isRecommended }: Tuning): { readonly restart?: 'always' } => ({
+  ...(isRecommended && RECOMMENDED.unit),
+  ...(isTuned && TUNING.unit),
+});
+
+/** Hazelcast's default. */
+export const DEFAULT_BACKUPS = 1;
+
+/** The `backup-count` of the session map. */
+export const backupsOf = ({ isRecommended }: Tuning, hasStandby: boolean): number =>
+  isRecommended && hasStandby ? RECOMMENDED.backupsWithStandby : DEFAULT_BACKUPS;

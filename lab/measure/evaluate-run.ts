@@ -173,6 +173,7 @@ const settingOf = ({ scenario, options }: Run, seen: Pick<Setting, 'bootMs' | 'r
   profile: options.profile,
   heartbeatS: options.heartbeatS,
   ...(options.isTuned && { tuned: true }),
+  ...(options.isRecommended && { recommended: true }),
   ...(options.hasIcmp && { icmp: true }),
   ...(options.host && { host: options.host }),
   ...(options.conditions && { conditions: options.conditions }),

@@ -16,6 +16,7 @@ export type Setting = Pick<
   | 'profile'
   | 'heartbeatS'
   | 'tuned'
+  | 'recommended'
   | 'restart'
   | 'icmp'
   | 'host'

@@ -20,6 +20,8 @@ const resultSchema = v.strictObject({
   heartbeatS: v.pipe(v.number(), v.minValue(0)),
   /** The run had `--tuned`. */
   tuned: v.exactOptional(v.literal(true)),
+  /** The run had `--recommended`. */
+  recommended: v.exactOptional(v.literal(true)),
   /** Quorate had `policy.restart`. */
   restart: v.exactOptional(v.literal(true)),
   /** The run had `--icmp`. */

@@ -9,7 +9,10 @@ import type { ScenarioResult } from './result.ts';
 /** Describes each problem of a result; empty if there is none. A run without Quorate has no guarantees. */
 export const shortcomings = (result: ScenarioResult): readonly string[] => {
   if (result.controller !== 'on') return [];
-  const scenario = findScenario(result.scenario, result.tuned);
+  const scenario = findScenario(result.scenario, {
+    isTuned: result.tuned === true,
+    isRecommended: result.recommended === true,
+  });
   return [
     ...(scenario?.mustSpare === true
       ? meddling(result, scenario.mayDrain === true)
@@ -35,10 +38,10 @@ const unremediated = (result: ScenarioResult, mayStay: boolean): readonly string
   ]);
 
 const unremedied = (result: ScenarioResult, scenario: Scenario | undefined): readonly string[] => {
-  const { restart, tuned, host, restartedAtMs, replacedAtMs } = result;
-  // With `--tuned`, systemd may restart the member before Quorate acts, so no remediation is required. With `--host
-  // script`, a member cannot be restarted, so its instance must be replaced.
-  if (tuned && scenario?.mayStay) return [];
+  const { restart, tuned, recommended, host, restartedAtMs, replacedAtMs } = result;
+  // With `Restart=always`, systemd may restart the member before Quorate acts, so no remediation is required. With
+  // `--host script`, a member cannot be restarted, so its instance must be replaced.
+  if ((tuned ?? recommended) && scenario?.mayStay) return [];
   return restart && scenario?.restarts && host !== 'script'
     ? unmet([[restartedAtMs !== undefined, 'the member was not restarted on its host']])
     : unmet([[scenario?.mayStay === true || replacedAtMs !== null, 'the instance was not replaced']]);

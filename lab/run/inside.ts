@@ -8,7 +8,7 @@ import { play } from './play.ts';
 const argument = JSON.parse(process.argv[2] ?? '{}') as RunJob;
 
 try {
-  const scenario = findScenario(argument.scenario, argument.play.isTuned);
+  const scenario = findScenario(argument.scenario, argument.play);
   if (scenario === undefined) throw new Error(`no scenario ${argument.scenario}`);
   await writeResults(argument.result, [await play(scenario, argument.play)]);
   process.exit(0);

@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { appOf } from '../apps/apps.ts';
 import { BULK_MAX_PER_SECOND, passMsFor } from '../apps/bulk.ts';
 import { createOtherRule } from '../aws/world/world-balancing.ts';
+import { backupsOf, DEFAULT_BACKUPS } from '../hosts/tuning.ts';
 import { bulkOutcomes } from '../measure/bulk-sessions.ts';
 import { judge } from '../measure/evaluate-run.ts';
 import type { ScenarioResult } from '../measure/result.ts';
@@ -14,6 +15,8 @@ import { saveRecording, untilRecorded } from '../report/recording.ts';
 import { createStory, type Player, type Story } from '../report/story.ts';
 import { grouped } from '../report/text.ts';
 import { DEFAULT_SIZE, type Scenario } from '../scenarios/scenario.ts';
+import { type } from '../scenarios/typed.ts';
+import { fleetsFileOf } from '../setup/paths.ts';
 import { DEFAULT_MIX, DEFAULT_PER_SECOND, DEFAULT_USERS } from '../traffic/clients/clients.ts';
 import { untilClosed, watchUserView } from '../user-view/watch.ts';
 import { extraBootMsOf, extraCapMsOf } from './conditions.ts';
@@ -23,7 +26,7 @@ import { letPass, strike } from './inject-fault.ts';
 import { PLAN } from './interfaces.ts';
 import type { Outcome, PlayOptions, Run } from './run.ts';
 import { isSettled, watchCalm } from './settled.ts';
-import { untilBackupsSeen } from './stage/backups.ts';
+import { untilBackupsCounted, untilBackupsSeen } from './stage/backups.ts';
 import { intactBulk, loadBulk } from './stage/bulk-sessions.ts';
 import { startController } from './stage/controller.ts';
 import type { TickLine } from './stage/controller-log.ts';
@@ -168,14 +171,23 @@ const playersOf = ({ truth, region }: Stage): readonly Player[] => {
 };
 
 /** @returns a function that resolves when all of the controller's output has been printed */
-const bringController = async (stage: Stage, { options, story, ticks }: Run): Promise<() => Promise<void>> => {
+const bringController = async (
+  stage: Stage,
+  { scenario, options, story, ticks }: Run,
+): Promise<() => Promise<void>> => {
   story.note(WATCHES[options.controller].note);
   const { build } = options;
   if (build !== null && options.controller === 'on') {
-    return await startController(stage, build, (tick) => {
+    const stopListening = await startController(stage, build, (tick) => {
       ticks.push(tick);
       story.sentence(tick.atMs, tick.sentence);
     });
+    const backups = backupsOf(options, scenario.standby !== undefined);
+    if (backups !== DEFAULT_BACKUPS) {
+      await type('doctor', '--fleets', fleetsFileOf(build));
+      await untilBackupsCounted(stage, backups);
+    }
+    return stopListening;
   }
   if (build !== null) await stage.deploy(build);
   return async () => await Promise.resolve();

@@ -2,6 +2,7 @@
 import type { AppName, SessionFormat } from '../apps/apps.ts';
 import type { Pace } from '../aws/pace.ts';
 import type { HostKind } from '../hosts/kinds.ts';
+import type { Tuning } from '../hosts/tuning.ts';
 import type { SessionBits } from '../measure/bulk-sessions.ts';
 import type { ScenarioResult } from '../measure/result.ts';
 import type { Story } from '../report/story.ts';
@@ -12,7 +13,7 @@ import type { Controller } from './controllers.ts';
 import type { TickLine } from './stage/controller-log.ts';
 import type { Newcomer } from './stage/newcomers.ts';
 
-export interface PlayOptions {
+export interface PlayOptions extends Tuning {
   readonly controller: Controller;
   readonly profile: ScenarioResult['profile'];
   readonly heartbeatS: number;
@@ -24,8 +25,6 @@ export interface PlayOptions {
   readonly hasElbChecks?: boolean;
   /** Members have their REST API off, which is Hazelcast's default. */
   readonly isRestOff?: boolean;
-  /** Members and their units have the settings of tuning.ts. */
-  readonly isTuned?: boolean;
   /** Members have Hazelcast's ICMP failure detector. */
   readonly hasIcmp?: boolean;
   /** `false`: the package was built without `policy.restart`. */

@@ -1,6 +1,8 @@
 /** All scenarios, grouped by theme. */
+
 import type { Line } from '../apps/release-lines.ts';
 import { NEWEST } from '../apps/release-lines.ts';
+import type { Tuning } from '../hosts/tuning.ts';
 import type { PackageSpec } from '../setup/packages.ts';
 import { BALANCERS } from './balancers.ts';
 import { BOUNDED_HARM } from './bounded-harm.ts';
@@ -56,10 +58,11 @@ export const THEMES: readonly Theme[] = [
 
 export const SCENARIOS: readonly Scenario[] = THEMES.flatMap(({ scenarios }) => scenarios);
 
-/** @param isTuned whether the run has `--tuned`, which changes what some scenarios expect */
-export const findScenario = (name: string, isTuned = false): Scenario | undefined => {
+/** The run's settings change what some scenarios expect. */
+export const findScenario = (name: string, { isTuned, isRecommended }: Tuning = {}): Scenario | undefined => {
   const scenario = SCENARIOS.find((each) => each.name === name);
-  return scenario !== undefined && isTuned ? { ...scenario, ...scenario.whenTuned } : scenario;
+  if (scenario === undefined || !(isTuned || isRecommended)) return scenario;
+  return { ...scenario, ...scenario.whenJvmExits, ...(isTuned && scenario.whenTuned) };
 };
 
 export const unknownScenario = (name: string): string =>

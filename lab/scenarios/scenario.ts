@@ -208,8 +208,10 @@ export interface Scenario {
   readonly expect?: (played: Played) => readonly string[] | Promise<readonly string[]>;
   /** Returns the scenario's measurements of its own fault, which are added to the result. */
   readonly measured?: () => Pick<ScenarioResult, 'gcPauseMs'>;
-  /** What differs with `--tuned`, where Hazelcast or systemd reacts to the fault before Quorate does. */
-  readonly whenTuned?: Partial<Pick<Scenario, 'removesItself' | 'mayStay' | 'passes' | 'expect'>>;
+  /** What differs with `--tuned`, where Hazelcast drops the member before Quorate acts. */
+  readonly whenTuned?: Partial<Pick<Scenario, 'removesItself' | 'expect'>>;
+  /** What differs with `--tuned` or `--recommended`, where a JVM that is out of memory exits and systemd restarts it. */
+  readonly whenJvmExits?: Partial<Pick<Scenario, 'removesItself' | 'mayStay' | 'passes' | 'expect'>>;
 }
 
 /** Scenarios of one theme. */

@@ -138,8 +138,8 @@ const metaspaceZombie: Scenario = {
   restarts: true,
   strike: async ({ faults }, { victim }) => await faults.exhaustMetaspace(victim.instanceId),
   expect: (played) => named(played, 'Zombie: '),
-  // With `--tuned`, the JVM exits and systemd restarts it, so the member never becomes a zombie.
-  whenTuned: {
+  // A member whose JVM exits never becomes a zombie.
+  whenJvmExits: {
     removesItself: true,
     mayStay: true,
     passes: { afterMs: 0, end: async () => await Promise.resolve() },

@@ -16,7 +16,7 @@ import {
 } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { PLAN, ZONES } from '../../run/interfaces.ts';
 import type { Clients } from '../gateway/clients.ts';
-import type { Net, WorldOptions } from './world-options.ts';
+import type { CheckTiming, Net, WorldOptions } from './world-options.ts';
 
 export const FLEET = 'api';
 
@@ -75,20 +75,24 @@ export const attachDeleted = async (
   await clients.elb.send(new DeleteTargetGroupCommand({ TargetGroupArn }));
 };
 
+/** The shortest interval, timeout and thresholds that an Application Load Balancer allows. */
+const QUICKEST_CHECK: CheckTiming = { intervalS: 5, timeoutS: 2, healthyCount: 2, unhealthyCount: 2 };
+
 export const createTargetGroup = async (
   { elb }: Clients,
   { net, options }: BalancingDependencies,
   own: Pick<CreateTargetGroupCommandInput, 'Name' | 'Port' | 'HealthCheckPath' | 'HealthCheckPort'>,
 ): Promise<string> => {
+  const { intervalS, timeoutS, healthyCount, unhealthyCount } = options.checkTiming ?? QUICKEST_CHECK;
   const { TargetGroups } = await elb.send(
     new CreateTargetGroupCommand({
       ...own,
       Protocol: 'HTTP',
       VpcId: net.vpcId,
-      HealthCheckIntervalSeconds: 5,
-      HealthCheckTimeoutSeconds: 2,
-      HealthyThresholdCount: 2,
-      UnhealthyThresholdCount: 2,
+      HealthCheckIntervalSeconds: intervalS,
+      HealthCheckTimeoutSeconds: timeoutS,
+      HealthyThresholdCount: healthyCount,
+      UnhealthyThresholdCount: unhealthyCount,
       ...(!options.isUnprepared && { Tags }),
     }),
   );

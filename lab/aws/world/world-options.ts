@@ -5,6 +5,14 @@
 import type { UserData } from '../../hosts/user-data.ts';
 import type { Zone } from '../../run/interfaces.ts';
 
+/** The timing of the load balancer's health check. */
+export interface CheckTiming {
+  readonly intervalS: number;
+  readonly timeoutS: number;
+  readonly healthyCount: number;
+  readonly unhealthyCount: number;
+}
+
 export interface WorldOptions {
   /** The desired and minimum capacity; the maximum is twice that. Default 3. */
   readonly size?: number;
@@ -15,6 +23,8 @@ export interface WorldOptions {
   readonly gracePeriodS?: number;
   /** The load balancer's health check; default `/health` on the application's port. */
   readonly healthCheck?: { readonly port: number; readonly path: string };
+  /** The default is a check every 5 s, with a timeout of 2 s and thresholds of 2. */
+  readonly checkTiming?: CheckTiming;
   /** Cookie stickiness of the target groups; default off. */
   readonly stickinessS?: number;
   /**

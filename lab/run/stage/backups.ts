@@ -1,6 +1,6 @@
 /**
- * Waits until Quorate has seen the cluster's backups in sync. Until then Quorate does not kill a responsive member, so
- * an earlier fault would measure the first seconds after a deployment instead of normal operation.
+ * Waits until Quorate knows about the cluster's backups. An earlier fault would measure the first seconds after a
+ * deployment instead of normal operation.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inflateRawSync } from 'node:zlib';
@@ -10,29 +10,37 @@ import { FLEET } from '../../aws/world/world-balancing.ts';
 import type { Stage } from './stage.ts';
 
 /** Quorate normally sees the backups in sync within 5 s, and saves its state every 5 s. */
-const DEADLINE_MS = 60_000;
+const IN_SYNC_WITHIN_MS = 60_000;
+/** The control loop takes doctor's reading at its next invocation, which is up to a minute away. */
+const COUNTED_WITHIN_MS = 120_000;
 const POLL_EVERY_MS = 500;
 const ROW = { TableName: 'quorate-prod-state', Key: { pk: { S: `fleet#${FLEET}` } } };
 
-/** The part of the stored state that lists the members whose backups were in sync. */
-const Stored = v.pipe(
-  v.string(),
-  v.parseJson(),
-  v.object({ backups: v.object({ members: v.array(v.unknown()), askingSinceMs: v.null() }) }),
-);
-
-const membersInSync = async ({ region }: Stage): Promise<number> => {
-  const { Item } = await region.clients.dynamodb.send(new GetItemCommand(ROW));
-  const { B: packed, S: plain } = Item?.['state'] ?? {};
-  const stored = v.safeParse(Stored, packed ? inflateRawSync(packed).toString() : plain);
-  return stored.success ? stored.output.backups.members.length : 0;
-};
-
-/** @throws Error when Quorate has not seen the backups of `size` members in sync in time. */
-export const untilBackupsSeen = async (stage: Stage, size: number): Promise<void> => {
-  const deadlineMs = Date.now() + DEADLINE_MS;
-  while ((await membersInSync(stage)) < size) {
-    if (Date.now() > deadlineMs) throw new Error('Quorate did not see backups in sync in time');
+/** Waits until the stored state matches `schema`. @throws Error when it does not match in time */
+const untilStored = async (
+  { region }: Stage,
+  schema: v.GenericSchema,
+  { withinMs, what }: { readonly withinMs: number; readonly what: string },
+): Promise<void> => {
+  const deadlineMs = Date.now() + withinMs;
+  const stored = v.pipe(v.string(), v.parseJson(), schema);
+  for (;;) {
+    const { Item } = await region.clients.dynamodb.send(new GetItemCommand(ROW));
+    const { B: packed, S: plain } = Item?.['state'] ?? {};
+    if (v.safeParse(stored, packed ? inflateRawSync(packed).toString() : plain).success) return;
+    if (Date.now() > deadlineMs) throw new Error(`Quorate did not see ${what} in time`);
     await sleep(POLL_EVERY_MS);
   }
+};
+
+/** Until Quorate has seen the backups of `size` members in sync, it does not kill a responsive member. */
+export const untilBackupsSeen = async (stage: Stage, size: number): Promise<void> => {
+  const backups = v.object({ members: v.pipe(v.array(v.unknown()), v.minLength(size)), askingSinceMs: v.null() });
+  await untilStored(stage, v.object({ backups }), { withinMs: IN_SYNC_WITHIN_MS, what: 'backups in sync' });
+};
+
+/** Until doctor has read the backup count from the hosts, Quorate assumes one backup. */
+export const untilBackupsCounted = async (stage: Stage, count: number): Promise<void> => {
+  const backupCount = v.object({ count: v.literal(count) });
+  await untilStored(stage, v.object({ backupCount }), { withinMs: COUNTED_WITHIN_MS, what: `${count} backups` });
 };

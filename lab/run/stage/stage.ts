@@ -13,7 +13,7 @@ import { createFaults, type Faults } from '../../hosts/faults.ts';
 import { createHypervisor, type LabHypervisor } from '../../hosts/hypervisor.ts';
 import { type HostKind, memberPortOf } from '../../hosts/kinds.ts';
 import { createStartDelays } from '../../hosts/start-delays.ts';
-import { TUNING } from '../../hosts/tuning.ts';
+import { backupsOf, javaOptionsOf, RECOMMENDED, type Tuning, unitOf } from '../../hosts/tuning.ts';
 import { createNetwork } from '../../sandbox/network.ts';
 import { createPacketFilter } from '../../sandbox/packet-filter.ts';
 import { PATHS, TEMPLATE } from '../../setup/paths.ts';
@@ -28,7 +28,7 @@ import { type Balancer, PLAN } from '../interfaces.ts';
 import { type Routing, watchRouting } from './routing.ts';
 import { type Truth, watchTruth } from './truth.ts';
 
-export interface StageOptions {
+export interface StageOptions extends Tuning {
   /** The number of members at the start. */
   readonly size: number;
   /** The Hazelcast release line; the newest when undefined. */
@@ -46,8 +46,6 @@ export interface StageOptions {
   readonly javaOptions?: string;
   /** Members have their REST API off, which is Hazelcast's default. */
   readonly isRestOff?: boolean;
-  /** Members and their units have the settings of tuning.ts. */
-  readonly isTuned?: boolean;
   /** Members have Hazelcast's ICMP failure detector. */
   readonly hasIcmp?: boolean;
   /** The application that embeds the member. The default is the plain API server. */
@@ -68,7 +66,7 @@ export interface StageOptions {
    * controller.
    */
   readonly hasElbChecks?: boolean;
-  /** The target groups' deregistration delay, in seconds. The default is AWS's 300 s. */
+  /** The target groups' deregistration delay, in seconds. The default is AWS's 300 s, or the recommended one. */
   readonly drainS?: number;
   /** Whether the fleet is not yet prepared for Quorate: it has no tags, and no security group admits the probers. */
   readonly isUnprepared?: boolean;
@@ -136,7 +134,7 @@ export const openStage = async (options: StageOptions): Promise<Stage> => {
     logs: options.logs,
     delays: createStartDelays(conditions, options.size),
     environment: () => environmentOf(options),
-    ...(options.isTuned && { unit: () => TUNING.unit }),
+    unit: () => unitOf(options),
   });
   const balancer = await startBalancer({ ...LAB_BALANCER, lags: conditions });
   const { ssmDelayMs } = options;
@@ -151,7 +149,8 @@ export const openStage = async (options: StageOptions): Promise<Stage> => {
     deliversLater: true,
     ...(options.pace && { pace: options.pace }),
   });
-  const { size, standby, drainS, hasVault = false } = options;
+  const { size, standby, hasVault = false } = options;
+  const drainS = options.drainS ?? (options.isRecommended ? RECOMMENDED.drainS : undefined);
   const app = appOf(options.app);
   const world = await createWorld(region.clients, {
     size,
@@ -206,7 +205,8 @@ const environmentOf = (options: StageOptions): Readonly<Record<string, string>> 
   ...(options.sessionFormat && { SESSION_FORMAT: options.sessionFormat }),
   ...(options.isRestOff && { REST_API: 'off' }),
   ...(options.hasIcmp && { ICMP: 'on' }),
-  ...(options.isTuned && { TUNING_OPTS: TUNING.javaOptions }),
+  TUNING_OPTS: javaOptionsOf(options),
+  BACKUP_COUNT: String(backupsOf(options, options.standby !== undefined)),
 });
 
 /**
@@ -214,7 +214,11 @@ const environmentOf = (options: StageOptions): Readonly<Record<string, string>> 
  * it to their boot time.
  */
 const healthChecksOf = (options: StageOptions, extraBootMs: number): WorldOptions => {
-  const checks = { ...(options.hasElbChecks && ELB_CHECKS), ...WATCHES[options.controller].world };
+  const checks: WorldOptions = {
+    ...(options.isRecommended && !options.isTuned && { checkTiming: RECOMMENDED.checkTiming }),
+    ...(options.hasElbChecks && ELB_CHECKS),
+    ...WATCHES[options.controller].world,
+  };
   return checks.gracePeriodS === undefined
     ? checks
     : { ...checks, gracePeriodS: checks.gracePeriodS + Math.ceil(extraBootMs / 1_000) };

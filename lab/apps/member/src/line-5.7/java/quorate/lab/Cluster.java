@@ -22,6 +22,7 @@ final class Cluster {
   /** With fewer members than this, the session map refuses all requests. Null: it has no split-brain protection. */
   private static final Integer MINIMUM_SIZE = Integer.getInteger("lab.minimumClusterSize");
 
+  private static final int BACKUPS = Integer.parseInt(System.getenv().getOrDefault("BACKUP_COUNT", "1"));
   private static final int SESSION_TTL_SECONDS = 30 * 60;
 
   private Cluster() {}
@@ -37,7 +38,7 @@ final class Cluster {
     // These features are unused, and each costs memory and threads on a machine that runs many members.
     config.getJetConfig().setEnabled(false);
     config.getMetricsConfig().setEnabled(false);
-    config.getMapConfig(SESSIONS).setBackupCount(1).setTimeToLiveSeconds(SESSION_TTL_SECONDS);
+    config.getMapConfig(SESSIONS).setBackupCount(BACKUPS).setTimeToLiveSeconds(SESSION_TTL_SECONDS);
     config.getMapConfig(SESSIONS).setInMemoryFormat(InMemoryFormat.valueOf(settings.sessionFormat()));
     if (MINIMUM_SIZE != null) {
       config.addSplitBrainProtectionConfig(new SplitBrainProtectionConfig("minimum", true, MINIMUM_SIZE));
