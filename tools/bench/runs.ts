@@ -1,6 +1,6 @@
 /** Executes the planned runs in sequence and reports progress. A failed run is recorded as failed. */
 
-import { runOptionsOf } from '../../lab/cli/options.ts';
+import { type LabOptions, runOptionsOf } from '../../lab/cli/options.ts';
 import type { ScenarioResult } from '../../lab/measure/result.ts';
 import { shortcomings } from '../../lab/measure/verdict.ts';
 import { type RunOptions, rehearse } from '../../lab/run/launch.ts';
@@ -10,7 +10,7 @@ import { seconds } from './figures.ts';
 import { watchLoad } from './machine.ts';
 import { GOAL_SCENARIOS, INCIDENT_SCENARIOS, keyOf, nameOf, type PlannedRun, QUORUM_SCENARIOS } from './plan.ts';
 import type { PlayedRun } from './report.ts';
-import { DEFAULT_HEARTBEAT_S, SETTLE_S } from './table/layout.ts';
+import { DEFAULT_HEARTBEAT_S, SETTLE_S, type Settings } from './table/layout.ts';
 
 /** The time that SSM takes to dispatch a command, and again to report its result. Published with every figure. */
 const SSM_DELAY_MS = 1_500;
@@ -50,6 +50,12 @@ export const playRuns = async (
   }
 };
 
+const LAB_FLAGS: Readonly<Record<Settings, Partial<LabOptions>>> = {
+  defaults: { heartbeat: DEFAULT_HEARTBEAT_S, elb: true },
+  recommended: { recommended: true },
+  tuned: { recommended: true, tuned: true, icmp: true, elb: true },
+};
+
 export const labOptionsOf = (run: PlannedRun): Omit<RunOptions, 'build'> => {
   const { scenario, controller, profile, seed, offCapMs, settings } = run;
   const baseOptions = { controller, profile, seed, ssmDelay: SSM_DELAY_MS, cap: offCapMs / 1_000 };
@@ -57,9 +63,8 @@ export const labOptionsOf = (run: PlannedRun): Omit<RunOptions, 'build'> => {
     const elb = controller === 'on' && HAS_ELB_CHECKS.has(scenario);
     return runOptionsOf(scenario, { ...baseOptions, elb }, 0);
   }
-  const members = settings === 'tuned' ? { tuned: true } : { heartbeat: DEFAULT_HEARTBEAT_S };
-  const shared = { elb: true, production: true, watch: baseOptions.cap, settle: SETTLE_S };
-  return runOptionsOf(scenario, { ...baseOptions, ...members, ...shared }, 0);
+  const shared = { production: true, watch: baseOptions.cap, settle: SETTLE_S };
+  return runOptionsOf(scenario, { ...baseOptions, ...LAB_FLAGS[settings], ...shared }, 0);
 };
 
 /** Never rejects. */

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { profileRefusalOf, refusalOf } from '../../../lab/cli/options.ts';
+import { javaOptionsOf, RECOMMENDED } from '../../../lab/hosts/tuning.ts';
 import { PRODUCTION } from '../../../lab/run/conditions.ts';
 import { findScenario } from '../../../lab/scenarios/all.ts';
 import { readOptions } from '../../../tools/bench/options.ts';
@@ -25,9 +26,17 @@ const played = (run: PlannedRun, impact: Partial<Impact>): PlayedRun => ({
   load: { mean: run.seed + 0.5, peak: 9 },
 });
 
-/** The run of the hang scenario with tuned settings. */
-const hang = (controller: 'aws-only' | 'on', impact: Partial<Impact>): PlayedRun =>
-  played(PLAN.find((run) => run.controller === controller && run.settings === 'tuned')!, impact);
+/** Returns the runs of a scenario with tuned settings. */
+const tunedRunsOf =
+  (scenario: string) =>
+  (controller: 'aws-only' | 'on', impact: Partial<Impact>): PlayedRun =>
+    played(
+      PLAN.find((run) => run.scenario === scenario && run.controller === controller && run.settings === 'tuned')!,
+      impact,
+    );
+const hang = tunedRunsOf('hung-member');
+const pause = tunedRunsOf('long-gc');
+const totalLoss = tunedRunsOf('total-loss-restart');
 
 const reportOf = (...runs: PlayedRun[]): Report =>
   report([], { sessions: [{ command: 'npm run bench', machine: MACHINE, runs }] });
@@ -35,37 +44,49 @@ const reportOf = (...runs: PlayedRun[]): Report =>
 const hangCells = (page: string): readonly string[] => /^\| Hang \| (.*) \|$/m.exec(page)?.[1]?.split(' | ') ?? [];
 
 describe('the plan of the table', () => {
-  it('has 36 runnable cells, all under production conditions and with restarts', () => {
-    expect(new Set(PLAN.map(keyOf)).size).toBe(36);
+  it('has 45 runnable cells, all under production conditions and with restarts', () => {
+    expect(new Set(PLAN.map(keyOf)).size).toBe(45);
     for (const run of PLAN) {
       expect(findScenario(run.scenario)).toBeDefined();
       expect(refusalOf(run.scenario, run.controller)).toBeNull();
       expect(profileRefusalOf(run.scenario, run)).toBeNull();
       expect(labOptionsOf(run)).toMatchObject({
         conditions: PRODUCTION,
-        hasElbChecks: true,
         watchMs: 360_000,
         settleMs: 60_000,
       });
     }
   });
 
-  it('gives the columns the current default heartbeat timeout, or the tuned settings', () => {
-    const row = PLAN.slice(0, 4).map(labOptionsOf);
-    expect(row.map(({ controller, heartbeatS, isTuned }) => [controller, heartbeatS, isTuned])).toEqual([
-      ['aws-only', 60, undefined],
-      ['aws-only', 10, true],
-      ['on', 60, undefined],
-      ['on', 10, true],
-    ]);
+  it('gives each column its settings', () => {
+    const [defaults, recommended, , tuned] = PLAN.map(labOptionsOf);
+    expect(defaults).toMatchObject({ controller: 'aws-only', heartbeatS: 60, hasElbChecks: true });
+    expect(javaOptionsOf(defaults!)).toBe('');
+    expect(recommended).toMatchObject({ controller: 'off', heartbeatS: 60, hasElbChecks: false, isRecommended: true });
+    expect(tuned).toMatchObject({ controller: 'aws-only', heartbeatS: 10, hasElbChecks: true, hasIcmp: true });
+    for (const options of [recommended!, tuned!]) expect(javaOptionsOf(options)).toMatch(/GRACEFUL.*ExitOnOutOfMemory/);
+  });
+
+  it('measures the settings that the manual recommends', () => {
+    const { heartbeatS, checkTiming, drainS, backupsWithStandby, unit } = RECOMMENDED;
+    const page = readFileSync('docs/tuning.md', 'utf8');
+    for (const cells of [
+      `\`hazelcast.max.no.heartbeat.seconds\` | ${heartbeatS} |`,
+      `| 1, or ${backupsWithStandby} with a standby group |`,
+      `\`Restart\` | \`${unit.restart}\` |`,
+      `Interval, timeout | ${checkTiming.intervalS} s, ${checkTiming.timeoutS} s |`,
+      `Unhealthy, healthy threshold | ${checkTiming.unhealthyCount}, ${checkTiming.healthyCount} |`,
+      `Deregistration delay | ${drainS} s,`,
+      'Health check type | `EC2` |',
+    ]) {
+      expect(page).toContain(cells);
+    }
   });
 
   it('changes nothing but the controller and its profile between two compared columns', () => {
-    const [defaults, tuned, ...withQuorate] = PLAN.slice(0, 4).map(labOptionsOf);
-    expect(withQuorate).toEqual([
-      { ...defaults, controller: 'on', profile: 'balanced' },
-      { ...tuned, controller: 'on', profile: 'fast' },
-    ]);
+    const [, recommended, withQuorate, tuned, withFast] = PLAN.map(labOptionsOf);
+    expect(withQuorate).toEqual({ ...recommended, controller: 'on', profile: 'balanced' });
+    expect(withFast).toEqual({ ...tuned, controller: 'on', profile: 'fast' });
   });
 
   it('resumes one run at a time, and repeats failed runs last', () => {
@@ -78,8 +99,9 @@ describe('the plan of the table', () => {
       kept.push(done);
     }
     expect(kept.slice(1).map(({ controller, settings, seed }) => `${controller} ${settings} ${seed}`)).toEqual([
+      'off recommended 1',
+      'on recommended 1',
       'aws-only tuned 1',
-      'on defaults 1',
       'on tuned 1',
       'aws-only defaults 1',
     ]);
@@ -88,9 +110,9 @@ describe('the plan of the table', () => {
   it('tries a run without a result once more, and then gives up', () => {
     const options = readOptions([]);
     const failed = PLAN.map((run) => ({ ...run, result: null, why: 'it ended with code 1' }));
-    expect(remainingOf(options, [], failed)).toHaveLength(36);
+    expect(remainingOf(options, [], failed)).toHaveLength(45);
     expect(remainingOf(options, [], [...failed, ...failed])).toEqual([]);
-    expect(unmet(reportOf(...failed))).toHaveLength(36);
+    expect(unmet(reportOf(...failed))).toHaveLength(45);
   });
 
   it('refuses to publish a shorter watch', () => {
@@ -108,11 +130,12 @@ describe('the table', () => {
     );
     expect(hangCells(page)).toEqual([
       'not measured',
-      'not mitigated / **1,234** / 2 (19 locked out)',
       'not measured',
+      'not measured',
+      'not mitigated / **1,234** / 2 (19 locked out)',
       '9.2 s / **1,234** / 54',
     ]);
-    expect(page).toContain('Only 2 of 36 cells');
+    expect(page).toContain('Only 2 of 45 cells');
     expect(page).toContain('commit abc1234');
   });
 
@@ -120,20 +143,24 @@ describe('the table', () => {
     const run = hang('aws-only', { outageMs: 90_000 });
     const cellOf = (mitigatedAtMs: number) => {
       const result = { ...run.result!, faultAtMs: 30_000, mitigatedAtMs };
-      return hangCells(pageOf(reportOf({ ...run, result })))[1];
+      return hangCells(pageOf(reportOf({ ...run, result })))[3];
     };
     expect(cellOf(41_400)).toBe('11.4 s (+78.6 s) / **1,234** / 0');
     expect(cellOf(30_000)).toBe('90.0 s / **1,234** / 0');
   });
 
-  it('names the commit of a row that was measured again', () => {
+  it('names only the commits at which Quorate was measured', () => {
     const session = (commit: string, runs: readonly PlannedRun[]) => ({
       command: 'npm run bench',
       machine: { ...MACHINE, commit },
       runs: runs.map((run) => played(run, {})),
     });
-    const sessions = [session('abc1234', PLAN.slice(4)), session('def5678', PLAN.slice(0, 4))];
-    expect(pageOf(report([], { sessions }))).toContain('at commit abc1234; cells of Hang at def5678.');
+    const sessions = [
+      session('0000000', PLAN.slice(0, 1)),
+      session('abc1234', PLAN.slice(5)),
+      session('def5678', PLAN.slice(1, 5)),
+    ];
+    expect(pageOf(report([], { sessions }))).toContain('with Quorate at commit abc1234 and def5678.');
   });
 
   it.each<[Partial<Impact>, Partial<Impact>, string | null]>([
@@ -143,10 +170,22 @@ describe('the table', () => {
     [{ failed: 0 }, { failed: 2 }, '2 failed requests against 0'],
     [{ outageMs: null }, { outageMs: null }, 'not mitigated'],
   ])('reports a missed goal automatically: %j against %j', (without, withQuorate, miss) => {
-    const measured = reportOf(hang('aws-only', without), hang('on', withQuorate));
-    const expected = miss === null ? [] : [`Hang, tuned with Quorate: ${miss}`];
+    const measured = reportOf(pause('aws-only', without), pause('on', withQuorate));
+    const expected = miss === null ? [] : [`Long pause, tuned with Quorate: ${miss}`];
     expect(unmet(measured)).toEqual(expected);
-    expect(pageOf(measured)).toContain(expected[0] ?? 'No measured cell misses it.');
+    expect(pageOf(measured)).toContain(expected[0] ?? 'No measured cell misses a goal.');
+  });
+
+  it('expects a hang with the profile fast to fail a third of the requests at most', () => {
+    const missesAt = (failed: number) => unmet(reportOf(hang('aws-only', { failed: 320 }), hang('on', { failed })));
+    expect(missesAt(106)).toEqual([]);
+    expect(missesAt(107)).toEqual(['Hang, tuned with Quorate: 107 failed requests against a goal of 106']);
+  });
+
+  it("expects a total loss to end within 12 s of the application's start time", () => {
+    const missesAt = (outageMs: number) => unmet(reportOf(totalLoss('on', { outageMs })));
+    expect(missesAt(27_000)).toEqual([]);
+    expect(missesAt(27_300)).toEqual(['Total loss, tuned with Quorate: 27.3 s against a goal of 27.0 s']);
   });
 
   it('misses the goal when a session with a live copy is lost', () => {
@@ -179,8 +218,8 @@ describe('the chart', () => {
   it('draws measured cells in proportion, and marks logouts and an outage that lasted', () => {
     const without = hang('aws-only', { failed: 3_000, outageMs: null });
     expect(barsOf(without, hang('on', { failed: 1_000, loggedOut: 4 }))).toEqual([
-      [195, '3,000+'],
-      [65, '1,000 (4 logged out)'],
+      [92, '3,000+'],
+      [31, '1,000 (4 logged out)'],
     ]);
   });
 

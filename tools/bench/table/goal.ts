@@ -1,17 +1,35 @@
-/** The table's goal: with Quorate no more requests fail than without it, and no session with a live copy is lost. Pure. */
+/** The goals of the table's cells with Quorate. Pure. */
 import type { ScenarioResult } from '../../../lab/measure/result.ts';
-import { thousands } from '../figures.ts';
+import { PRODUCTION } from '../../../lab/run/conditions.ts';
+import { seconds, thousands } from '../figures.ts';
 import type { PlayedRun } from '../report.ts';
 import { type Impact, resultOf } from './cells.ts';
-import { ROWS, SETTINGS } from './layout.ts';
+import { type Cell, COLUMNS, cellOf, profileOf, ROWS } from './layout.ts';
 
 /** A cell is one run, so failed requests that differ by no more than this are a tie. */
 export const TIE_PERCENT = 15;
+/** With the profile `fast`, a hang fails at most one in this many of the requests that fail without Quorate. */
+const FAST_HANG_FACTOR = 3;
+/** How much longer than the application's start a total loss may last. */
+export const TOTAL_LOSS_MARGIN_MS = 12_000;
 
-const failsMore = (own: Impact | undefined, other: Impact | undefined): readonly string[] =>
-  own && other && own.failed * 100 > other.failed * (100 + TIE_PERCENT)
-    ? [`${thousands(own.failed)} failed requests against ${thousands(other.failed)}`]
+const failsMore = (own: Impact, without: Impact | undefined): readonly string[] =>
+  without && own.failed * 100 > without.failed * (100 + TIE_PERCENT)
+    ? [`${thousands(own.failed)} failed requests against ${thousands(without.failed)}`]
     : [];
+
+const slowHang = (cell: Cell, own: Impact, without: Impact | undefined): readonly string[] => {
+  if (cell.scenario !== 'hung-member' || profileOf(cell) !== 'fast' || without === undefined) return [];
+  const goal = Math.floor(without.failed / FAST_HANG_FACTOR);
+  return own.failed > goal ? [`${thousands(own.failed)} failed requests against a goal of ${thousands(goal)}`] : [];
+};
+
+const slowTotalLoss = ({ scenario }: Cell, { outageMs }: Impact): readonly string[] => {
+  const goalMs = PRODUCTION.appStartMs + TOTAL_LOSS_MARGIN_MS;
+  return scenario === 'total-loss-restart' && outageMs !== null && outageMs > goalMs
+    ? [`${seconds(outageMs)} against a goal of ${seconds(goalMs)}`]
+    : [];
+};
 
 const harmIn = ({ wronglyKilled, sessions, railsBroken }: ScenarioResult): readonly string[] => [
   ...(wronglyKilled > 0 ? ['a member was wrongly killed'] : []),
@@ -19,18 +37,25 @@ const harmIn = ({ wronglyKilled, sessions, railsBroken }: ScenarioResult): reado
   ...railsBroken.map((rule) => `safety rule ${rule} was violated`),
 ];
 
-/** @returns a sentence for each measured cell with Quorate that misses the goal */
+const missesIn = (runs: readonly PlayedRun[], cell: Cell): readonly string[] => {
+  const own = resultOf(runs, cell);
+  if (own?.impact === undefined) return [];
+  const baseline = COLUMNS.find(({ controller, settings }) => controller !== 'on' && settings === cell.settings);
+  const without = baseline && resultOf(runs, cellOf(cell.scenario, baseline))?.impact;
+  return [
+    ...(own.impact.outageMs === null ? ['not mitigated'] : []),
+    ...failsMore(own.impact, without),
+    ...slowHang(cell, own.impact, without),
+    ...slowTotalLoss(cell, own.impact),
+    ...harmIn(own),
+  ];
+};
+
+/** @returns a sentence for each measured cell with Quorate that misses a goal */
 export const missesOf = (runs: readonly PlayedRun[]): readonly string[] =>
   ROWS.flatMap(({ fault, scenario }) =>
-    SETTINGS.flatMap((settings) => {
-      const own = resultOf(runs, { scenario, settings, controller: 'on' });
-      if (own === undefined) return [];
-      const without = resultOf(runs, { scenario, settings, controller: 'aws-only' });
-      const misses = [
-        ...(own.impact?.outageMs === null ? ['not mitigated'] : []),
-        ...failsMore(own.impact, without?.impact),
-        ...harmIn(own),
-      ];
-      return misses.length === 0 ? [] : `${fault}, ${settings} with Quorate: ${misses.join('; ')}`;
+    COLUMNS.filter(({ controller }) => controller === 'on').flatMap((column) => {
+      const misses = missesIn(runs, cellOf(scenario, column));
+      return misses.length === 0 ? [] : `${fault}, ${column.settings} with Quorate: ${misses.join('; ')}`;
     }),
   );

@@ -24,7 +24,7 @@ export const ROWS = [
   {
     fault: 'Slow leak',
     scenario: 'leaking-member',
-    what: 'The same over about 6 min. It is watched for 8 min longer. The deregistration delay is 10 s.',
+    what: 'The same over about 6 min. It is watched for 8 min longer. The deregistration delay is 10 s in all columns.',
   },
   {
     fault: 'Stuck threads',
@@ -54,7 +54,7 @@ export const ROWS = [
 ] as const;
 export type Row = (typeof ROWS)[number];
 
-export const SETTINGS = ['defaults', 'tuned'] as const;
+export const SETTINGS = ['defaults', 'tuned', 'recommended'] as const;
 export type Settings = (typeof SETTINGS)[number];
 
 /** Hazelcast's default since 3.9. The lab's own default is the 300 s of the original incident. */
@@ -62,19 +62,30 @@ export const DEFAULT_HEARTBEAT_S = 60;
 
 export interface Cell {
   readonly scenario: string;
-  readonly controller: 'aws-only' | 'on';
+  /** Without Quorate, `aws-only` has health check type ELB, and `off` has type EC2. */
+  readonly controller: 'aws-only' | 'off' | 'on';
   readonly settings: Settings;
 }
 
-export const COLUMNS = [
-  { head: 'Defaults', controller: 'aws-only', settings: 'defaults' },
-  { head: 'Tuned', controller: 'aws-only', settings: 'tuned' },
-  { head: 'Defaults with Quorate', controller: 'on', settings: 'defaults' },
-  { head: 'Tuned with Quorate (fast)', controller: 'on', settings: 'tuned' },
-] as const;
+export interface Column extends Omit<Cell, 'scenario'> {
+  readonly head: string;
+}
 
-export const cellsOf = ({ scenario }: Row): readonly Cell[] =>
-  COLUMNS.map(({ controller, settings }) => ({ scenario, controller, settings }));
+export const COLUMNS: readonly Column[] = [
+  { head: 'Defaults', controller: 'aws-only', settings: 'defaults' },
+  { head: 'Recommended', controller: 'off', settings: 'recommended' },
+  { head: 'Recommended with Quorate', controller: 'on', settings: 'recommended' },
+  { head: 'Tuned', controller: 'aws-only', settings: 'tuned' },
+  { head: 'Tuned with Quorate (fast)', controller: 'on', settings: 'tuned' },
+];
+
+export const cellOf = (scenario: string, { controller, settings }: Column): Cell => ({
+  scenario,
+  controller,
+  settings,
+});
+
+export const cellsOf = ({ scenario }: Row): readonly Cell[] => COLUMNS.map((column) => cellOf(scenario, column));
 
 export const CELLS: readonly Cell[] = ROWS.flatMap(cellsOf);
 

@@ -1,12 +1,12 @@
 /** Renders the comparison table, its verdict and its method. Pure. */
 
-import { TUNING } from '../../../lab/hosts/tuning.ts';
+import { RECOMMENDED, TUNING } from '../../../lab/hosts/tuning.ts';
 import type { ScenarioResult } from '../../../lab/measure/result.ts';
 import { PRODUCTION } from '../../../lab/run/conditions.ts';
 import { seconds, table, thousands } from '../figures.ts';
 import { type PlayedRun, type Report, runsOf, type Session } from '../report.ts';
 import { type Impact, resultOf } from './cells.ts';
-import { missesOf, TIE_PERCENT } from './goal.ts';
+import { missesOf, TIE_PERCENT, TOTAL_LOSS_MARGIN_MS } from './goal.ts';
 import { CELLS, COLUMNS, cellsOf, DEFAULT_HEARTBEAT_S, ROWS, SETTLE_S, WATCH_S } from './layout.ts';
 
 /** Later outages are shown separately, so that a trickle of failures is not mistaken for a slow mitigation. */
@@ -30,10 +30,16 @@ const wordsOf = (result: ScenarioResult | undefined): string => {
 const verdictOf = (runs: readonly PlayedRun[]): readonly string[] => {
   const misses = missesOf(runs);
   return [
-    `The goal is that Quorate never fails more requests than the same settings without it (within ${TIE_PERCENT} % is a tie), and loses no session that had a live copy.`,
+    'The goals for the cells with Quorate are:',
+    '',
+    `- No more requests fail than with the same settings alone. A difference of up to ${TIE_PERCENT} % is a tie.`,
+    '- No session that had a live copy is lost.',
+    '- With `fast`, a hang fails at most a third as many requests as with the tuned settings alone.',
+    `- A total loss lasts at most ${TOTAL_LOSS_MARGIN_MS / 1_000} s longer than the application needs to start.`,
+    '',
     ...(misses.length === 0
-      ? ['No measured cell misses it.']
-      : ['**These cells miss it:**', '', ...misses.map((miss) => `- ${miss}.`)]),
+      ? ['No measured cell misses a goal.']
+      : ['**These cells miss a goal:**', '', ...misses.map((miss) => `- ${miss}.`)]),
   ];
 };
 
@@ -41,20 +47,16 @@ const distinct = (texts: readonly string[]): string => [...new Set(texts)].join(
 
 const ranQuorate = ({ runs }: Session): boolean => runs.some(({ controller }) => controller === 'on');
 
-/** The first commit represents the table. Each later commit is listed with its rows, if Quorate ran in them. */
-const commitsOf = (sessions: readonly Session[]): string =>
-  [
-    ...Map.groupBy(
-      sessions.filter((each, index) => index === 0 || ranQuorate(each)),
-      ({ machine }) => machine.commit ?? 'unknown',
-    ),
-  ]
-    .map(([commit, ofCommit], index) => {
-      const scenarios = new Set(runsOf({ sessions: ofCommit }).map(({ scenario }) => scenario));
-      const faults = ROWS.filter(({ scenario }) => scenarios.has(scenario)).map(({ fault }) => fault);
-      return index === 0 ? `at commit ${commit}` : `cells of ${faults.join(', ')} at ${commit}`;
-    })
-    .join('; ');
+const datesOf = (sessions: readonly Session[]): string => {
+  const days = sessions.map(({ machine }) => machine.date.slice(0, 10)).toSorted();
+  return days[0] === days.at(-1) ? `on ${days[0]}` : `from ${days[0]} to ${days.at(-1)}`;
+};
+
+/** Only the cells with Quorate depend on its version. */
+const commitsOf = (sessions: readonly Session[]): string => {
+  const commits = new Set(sessions.filter(ranQuorate).map(({ machine }) => machine.commit ?? 'unknown'));
+  return commits.size === 0 ? '' : `, with Quorate at commit ${[...commits].join(' and ')}`;
+};
 
 const provenanceOf = (report: Report, runs: readonly PlayedRun[]): readonly string[] => {
   const sessions = report.sessions.filter((each) => each.runs.some((run) => runs.includes(run)));
@@ -65,7 +67,7 @@ const provenanceOf = (report: Report, runs: readonly PlayedRun[]): readonly stri
   );
   const loads = runs.flatMap(({ load }) => load?.mean ?? []);
   return [
-    `Measured on ${machines[0]?.date.slice(0, 10)} ${commitsOf(sessions)}. Machine: ${distinct(where)}.`,
+    `Measured ${datesOf(sessions)}${commitsOf(sessions)}. Machine: ${distinct(where)}.`,
     ...(loads.length === 0
       ? []
       : [
@@ -107,13 +109,14 @@ export const METHOD: readonly string[] = [
   '## Method',
   '',
   `\`npm run bench -- --section table\` ends a run ${SETTLE_S} s after recovery. While requests fail, or a dropped member responds and could merge, it continues for up to ${WATCH_S} s.`,
-  'Three members of Hazelcast 5.7 keep sessions with one backup. 60 users, who never log out by themselves, send 60 requests a second with a timeout of 2 s.',
+  'Three members of Hazelcast 5.7, with their REST API on, keep sessions with one backup. 60 users, who never log out by themselves, send 60 requests a second with a timeout of 2 s.',
   '',
-  `- **Defaults**: Hazelcast's heartbeat every 5 s with a timeout of ${DEFAULT_HEARTBEAT_S} s. The JVM survives an OutOfMemoryError, and nothing restarts it.`,
-  `- **Tuned**: a heartbeat every second with a timeout of ${TUNING.heartbeatS} s, \`-XX:+ExitOnOutOfMemoryError\`, and \`Restart=always\`.`,
-  "- **In all columns**, the members' REST API is on, and Auto Scaling has health check type ELB on the application's `/health`: every 5 s, with a timeout of 2 s and thresholds of 2. The grace period is 60 s more than a boot, and the deregistration delay is 300 s unless stated.",
+  `- **Defaults**: Hazelcast's heartbeat every 5 s with a timeout of ${DEFAULT_HEARTBEAT_S} s. The JVM survives an OutOfMemoryError, and nothing restarts it. The deregistration delay is 300 s.`,
+  `- **Recommended**: the [recommended settings](tuning.md#recommended-settings), with a deregistration delay of ${RECOMMENDED.drainS} s. In the row that has a standby group, sessions have ${RECOMMENDED.backupsWithStandby} backups.`,
+  `- **Tuned**: the recommended settings, with the quickest detection that needs no Quorate. That is a heartbeat every second with a timeout of ${TUNING.heartbeatS} s, [the option that prevents its split](tuning.md#the-risk-of-a-short-heartbeat-timeout), the ICMP failure detector, and the health check below.`,
+  "- **Defaults and Tuned** have health check type ELB on the application's `/health`: every 5 s, with a timeout of 2 s and thresholds of 2. The grace period is 60 s more than a boot.",
   `- **[Production conditions](../lab/README.md#production-conditions)** are assumed: an instance boots in ${PRODUCTION.instanceBootMs / 1_000} s, the application starts in ${PRODUCTION.appStartMs / 1_000} s, and the load balancer obeys after ${PRODUCTION.deregistrationLagMs / 1_000} s. SSM takes 1.5 s each way.`,
-  '- **Quorate** is in act mode, with `policy.restart` as `init` writes it, and `failover: act` where there is a standby. Its profile is `balanced` with the defaults, and `fast` when tuned.',
+  '- **Quorate** is in act mode, with `policy.restart` as `init` writes it, and `failover: act` where there is a standby. Its profile is `balanced` with the recommended settings, and `fast` with the tuned ones.',
   '',
   ...table(
     ['Fault', 'Lab scenario', 'What happens'],
