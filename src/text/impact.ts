@@ -106,6 +106,7 @@ export const describeUnserved = (summary: Summary | undefined): string | null =>
   const { cause, names = [] } = summary?.unserved ?? {};
   const texts: Readonly<Record<string, string>> = {
     noOwner: 'no member stores data: only lite members are left',
+    ownerLeft: 'the owner of some data has left, and no other member has taken that data over',
     outsideOwner: `members outside the group own data and do not answer: ${names.join(', ')}`,
     refused: `the cluster refuses reads of ${names.join(', ')}, as split-brain protection does with too few members`,
   };

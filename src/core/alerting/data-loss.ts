@@ -15,7 +15,7 @@ import { clusterHasQuorum } from '../model/diagnosis.ts';
 import { activeGroupState, type State } from '../model/state.ts';
 import type { Failover } from '../model/stored/failover.ts';
 import type { DataLoss, Holder } from '../model/stored/history.ts';
-import { unservedIn } from './failing-share.ts';
+import { unservedCauseOf, unservedIn } from './failing-share.ts';
 
 export type Estimate = Omit<DataLoss, 'atMs'>;
 
@@ -105,12 +105,14 @@ const unseenLoss = ({ before, observation }: DataLossContext, { holders }: DataA
   return { extent: 'unknown', detail, isUnseen: true, ...(isLikely && { isLikely }) };
 };
 
-const ownerlessData = (tick: DataLossContext): Estimate | null =>
-  unservedIn(tick)?.cause === 'noOwner' &&
-  tick.before.summary?.unserved?.cause === 'noOwner' &&
-  tick.before.incident?.loss?.extent !== 'all'
+const ownerlessData = (tick: DataLossContext): Estimate | null => {
+  const { summary, incident } = tick.before;
+  const unserved = unservedIn(tick);
+  const isConfirmed = unserved && unservedCauseOf(unserved) === 'noOwner' && summary?.unserved?.cause === 'noOwner';
+  return isConfirmed && incident?.loss?.extent !== 'all'
     ? { extent: 'all', percent: 100, detail: 'the cluster has no member left that stores data' }
     : null;
+};
 
 const lossBySwitch = (tick: DataLossContext, failover: Failover | null): Estimate | null => {
   if (failover === null) return null;

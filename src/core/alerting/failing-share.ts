@@ -51,6 +51,13 @@ export const unservedIn = ({ observation, nodes }: Assessment): UnservedData | u
     )
     .toSorted((a, b) => b.share - a.share)[0];
 
+/**
+ * The cause to report. Only data that has no owner at all shows that no member stores any. A part of it has none if its
+ * owner left a frozen cluster, or left during a migration. The other members then still hold their data and backups.
+ */
+export const unservedCauseOf = ({ cause, share }: UnservedData): UnservedData['cause'] | 'ownerLeft' =>
+  cause === 'noOwner' && share < 1 ? 'ownerLeft' : cause;
+
 export interface Assumptions extends Pick<BriefSilences, 'paused'> {
   /** Whether a partial stall is taken to block all of the member's data. A member that replies late is only slow. */
   readonly isWorstCase?: true;

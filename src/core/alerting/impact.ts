@@ -24,7 +24,7 @@ import type { Impact, Outage, Summary } from '../model/stored/history.ts';
 import { suspensionsOf } from '../remediation/reversible/suspension-records.ts';
 import { errorLevelOf } from './balancer-counts.ts';
 import { briefSilencesOf } from './brief-silences.ts';
-import { type Assumptions, failingShareOf, unservedIn } from './failing-share.ts';
+import { type Assumptions, failingShareOf, unservedCauseOf, unservedIn } from './failing-share.ts';
 import { dueTimesOf, hasConfirmedCause, isOngoing, outageAfter } from './outage.ts';
 import { unreachedTargetsOf } from './unreached-targets.ts';
 
@@ -125,7 +125,7 @@ export const impactSummaryOf = (situation: Assessment, before: State): Partial<S
     ...(impacts.length > 0 && { impacts }),
     ...(outage && { outage }),
     ...(pendingOutage && { pendingOutage }),
-    ...(unserved && { unserved: { cause: unserved.cause, names: unserved.names.slice(0, 3) } }),
+    ...(unserved && { unserved: { cause: unservedCauseOf(unserved), names: unserved.names.slice(0, 3) } }),
     ...(draining.length > 0 && { draining }),
     ...(cluster.isStalled === true && { isStalled: true }),
     ...(isScaledToZero(observation) && { isScaledToZero: true }),

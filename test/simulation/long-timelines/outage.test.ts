@@ -101,6 +101,16 @@ it('a terminated member that stays listed for seconds is fenced without a messag
   expect(played.messages).toEqual([]);
 });
 
+it('data without an owner is no total loss while other data is served', async () => {
+  const unserved = { share: 0.9, cause: 'noOwner', names: [] } as const;
+  const adapt = probersFind((round, { truth }) => (truth.nowMs > at() ? { ...round, unserved } : round));
+  const refusals: Trouble = { at: at(), what: 'application', seenBy: 'users', lastsMs: Infinity };
+  const played = await play(1.5, { ...TELL, adapt }, [refusals]);
+
+  expect(kindsOf(played)).toContain('page');
+  await expectTranscript(played, 'some-data-has-no-owner');
+});
+
 describe('members that leave', () => {
   const leaves = (member: number, atS: number) =>
     event(atS, ({ truth }) => truth.groups.blue.scaleIn(truth.nodes[member - 1]!, truth.nowMs));
