@@ -44,7 +44,7 @@ export const ROWS = [
   {
     fault: 'Total loss',
     scenario: 'total-loss-restart',
-    what: 'All three JVMs are killed. There is no standby group and no session snapshot.',
+    what: 'All three JVMs are killed. There is no standby group and no session snapshot. Except with the defaults, systemd restarts them, not Quorate.',
   },
   {
     fault: 'Two Spot notices',

@@ -116,7 +116,7 @@ export const METHOD: readonly string[] = [
   `- **Tuned**: the recommended settings, with the quickest detection that needs no Quorate. That is a heartbeat every second with a timeout of ${TUNING.heartbeatS} s, [the option that prevents its split](tuning.md#the-risk-of-a-short-heartbeat-timeout), the ICMP failure detector, and the health check below.`,
   "- **Defaults and Tuned** have health check type ELB on the application's `/health`: every 5 s, with a timeout of 2 s and thresholds of 2. The grace period is 60 s more than a boot.",
   `- **[Production conditions](../lab/README.md#production-conditions)** are assumed: an instance boots in ${PRODUCTION.instanceBootMs / 1_000} s, the application starts in ${PRODUCTION.appStartMs / 1_000} s, and the load balancer obeys after ${PRODUCTION.deregistrationLagMs / 1_000} s. SSM takes 1.5 s each way.`,
-  '- **Quorate** is in act mode, with `policy.restart` as `init` writes it, and `failover: act` where there is a standby. Its profile is `balanced` with the recommended settings, and `fast` with the tuned ones.',
+  '- **Quorate** is in act mode, with `policy.restart` as `init` writes it, and `failover: act` where there is a standby. Its profile is `balanced` with the recommended settings, and `fast` with the tuned ones. It knows the backup count from `quorate doctor` in the row with a standby group.',
   '',
   ...table(
     ['Fault', 'Lab scenario', 'What happens'],
