@@ -249,6 +249,14 @@ const unevaluatedOf = (state: State): Advisory | null => {
     : null;
 };
 
+export const AWAITING_DROPPED_MEMBERS = 'waiting for the dropped members to rejoin';
+
+/** Whether the remaining members serve without quorum, and no missing member has given up its slot to a successor. */
+export const awaitsDroppedMembers = (state: State): boolean =>
+  state.summary?.isRepairable === true &&
+  evictionsOf(state).length === 0 &&
+  activeGroupState(state).seats.every(({ instanceId }) => instanceId !== null);
+
 /** Without quorum, evictions do not help, but a failover does. */
 const quorumLossOf = ({ state, nowMs }: WatchedStatus): Advisory | null => {
   const { summary } = state;
@@ -265,6 +273,7 @@ const quorumLossOf = ({ state, nowMs }: WatchedStatus): Advisory | null => {
   if (summary?.mode === 'shadow') return inShadow(activeGroupState(state));
   // A failover would not help members that serve, and only lack successors.
   if (summary?.isRepairable === true && summary.holds.every(({ override }) => override?.name !== 'failover')) {
+    if (awaitsDroppedMembers(state)) return { now: AWAITING_DROPPED_MEMBERS, you: INVESTIGATE };
     const you = { command: 'doctor', why: 'shows what keeps new members from joining' };
     return { now: 'waiting for new members to restore quorum', you };
   }

@@ -26,7 +26,14 @@ import {
 } from '../text/impact.ts';
 import { describeOperation, FAILOVER_PHASES, refreshCommands } from '../text/operations.ts';
 import { describeCause, describeOutsiders } from '../text/tick.ts';
-import { INVESTIGATE, RETIRE, replaceSlow, SEE_TARGETS } from './advisory.ts';
+import {
+  AWAITING_DROPPED_MEMBERS,
+  awaitsDroppedMembers,
+  INVESTIGATE,
+  RETIRE,
+  replaceSlow,
+  SEE_TARGETS,
+} from './advisory.ts';
 import { departureText, describeLaunchFailure, lossByStop } from './departure-text.ts';
 import type { MessageText } from './message-parts.ts';
 
@@ -74,9 +81,10 @@ export const MESSAGE_TEXTS: Readonly<
         quorate,
       };
     }
+    const repairSection = awaitsDroppedMembers(message.state) ? 'dropped-members' : 'missing-members';
     return {
       title: 'quorum lost',
-      section: isRepairable ? 'missing-members' : 'quorum-lost',
+      section: isRepairable ? repairSection : 'quorum-lost',
       why,
       users: isRepairable ? 'are served by the remaining members' : 'requests may fail or hang',
       ...(message.state.incident?.loss === undefined && { besides: describeDataAtRisk(input, message.state) }),
@@ -532,6 +540,7 @@ const describeResponse = ({ atMs, nodes }: MessageInput, { state, holds }: Messa
       : `gives the failing members ${left} to recover`;
   }
   if (nodes.some(({ condition }) => condition === 'Starting')) return 'is waiting for new members to start';
+  if (awaitsDroppedMembers(state)) return `is ${AWAITING_DROPPED_MEMBERS}`;
   return activeGroupState(state).seats.some(({ instanceId }) => instanceId === null)
     ? 'is waiting for a new instance'
     : 'has no safe automatic action';

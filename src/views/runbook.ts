@@ -14,6 +14,7 @@ export const FIRST_STEPS = {
   'no-listener': 'point the listener at the active group, or name the group that serves in the fleets file',
   'backups-not-in-sync': "look for failed migrations in the members' logs. Do not deploy, restart or scale in",
   'missing-members': "check the group's scaling activities, the last release and the launch template",
+  'dropped-members': "check the dropped members' hosts. If their processes hang, watch the remaining members' heap",
   'member-runs-alone': "look for discovery errors in the member's log",
   'running-out-of-memory': 'roll the last release back, or add members if the cluster holds more data than before',
   'repeated-silences': 'check the garbage collection log and the heap size, and then the CPU and the network',
