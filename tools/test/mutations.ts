@@ -21,6 +21,14 @@ export const MUTATIONS: readonly Mutation[] = [
     caughtBy: 'test/unit/core/safety',
   },
   {
+    name: 'one-prober',
+    fault: 'one prober is enough to evict a member of a fleet of two',
+    file: 'src/core/safety/two-members.ts',
+    from: 'failingProbers < 2',
+    to: 'failingProbers < 1',
+    caughtBy: 'test/simulation/timelines/remediation/two-members.test.ts',
+  },
+  {
     name: 'rate-limit',
     fault: 'the rate limit is off by one',
     file: 'src/core/safety/rate-limit.ts',
@@ -67,6 +75,14 @@ export const MUTATIONS: readonly Mutation[] = [
     from: ' && routing.value.isHalf !== true) return [];',
     to: ') return [];',
     caughtBy: 'test/unit/core/safety',
+  },
+  {
+    name: 'second-cluster',
+    fault: 'a member is started although it may form a second cluster',
+    file: 'src/core/remediation/restart.ts',
+    from: ' || mayFormOwnCluster(tick))',
+    to: ')',
+    caughtBy: 'test/unit/core/restart.test.ts',
   },
   {
     name: 'keep-recheck',

@@ -34,7 +34,7 @@ describe('a fleet that is checked once a minute', () => {
     expect(firstActAfterMs(w.withVictim(w.zombie))).toBe(2 * MINUTE_MS);
   });
 
-  it('does nothing without members', () => {
+  it('takes no action while its members are healthy', () => {
     expect(firstActAfterMs(w.HEALTHY_THREE)).toBeNull();
   });
 });

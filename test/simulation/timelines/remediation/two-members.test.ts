@@ -3,6 +3,7 @@
  * would keep reaching the hung member.
  */
 import { describe, expect, it } from 'vitest';
+import { blocksOf } from '../../../../src/core/model/actions.ts';
 import type { PeerCheck } from '../../../../src/core/model/observed/probes.ts';
 import type { ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
 import * as w from '../../../support/core/observations.ts';
@@ -105,6 +106,20 @@ describe('one of two members', () => {
     ['while both hang', { first: w.hung, second: w.hung }],
   ])('is left alone %s', (_, pair) => {
     expect(actionKindsOf(pair)).toEqual([]);
+  });
+
+  it('is not killed while only one prober can see it, but is once the other confirms the failure', () => {
+    const seenTwice = sceneOf({ second: w.hung });
+    const blind = { ...w.round('probe-b', {}), sighted: false };
+    const seenOnce = { ...seenTwice, more: { rounds: [seenTwice.more!.rounds![0]!, blind] } };
+
+    const before = w.play([{ fromMs: T0 + 1_000, scene: seenOnce }], T0 + 60_000, { state: established });
+    const { plan, state } = before.at(-1)!;
+    const after = w.play([{ fromMs: T0 + 61_000, scene: seenTwice }], T0 + 80_000, { state });
+
+    expect(before.flatMap((step) => w.actionKindsOf(step.plan))).not.toContain('kill');
+    expect(blocksOf(plan).map(({ reason }) => reason)).toContain('fleet of two: it does not fail for both probers');
+    expect(after.flatMap((step) => w.actionKindsOf(step.plan))).toContain('kill');
   });
 
   it('is registered again when it recovers and the kill had no effect', async () => {
