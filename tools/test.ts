@@ -13,5 +13,5 @@ const { quick, ci } = new Command('npm test --')
   .opts<{ readonly quick?: true; readonly ci?: true }>();
 
 const jobs = jobsUpTo(quick ? 'quick' : ci ? 'ci' : 'test');
-const results = await runJobs(jobs, { isStrict: process.env['CI'] === 'true' });
+const results = await runJobs(jobs, { isStrict: process.env['CI'] === 'true', isGrouped: true });
 process.exitCode = results === null ? INTERRUPTED : report(results);

@@ -4,7 +4,7 @@
  */
 import { basename } from 'node:path';
 import { RELEASES } from '../../test/e2e/hazelcast/releases.ts';
-import { filesIn, PROJECTS, type Project } from './projects.ts';
+import { filesIn, type Group, PROJECTS, type Project } from './projects.ts';
 import type { Requirement } from './requirements.ts';
 
 /** Each tier includes those before it. `test:full -- --fast` ends with `full`. */
@@ -23,6 +23,8 @@ export interface VitestJob extends JobBase {
   readonly project: Project;
   /** Globs of folders. End-to-end tests take minutes each, so their jobs name single files. */
   readonly paths: readonly string[];
+  /** In `npm test`, consecutive jobs of one group share a vitest run, and with it their environment. */
+  readonly group?: Group;
 }
 
 interface ScriptJob extends JobBase {
@@ -39,6 +41,7 @@ const QUICK: readonly Job[] = [
     tier: 'quick',
     project: 'unit',
     paths: ['test/unit', 'test/repository', 'lab/test/unit'],
+    group: 'computing',
   },
 ];
 
@@ -49,6 +52,7 @@ const TEST: readonly Job[] = [
     tier: 'test',
     project: 'simulation',
     paths: ['test/simulation/timelines'],
+    group: 'computing',
   },
   {
     name: 'story-sample',
@@ -56,6 +60,7 @@ const TEST: readonly Job[] = [
     tier: 'test',
     project: 'decisions',
     paths: ['test/simulation/stories/{singles,named,untidy,found,pairs,failovers,known-failures}.test.ts'],
+    group: 'computing',
     environment: { STORIES: 'sample' },
   },
   {
@@ -64,6 +69,7 @@ const TEST: readonly Job[] = [
     tier: 'test',
     project: 'process',
     paths: ['test/integration/aws-calls'],
+    group: 'waiting',
   },
   {
     name: 'state-table',
@@ -71,6 +77,7 @@ const TEST: readonly Job[] = [
     tier: 'test',
     project: 'contract',
     paths: ['test/integration/state-table'],
+    group: 'waiting',
   },
   {
     name: 'host-scripts',
@@ -79,6 +86,7 @@ const TEST: readonly Job[] = [
     needs: ['linux'],
     project: 'host',
     paths: ['test/integration/host/actions'],
+    group: 'waiting',
   },
   {
     name: 'package',
@@ -86,6 +94,7 @@ const TEST: readonly Job[] = [
     tier: 'test',
     project: 'process',
     paths: ['test/integration/package'],
+    group: 'waiting',
   },
   {
     name: 'eviction',
@@ -289,6 +298,20 @@ export const jobsUpTo = (last: Tier): readonly Job[] =>
   JOBS.filter(({ tier }) => TIERS.indexOf(tier) <= TIERS.indexOf(last));
 
 export const isVitestJob = (job: Job): job is VitestJob => 'project' in job;
+
+const groupOf = (job: Job): Group | undefined => (isVitestJob(job) ? job.group : undefined);
+
+/** Splits the jobs into batches that can share a run, and keeps their order. */
+export const batchesOf = (jobs: readonly Job[]): readonly (readonly Job[])[] => {
+  const batches: Job[][] = [];
+  for (const job of jobs) {
+    const group = groupOf(job);
+    const last = batches.at(-1);
+    if (group !== undefined && last?.every((each) => groupOf(each) === group)) last.push(job);
+    else batches.push([job]);
+  }
+  return batches;
+};
 
 export const filesOf = ({ project, paths }: VitestJob): readonly string[] =>
   filesIn({ include: paths.flatMap((path) => [path, `${path}/**`]) }, filesIn(PROJECTS[project]));

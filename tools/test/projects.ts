@@ -32,6 +32,9 @@ export const PROJECTS = {
 
 export type Project = keyof typeof PROJECTS;
 
+/** A way to run files of several projects in the same workers (vitest.config.ts). */
+export type Group = 'computing' | 'waiting';
+
 /** Every test file, relative to the checkout and with forward slashes. */
 export const TEST_FILES: readonly string[] = globSync('{test,lab/test}/**/*.test.ts', { cwd: CHECKOUT })
   .map((file) => file.replaceAll('\\', '/'))

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { reasonOf } from '../../lab/sandbox/command.ts';
 import { PATHS } from '../../lab/setup/paths.ts';
 import { describeMissing } from '../../lab/setup/tools.ts';
-import { filesOf, isVitestJob, type Job } from './jobs.ts';
+import { batchesOf, filesOf, isVitestJob, type Job } from './jobs.ts';
 import { BUILT_FUNCTIONS, createProvider, type Provide } from './requirements.ts';
 import { type Options, runScript } from './run-script.ts';
 import { closingLines, hasFailed, type JobResult } from './tally.ts';
@@ -11,6 +11,8 @@ import { closingLines, hasFailed, type JobResult } from './tally.ts';
 export interface RunOptions {
   /** If set, a job that lacks a tool fails. Otherwise the job is skipped. */
   readonly isStrict: boolean;
+  /** If set, consecutive jobs of one group share a run, which is faster, but gives them only one result. */
+  readonly isGrouped?: boolean;
   /** Called as soon as a job ends, with its result and its full output. Returns the result to report. */
   readonly store?: (result: JobResult, log: string) => JobResult;
 }
@@ -29,7 +31,7 @@ export const INTERRUPTED = 130;
 /** A failed job does not stop the later ones. @returns `null` if the run was interrupted */
 export const runJobs = async (
   jobs: readonly Job[],
-  { isStrict, store = (result) => result }: RunOptions,
+  { isStrict, isGrouped = false, store = (result) => result }: RunOptions,
 ): Promise<readonly JobResult[] | null> => {
   const interruption = new AbortController();
   for (const name of ['SIGINT', 'SIGTERM']) process.on(name, () => interruption.abort());
@@ -37,18 +39,20 @@ export const runJobs = async (
   signal.addEventListener('abort', () => console.log('\nStopping. A download or build that has begun ends first.'));
   const provide = createProvider();
   const results: JobResult[] = [];
-  for (const [index, job] of jobs.entries()) {
-    console.log(`\n=== [${index + 1}/${jobs.length}] ${job.name}: ${job.title}`);
+  const batches = isGrouped ? batchesOf(jobs) : jobs.map((job) => [job]);
+  for (const [index, batch] of batches.entries()) {
+    const headings = batch.map(({ name, title }) => `=== [${index + 1}/${batches.length}] ${name}: ${title}`);
+    console.log(`\n${headings.join('\n')}`);
     let log = '';
     const onOutput = (text: string): void => {
       log += text;
       process.stdout.write(text);
     };
     const startedAtMs = performance.now();
-    const counts = await runJob(job, { provide, isStrict, signal, onOutput });
+    const outcomes = await runBatch(batch, { provide, isStrict, signal, onOutput });
     if (signal.aborted) return null;
     const seconds = (performance.now() - startedAtMs) / 1_000;
-    results.push(store({ job: job.name, ...counts, seconds }, log));
+    results.push(...outcomes.map((outcome) => store({ ...outcome, seconds }, log)));
   }
   return results;
 };
@@ -68,23 +72,43 @@ interface JobContext extends Required<Pick<Options, 'signal' | 'onOutput'>> {
   readonly isStrict: boolean;
 }
 
-const runJob = async (job: Job, { provide, isStrict, ...context }: JobContext): Promise<Counts> => {
-  const { needs = [] } = job;
+/** A job that lacks something has a result of its own. The others run without it, and share one result. */
+const runBatch = async (batch: readonly Job[], context: JobContext): Promise<readonly Omit<JobResult, 'seconds'>[]> => {
+  const ready: Job[] = [];
+  const leftOut: Omit<JobResult, 'seconds'>[] = [];
+  for (const job of batch) {
+    const counts = await prepare(job, context);
+    if (counts === null) ready.push(job);
+    else leftOut.push({ job: job.name, ...counts });
+  }
+  const [first, ...others] = ready;
+  if (first === undefined || context.signal.aborted) return leftOut;
+  return [{ job: ready.map(({ name }) => name).join(' + '), ...(await run([first, ...others], context)) }, ...leftOut];
+};
+
+/** @returns `null` if the job can run, and otherwise its result */
+const prepare = async ({ needs = [] }: Job, { provide, isStrict, onOutput }: JobContext): Promise<Counts | null> => {
   try {
     const missing = await provide(needs);
-    if (missing.length > 0) {
-      context.onOutput(`${describeMissing(missing)}\n`);
-      return { ...NONE, failed: isStrict ? 1 : 0, missing: missing.map(({ tool }) => tool) };
-    }
+    if (missing.length === 0) return null;
+    onOutput(`${describeMissing(missing)}\n`);
+    return { ...NONE, failed: isStrict ? 1 : 0, missing: missing.map(({ tool }) => tool) };
   } catch (error) {
-    context.onOutput(`${reasonOf(error)}\n`);
+    onOutput(`${reasonOf(error)}\n`);
     return { ...NONE, failed: 1 };
   }
-  if (context.signal.aborted) return NONE;
-  const built = needs.includes('functions') && { BUILT_FUNCTIONS };
-  const options = { ...context, environment: { NODE_COMPILE_CACHE, ...built, ...job.environment } };
-  if (isVitestJob(job)) return await runVitest([job.project, ...filesOf(job)], options);
-  const { isComplete } = await runScript(job.script, options);
+};
+
+const run = async (jobs: readonly [Job, ...Job[]], { signal, onOutput }: JobContext): Promise<Counts> => {
+  const [first] = jobs;
+  const built = jobs.some(({ needs }) => needs?.includes('functions')) && { BUILT_FUNCTIONS };
+  const variables = Object.fromEntries(jobs.flatMap(({ environment = {} }) => Object.entries(environment)));
+  const options = { signal, onOutput, environment: { NODE_COMPILE_CACHE, ...built, ...variables } };
+  if (isVitestJob(first)) {
+    const settings = jobs.length > 1 ? `--mode=${first.group}` : `--project=${first.project}`;
+    return await runVitest([settings, ...jobs.filter(isVitestJob).flatMap(filesOf)], options);
+  }
+  const { isComplete } = await runScript(first.script, options);
   return isComplete ? { ...NONE, passed: 1 } : { ...NONE, failed: 1 };
 };
 
@@ -93,7 +117,7 @@ const runVitest = async (selection: readonly string[], options: Options): Promis
   const reporters = REPORTERS.map((reporter) => `--reporter=${reporter}`);
   // Vitest writes to a pipe here. FORCE_COLOR would also reach the programs whose output the tests read.
   const colour = process.stdout.isTTY ? '--color' : '--no-color';
-  const args = ['node_modules/vitest/vitest.mjs', 'run', colour, ...reporters, '--project', ...selection];
+  const args = ['node_modules/vitest/vitest.mjs', 'run', colour, ...reporters, ...selection];
   const exits = { result: TALLY, withinMs: EXIT_WITHIN_MS };
   const { isComplete, output } = await runScript(args, { ...options, exits });
   const tally = TALLY.exec(output);

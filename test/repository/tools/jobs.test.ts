@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { SCENARIOS } from '../../../lab/scenarios/all.ts';
-import { filesOf, isVitestJob, JOBS, jobsUpTo } from '../../../tools/test/jobs.ts';
+import { batchesOf, filesOf, isVitestJob, JOBS, jobsUpTo } from '../../../tools/test/jobs.ts';
 import { filesIn, PROJECTS } from '../../../tools/test/projects.ts';
 import { scenarioJobs } from '../../../tools/test/scenario-jobs.ts';
 
@@ -55,4 +55,23 @@ it('every scenario is a job, and no two jobs share a name', () => {
 it('test:quick needs no installed tools, and npm test and CI need no browser', () => {
   expect(jobsUpTo('quick').flatMap(({ needs = [] }) => needs)).toEqual([]);
   expect(jobsUpTo('ci').flatMap(({ needs = [] }) => needs)).not.toContain('browser');
+});
+
+describe('jobs that share a run', () => {
+  it('make npm test three runs, with the real eviction alone', () => {
+    expect(batchesOf(jobsUpTo('test')).map((batch) => batch.map(({ name }) => name))).toEqual([
+      ['unit', 'timelines', 'story-sample'],
+      ['aws-calls', 'state-table', 'host-scripts', 'package'],
+      ['eviction'],
+    ]);
+  });
+
+  it('never give a variable two values', () => {
+    const conflicts = batchesOf(JOBS).flatMap((batch) => {
+      const variables = batch.flatMap(({ environment = {} }) => Object.entries(environment));
+      const shared = new Map(variables);
+      return variables.filter(([name, value]) => shared.get(name) !== value);
+    });
+    expect(conflicts).toEqual([]);
+  });
 });
