@@ -119,7 +119,22 @@ const CI: readonly Job[] = [
     tier: 'ci',
     project: 'decisions',
     paths: ['test/simulation/stories'],
+    group: 'computing',
     environment: { STORIES: 'rest' },
+  },
+  {
+    name: 'search-tests',
+    title: "the random search's own tests",
+    tier: 'ci',
+    project: 'simulation',
+    paths: ['test/simulation/search'],
+    group: 'computing',
+  },
+  {
+    name: 'search',
+    title: 'a fixed set of random stories',
+    tier: 'ci',
+    script: ['tools/search.ts', '--seed', '1', '--stories', '200'],
   },
   {
     name: 'failover',

@@ -18,7 +18,7 @@ const testsIn = (...folders: readonly string[]): { include: string[] } => ({
 
 export const PROJECTS = {
   unit: testsIn('test/unit', 'test/repository', 'lab/test/unit'),
-  simulation: testsIn('test/simulation/{timelines,long-timelines,failover,properties,large-copy}'),
+  simulation: testsIn('test/simulation/{timelines,long-timelines,failover,properties,large-copy,search}'),
   decisions: testsIn('test/simulation/stories'),
   /** Real sockets, threads and child processes, with deadlines in real time. */
   process: testsIn('test/integration/{aws-calls,commands,package,probes,report-page,templates}', 'lab/test/process'),
