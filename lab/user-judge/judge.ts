@@ -155,6 +155,16 @@ const outageAt = (run: Run, atMs: number): number | undefined => {
   return failing.findLast((endMs, at) => endMs - (failing[at - 1] ?? -Infinity) > OUTAGE_GAP_MS);
 };
 
+/** Whether an incident was closed between the two times while requests succeeded, and a member failed only after that. */
+const isNewFailure = (run: Run, earlierMs: number, atMs: number): boolean => {
+  const closedAtMs = lastClosingMs(run, atMs);
+  return (
+    closedAtMs > earlierMs &&
+    run.traffic.share(closedAtMs - NOW_MS, closedAtMs) === 0 &&
+    (run.truth?.unhealthy ?? []).some(({ fromMs }) => fromMs > closedAtMs && fromMs <= atMs)
+  );
+};
+
 const repeatedPage = (run: Run): readonly Finding[] => {
   const pages = run.messages
     .filter(({ kind }) => kind === 'page')
@@ -165,7 +175,9 @@ const repeatedPage = (run: Run): readonly Finding[] => {
       wasMostFailing: run.traffic.share(page.atMs - NOW_MS, page.atMs) > PAGE.share,
     }));
   return pages.flatMap((page, at) => {
-    const earlier = pages.slice(0, at).filter(({ outage }) => outage === page.outage);
+    const earlier = pages
+      .slice(0, at)
+      .filter(({ outage, atMs }) => outage === page.outage && !isNewFailure(run, atMs, page.atMs));
     if (page.outage === undefined || earlier.length === 0) return [];
     const isWorse =
       (page.isMostFailing && !earlier.some((each) => each.isMostFailing || each.wasMostFailing)) ||

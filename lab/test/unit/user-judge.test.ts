@@ -134,6 +134,20 @@ describe('a second page in one outage', () => {
     expect(withSecond(message(250, 'page'))).toEqual(['repeated-page 250']);
   });
 
+  it('is no breach if the incident was closed, and another member failed after that', () => {
+    const twice = requests.map((each) => (each.atMs >= 220_000 && each.atMs < 245_000 ? { ...each, failed: 0 } : each));
+    const messages = [message(205, 'page'), message(235, 'closing'), message(250, 'page')];
+    const withFailureAt = (s: number) =>
+      judged({
+        requests: twice,
+        messages,
+        truth: { unhealthy: [{ instanceId: 'i-2', fromMs: s * 1_000, toMs: Infinity }] },
+      });
+
+    expect(withFailureAt(245)).toEqual([]);
+    expect(withFailureAt(200)).toEqual(['repeated-page 250']);
+  });
+
   it('is no breach as a reminder, or for something worse', () => {
     expect(withSecond(message(250, 'reminder'))).toEqual([]);
     expect(withSecond(message(250, 'page', 'requests fail; all sessions were lost'))).toEqual([]);
