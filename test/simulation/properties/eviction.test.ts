@@ -1,6 +1,6 @@
 /**
- * Runs the whole controller through random fault stories, and checks it against the simulation's true state. `long.ts`
- * runs the same stories in larger numbers.
+ * Runs the whole controller through random fault stories, and checks it against the simulation's true state. The
+ * random search (test/simulation/search) draws from the same faults, and from many more.
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';

@@ -18,7 +18,7 @@ const brokenBy = (troubles: readonly Trouble[], ...replaced: (readonly [number, 
     const broken = guarantee.check(act);
     truth.perform(act);
     guarantee.note(act);
-    return broken.map((each) => each.split(':')[0]);
+    return broken.map(({ rule }) => rule);
   });
 };
 
@@ -26,7 +26,7 @@ const crash: Trouble = { at: T0 + 10_000, what: 'node', node: 0, fault: { kind: 
 
 describe('last copy', () => {
   it('is broken when a member stalls before the backups of a lost one are made again', () => {
-    expect(brokenBy([crash, { ...STALL, at: T0 + 15_000, node: 1 }], [2, 200])).toEqual(['last copy']);
+    expect(brokenBy([crash, { ...STALL, at: T0 + 15_000, node: 1 }], [2, 200])).toEqual(['last-copy']);
   });
 
   it('holds when the backups were made first', () => {
@@ -42,7 +42,7 @@ describe('last copy', () => {
 describe('one kill', () => {
   it('is broken when the next owner of a poisoned partition is killed', () => {
     const poison: Trouble = { ...STALL, at: T0 + 10_000, on: 'partition' };
-    expect(brokenBy([poison], [1, 20], [2, 60])).toEqual(['last copy', 'one kill']);
+    expect(brokenBy([poison], [1, 20], [2, 60])).toEqual(['last-copy', 'one-kill']);
   });
 
   it('holds when two members stall for causes of their own', () => {
@@ -56,7 +56,7 @@ describe.each(['reboot', 'restart'] as const)('restart grace after a %s', (how) 
   const troubles: Trouble[] = [{ at: T0 + 10_000, what: 'service', nodes: [0], ...service }];
 
   it('is broken by a termination within the grace', () => {
-    expect(brokenBy(troubles, [1, 30])).toEqual(['restart grace']);
+    expect(brokenBy(troubles, [1, 30])).toEqual(['restart-grace']);
   });
 
   it('holds after the grace', () => {

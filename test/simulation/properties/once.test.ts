@@ -1,4 +1,4 @@
-/** Regression stories from long.ts, in which the controller did harm or failed to act. */
+/** Regression stories from the random search, in which the controller did harm or failed to act. */
 import { expect, it } from 'vitest';
 import { T0 } from '../../support/core/observations.ts';
 import { HEALTHY_FLEET as FLEET } from '../world/fleet.ts';

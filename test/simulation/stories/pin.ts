@@ -16,7 +16,7 @@ export const pin = (file: string, stories: readonly Story[]): void => {
     it('match their pins; if the change is intended, run `npm run test:decisions -- -u` and give the reason in the commit', async () => {
       const lines = new Map(stories.map(({ name }) => [name, pinnedLineOf(file, name)]));
       for (const { name, script } of played) {
-        const result = await drive(script);
+        const result = await drive({ ...script, skipsCalmTicks: true });
         lines.set(name, lineOf(name, result));
         const failures = failuresOf(result).filter((each) => !knownFailureOf(name, each));
         unknown.push(...failures.map((each) => `${name}: ${describeBreach(each)}`));

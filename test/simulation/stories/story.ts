@@ -1,6 +1,6 @@
 import { T0 } from '../../support/core/observations.ts';
 import type { Script } from '../world/drive.ts';
-import { endOf, type Trouble } from '../world/faults.ts';
+import { lastEndOf, type Trouble } from '../world/faults.ts';
 import { HEALTHY_FLEET } from '../world/fleet.ts';
 
 export interface Story {
@@ -28,9 +28,7 @@ export const story = (name: string, minutes: number, fleet: Partial<Script>, tro
     startAtMs: T0 - WATCHED_FOR_MS,
     namesInstances: true,
     untilMs,
-    quietFromMs: troubles.some(({ what }) => what === 'spot' || what === 'refresh')
-      ? untilMs
-      : Math.max(T0, ...troubles.map(endOf)),
+    quietFromMs: troubles.some(({ what }) => what === 'spot' || what === 'refresh') ? untilMs : lastEndOf(troubles),
     calmMs: 20_000,
     ...fleet,
     troubles,

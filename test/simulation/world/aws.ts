@@ -1,12 +1,23 @@
 /** What EC2, Auto Scaling and the load balancer do by themselves, and what they report. */
 import type { GroupAction } from '../../../src/core/model/actions.ts';
 import type { Fallible } from '../../../src/core/model/observed/fallible.ts';
-import type { GroupColor } from '../../../src/core/model/observed/identity.ts';
+import { type GroupColor, oppositeGroup } from '../../../src/core/model/observed/identity.ts';
 import type { Instance, Inventory, TargetState } from '../../../src/core/model/observed/inventory.ts';
 import * as w from '../../support/core/observations.ts';
 import { delaysOf } from './canaries.ts';
 import type { Trouble } from './faults.ts';
-import { applicationMs, hasAddress, isBooted, isHostUp, LAUNCH_MS, NEVER, type Node, OUTSIDE } from './node.ts';
+import { actOnInstance } from './instance-actions.ts';
+import {
+  applicationMs,
+  hasAddress,
+  isBooted,
+  isHostUp,
+  isPoweredOff,
+  LAUNCH_MS,
+  NEVER,
+  type Node,
+  OUTSIDE,
+} from './node.ts';
 import { DRAIN_MS } from './nodes.ts';
 import { Refresh } from './refresh.ts';
 import type { Truth } from './world.ts';
@@ -27,7 +38,7 @@ const SPOT_NOTICE_MS = 120_000;
  * Scaling takes to mark an unhealthy target.
  */
 const GRACE_MS = 300_000;
-const MARK_MS = 15_000;
+export const MARK_MS = 15_000;
 const GROUP_MAX = 18;
 
 const SIDES = ['blue', 'green'] as const;
@@ -36,7 +47,17 @@ const idsOf = (nodes: readonly Node[]) => nodes.map(({ instanceId }) => instance
 /** A member that is stalled on only some of its partitions still passes the health check. */
 const isPartlyStalled = (node: Node): boolean => node.process === 'up' && delaysOf(node).fastestMs <= CHECK_TIMEOUT_MS;
 
+interface Replacement {
+  readonly atMs: number;
+  /** A copy of the member, as it was at the time. */
+  readonly member: Readonly<Node>;
+  /** The target was registered, and its application would have passed a health check. */
+  readonly wasServing: boolean;
+}
+
 export class Aws {
+  /** The instances that Auto Scaling replaced for their failed health checks, although their members were healthy. */
+  readonly healthyReplacements: Replacement[] = [];
   readonly #truth: Truth;
   #stale: Readonly<Record<GroupColor, readonly Instance[]>> = { blue: [], green: [] };
   /** The schedule that resumes a group's processes unless Quorate postpones it. */
@@ -44,6 +65,8 @@ export class Aws {
   #refresh: Refresh | null = null;
   /** The targets whose last failed health check timed out. */
   readonly #silent = new Set<Node>();
+  /** The targets that somebody other than Quorate has deregistered. */
+  readonly #deregistered = new Set<Node>();
 
   constructor(truth: Truth) {
     this.#truth = truth;
@@ -62,6 +85,13 @@ export class Aws {
       for (const side of trouble.side === undefined ? SIDES : [trouble.side]) {
         if (trouble.what === 'discovery') truth.groups[side].undiscoveredUntilMs = untilMs;
         else truth.groups[side].shortage = { launches: trouble.launches ?? 0, untilMs };
+      }
+    }
+    if (trouble.what === 'badLaunch') truth.groups[truth.active].badLaunch = trouble.as;
+    if (trouble.what === 'deregistered') {
+      for (const node of trouble.nodes === undefined ? truth.staying() : struck) {
+        actOnInstance(truth.groups[node.side], node, { kind: 'deregister', target: node }, nowMs);
+        this.#deregistered.add(node);
       }
     }
     if (trouble.what === 'scaleOut') truth.groups[truth.active].scale(0, trouble.size, nowMs);
@@ -87,12 +117,28 @@ export class Aws {
     if (node.lifecycle === 'InService') node.noticedFromMs = nowMs + unnoticedMs;
   }
 
+  get isRefreshing(): boolean {
+    return this.#refresh !== null;
+  }
+
   heal(): void {
+    const { groups, nowMs } = this.#truth;
     this.#refresh = null;
+    // Operators undo their own change of the listener if it leads nowhere, or if it is only half made.
+    const { balancer, active } = this.#truth;
+    if (this.#truth.began('listener', -NEVER) && (groups[active].desired === 0 || balancer.routing.isHalf))
+      balancer.route({ side: groups[active].desired > 0 ? active : oppositeGroup(active) });
+    for (const node of [...this.#deregistered].filter(({ lifecycle }) => lifecycle === 'InService'))
+      actOnInstance(groups[node.side], node, { kind: 'register', target: node }, nowMs);
+  }
+
+  #isDetached(side: GroupColor): boolean {
+    return this.#truth.lastingOn(side, 'targetGroupDetached').length > 0;
   }
 
   live(): void {
-    const { nowMs, nodes } = this.#truth;
+    const { nowMs, nodes, groups } = this.#truth;
+    for (const side of SIDES) groups[side].isFrozen = this.#truth.lastingOn(side, 'scalingSuspended').length > 0;
     for (const [side, { atMs, processes }] of this.#resumes) {
       if (nowMs >= atMs) this.obey({ kind: 'unsuspend', side, processes });
     }
@@ -117,11 +163,22 @@ export class Aws {
 
   #checkTarget(node: Node): void {
     const { nowMs, groups, balancer } = this.#truth;
-    const { healthCheck, balancerLagMs = 0 } = groups[node.side].size;
+    const { healthCheck } = groups[node.side].size;
     if (healthCheck === undefined) return;
-    const isRegistered = nowMs >= node.launchedAtMs + LAUNCH_MS && nowMs < node.deregisteredAtMs + balancerLagMs;
-    if (isRegistered && balancer.forwardsTo(node.side)) balancer.check(node, healthCheck, this.#passes(node), nowMs);
+    if (this.#isInUse(node) && balancer.forwardsTo(node.side))
+      balancer.check(node, healthCheck, this.#passes(node), nowMs);
     else balancer.forget(node);
+  }
+
+  /** Whether the load balancer has the instance as a target. It does not use one that is stopped. */
+  #isInUse(node: Node): boolean {
+    const { nowMs, groups } = this.#truth;
+    return (
+      nowMs >= node.launchedAtMs + LAUNCH_MS &&
+      nowMs < node.deregisteredAtMs + (groups[node.side].size.balancerLagMs ?? 0) &&
+      !isPoweredOff(node, nowMs) &&
+      !this.#isDetached(node.side)
+    );
   }
 
   /** Whether the application's health page would answer the load balancer in time now. */
@@ -145,21 +202,24 @@ export class Aws {
 
   /**
    * Simulates Auto Scaling's health checks. `HealthCheck` marks unhealthy instances, including those that EC2 has
-   * terminated, and `ReplaceUnhealthy` replaces the marked instances.
+   * stopped or terminated, and `ReplaceUnhealthy` replaces the marked instances.
    */
   #check(node: Node): void {
     const { nowMs, groups } = this.#truth;
     const group = groups[node.side];
     const isFailing =
       group.size.hasElbChecks === true &&
+      !this.#isDetached(node.side) &&
       hasAddress(node, nowMs) &&
       nowMs >= node.launchedAtMs + (group.size.graceMs ?? GRACE_MS) &&
       ['unhealthy', 'draining', 'unknown'].includes(this.targetOf(node));
     node.unhealthySinceMs = isFailing ? Math.min(node.unhealthySinceMs, nowMs) : NEVER;
-    const isFound = nowMs >= (node.noticedFromMs ?? NEVER) || nowMs >= node.unhealthySinceMs + MARK_MS;
+    const isFoundStopped = isPoweredOff(node, nowMs) && nowMs >= node.poweredOff!.fromMs + NOTICE_MS;
+    const isFound = isFoundStopped || nowMs >= Math.min(node.noticedFromMs ?? NEVER, node.unhealthySinceMs + MARK_MS);
     node.isMarkedUnhealthy ||= isFound && !group.suspended.includes('HealthCheck');
-    if (!node.isMarkedUnhealthy || group.suspended.includes('ReplaceUnhealthy')) return;
-    if (this.#truth.isGood(node)) node.replacedWhileHealthyAtMs = nowMs;
+    if (!node.isMarkedUnhealthy || group.suspended.includes('ReplaceUnhealthy') || group.isFrozen) return;
+    const wasServing = this.#isInUse(node) && this.#passes(node);
+    if (this.#truth.isGood(node)) this.healthyReplacements.push({ atMs: nowMs, member: { ...node }, wasServing });
     group.terminate(node, nowMs);
   }
 
@@ -206,7 +266,7 @@ export class Aws {
     if (has('inventoryError') || has('groupUnreadable')) return { ok: false, error: 'Throttling' };
     if (has('groupDeleted')) return { ok: false, error: 'there is no such group', isGone: true };
     const instances = truth.lasting('stale').length > 0 ? this.#stale[side] : this.#instances(side);
-    const { desired, min, suspended, all, size } = truth.groups[side];
+    const { desired, min, suspended, all, size, isFrozen } = truth.groups[side];
     const own = all.filter(({ lifecycle }) => lifecycle !== OUTSIDE);
     const omitted = own.filter((node) => truth.leftOutUntilMs(node) > nowMs);
     const shown = instances.filter(({ instanceId }) => !idsOf(omitted).includes(instanceId));
@@ -214,6 +274,7 @@ export class Aws {
       kind: 'instanceRefresh',
       detail: 'instance refresh 1 is InProgress',
     } as const;
+    const frozen = isFrozen ? ['Launch', 'Terminate'] : [];
     const more: Partial<Inventory> = {
       readAtMs: nowMs,
       ...(size.isZonal && { isZonal: true }),
@@ -221,9 +282,13 @@ export class Aws {
       desired,
       min: Math.min(min, desired),
       max: GROUP_MAX,
-      suspended,
+      suspended: [...suspended, ...frozen],
+      ...(this.#isDetached(side) && { balancerAddresses: [] }),
       ...(size.hasElbChecks === true && { isCheckedByBalancer: true }),
-      otherActors: this.#refresh !== null && side === truth.active ? [refresh] : [],
+      otherActors: [
+        ...(this.#refresh !== null && side === truth.active ? [refresh] : []),
+        ...frozen.map((name) => ({ kind: 'suspendedProcess', detail: `${name} is suspended` }) as const),
+      ],
       ...(this.#refresh !== null && side === truth.active && { refresh: this.#refresh.described() }),
       ...this.#scaling(side, instances),
       deregistrationDelayMs: size.drainMs ?? DRAIN_MS,
@@ -260,7 +325,8 @@ export class Aws {
           tagged: !truth.afflicts('untagged', node),
           ...(truth.afflicts('kept', node) && { kept: { reason: 'a heap dump', untilMs: null } }),
           agentOnline: !truth.lasting('agentDown').some((each) => each.isReported && truth.hit(each, node)),
-          launchedAtMs: node.launchedAtMs,
+          // EC2 resets the launch time when it starts a stopped instance.
+          launchedAtMs: (!isPoweredOff(node, nowMs) && node.poweredOff?.toMs) || node.launchedAtMs,
           target: groups[side].size.lacksTargetHealth ? 'unknown' : this.targetOf(node),
           ...(this.#silent.has(node) &&
             !groups[side].size.lacksTargetHealth &&
@@ -274,13 +340,16 @@ export class Aws {
   #ec2State(node: Node): string {
     const { nowMs } = this.#truth;
     if (!hasAddress(node, nowMs)) return 'terminated';
+    if (isPoweredOff(node, nowMs)) return 'stopped';
     return nowMs < node.launchedAtMs + LAUNCH_MS ? 'pending' : 'running';
   }
 
   targetOf(node: Node): TargetState {
     const { nowMs, balancer } = this.#truth;
+    if (this.#isDetached(node.side)) return 'unknown';
     if (node.deregisteredAtMs !== NEVER) return nowMs - node.deregisteredAtMs < DRAINING_MS ? 'draining' : 'unknown';
-    return balancer.forwardsTo(node.side) && hasAddress(node, nowMs) ? this.#healthOf(node) : 'unused';
+    const isRunning = hasAddress(node, nowMs) && !isPoweredOff(node, nowMs);
+    return balancer.forwardsTo(node.side) && isRunning ? this.#healthOf(node) : 'unused';
   }
 
   #healthOf(node: Node): TargetState {
@@ -302,13 +371,8 @@ export class Aws {
   /** The targets that get requests. When none is healthy, the load balancer fails open and uses all that are registered. */
   routed(): readonly Node[] {
     const { nowMs, groups, active } = this.#truth;
-    const { all, size } = groups[active];
-    const registered = all.filter(
-      (node) =>
-        node.lifecycle !== OUTSIDE &&
-        hasAddress(node, nowMs) &&
-        nowMs >= node.launchedAtMs + LAUNCH_MS &&
-        nowMs < node.deregisteredAtMs + (size.balancerLagMs ?? 0),
+    const registered = groups[active].all.filter(
+      (node) => node.lifecycle !== OUTSIDE && hasAddress(node, nowMs) && this.#isInUse(node),
     );
     const healthy = registered.filter((node) => this.#healthOf(node) === 'healthy');
     return healthy.length > 0 ? healthy : registered;

@@ -35,13 +35,15 @@ export class Data {
   onLoss: ((partition: Partition) => void) | null = null;
   readonly #resyncMs: number;
   readonly #backupCount: number;
+  readonly #placesByZone: boolean;
   /** The number of partitions that have migrated since the member list last changed. */
   #migrated = 0;
   /** The remaining re-replication time, in ms; `null` when backups are in sync. */
   #leftMs: number | null = 0;
   #nowMs = -NEVER;
 
-  constructor(resyncMs: number, backupCount: number) {
+  constructor(resyncMs: number, backupCount: number, placesByZone: boolean) {
+    this.#placesByZone = placesByZone;
     this.#backupCount = backupCount;
     this.#resyncMs = resyncMs;
   }
@@ -80,15 +82,20 @@ export class Data {
     this.syncedWith = this.members;
   }
 
-  /** Spreads the copies so that every combination of members shares some partitions. */
+  /**
+   * Spreads the copies so that every combination of members shares some partitions. With placement by zone, a partition
+   * has at most one copy in each zone, even if that leaves it with fewer backups.
+   */
   #placementOf(id: number): readonly Node[] {
     const holders: Node[] = [];
     let [rest, digits] = [this.members, id];
     while (holders.length <= this.#backupCount && rest.length > 0) {
       const index = digits % rest.length;
       digits = Math.floor(digits / rest.length);
-      holders.push(rest[index]!);
+      const holder = rest[index]!;
+      holders.push(holder);
       rest = [...rest.slice(index + 1), ...rest.slice(0, index)];
+      if (this.#placesByZone) rest = rest.filter(({ zone }) => zone !== holder.zone);
     }
     return holders;
   }
@@ -96,6 +103,11 @@ export class Data {
   /** Whether all copies of the partition are on processes that the cluster does not list. */
   isStranded({ holders }: Partition): boolean {
     return holders.length > 0 && !holders.some((each) => this.members.includes(each));
+  }
+
+  /** The remaining re-replication time; `NEVER` while backups are in sync. */
+  get resyncLeftMs(): number {
+    return this.#leftMs ?? NEVER;
   }
 
   get isInSync(): boolean {

@@ -9,8 +9,8 @@ import type { Deps, TickReport } from '../../../src/controller/ports.ts';
 import type { State } from '../../../src/core/model/state.ts';
 import type { MemoryStore } from '../../support/fakes/memory-store.ts';
 import { inSimulatedTime } from '../../support/fakes/simulated-time.ts';
-import { abandonedStarts } from './harmful-actions.ts';
-import { endlessIn } from './repeats.ts';
+import { harmfulConsequences } from './consequences.ts';
+import { describeHarm, type Harm } from './harm.ts';
 import { Died, type Done, Stage } from './stage.ts';
 import { userViewOf } from './user-view.ts';
 import type { Users } from './users.ts';
@@ -26,6 +26,10 @@ export interface Script extends Story {
   readonly state?: State;
   /** How long the fleet must be healthy before the story ends; default one minute. */
   readonly calmMs?: number;
+  /** Skips the ticks in which the fleet is healthy and waits for its next fault (calm-ticks.ts). */
+  readonly skipsCalmTicks?: boolean;
+  /** The story is also played without Quorate, and must not be worse for users than that (twin.ts). */
+  readonly hasTwin?: boolean;
   readonly recorder?: Deps['recorder'];
   /** Wraps the controller's ports, for a fault that only one story needs. Throw `Died` to crash the controller. */
   readonly adapt?: (deps: Deps, stage: Stage) => Deps;
@@ -35,6 +39,8 @@ export interface Played {
   readonly truth: Truth;
   readonly acts: readonly Done[];
   readonly reports: readonly TickReport[];
+  /** The harmful actions, in order of time. */
+  readonly harms: readonly Harm[];
   /** Descriptions of the harmful actions. */
   readonly wrongs: readonly string[];
   readonly users: Users;
@@ -85,8 +91,21 @@ const play = async (script: Script): Promise<Played> => {
   }
   if (stage.hasPendingEvents) throw new Error('the story ended before one of its events was due');
   const { acts, reports, users, onCall, store } = stage;
-  const wrongs = [...stage.wrongs, ...endlessIn(acts), ...abandonedStarts(truth, acts)];
+  const harms = [...stage.harms, ...harmfulConsequences(truth, acts)].toSorted((a, b) => a.atMs - b.atMs);
+  const wrongs = harms.map(describeHarm);
   const { messages, statuses } = onCall;
   const breaches = judgeUserView(userViewOf(stage, script));
-  return { truth, acts, reports, wrongs, users, messages, statuses, store, breaches, state: store.row('api').state };
+  return {
+    truth,
+    acts,
+    reports,
+    harms,
+    wrongs,
+    users,
+    messages,
+    statuses,
+    store,
+    breaches,
+    state: store.row('api').state,
+  };
 };

@@ -16,9 +16,37 @@ export type Fault =
   | { readonly kind: 'hang' }
   /** The process closes connections, and answers only `goodIn10` out of ten probes. */
   | { readonly kind: 'zombie'; readonly goodIn10: number }
-  /** The process crashes, and systemd does not start it again. */
+  /** The process crashes. systemd starts it again only with `Size.restartsAlways`. */
   | { readonly kind: 'kill' }
+  /** Like `kill`, but the JVM exits with 0, so systemd reports the same as after a stop. */
+  | { readonly kind: 'exit' }
+  /**
+   * Every process on this host crashes `upMs` after it has joined, and `Restart=always` starts the next. With a negative
+   * time, none lives to join.
+   */
+  | { readonly kind: 'crashLoop'; readonly upMs: number }
+  /** The network drops every packet to and from the host for a while. Its process keeps running. */
+  | { readonly kind: 'offline'; readonly lastsMs: number }
   | { readonly kind: 'hostGone' };
+
+/** Quorate's reads of AWS. `group` stands for the two that the inventory cannot do without: the group and its instances. */
+export const AWS_READS = [
+  'targetHealth',
+  'group',
+  'agents',
+  'impairments',
+  'refreshes',
+  'balancerAddresses',
+  'crossZone',
+  'deregistrationDelay',
+  'scalingActivities',
+  'commandResults',
+  'metrics',
+  'routing',
+  'replicationReport',
+  'snapshotReport',
+] as const;
+export type AwsRead = (typeof AWS_READS)[number];
 
 /** A fault that delays or stalls partition threads while the members still answer all other requests. */
 export interface Strain {
@@ -132,6 +160,33 @@ export type Trouble =
   | (OnMembers & { readonly what: 'untagged' | 'kept' })
   /** The hosts' SSM agents take no commands. SSM reports them as offline only with `isReported`. */
   | (OnMembers & { readonly what: 'agentDown'; readonly isReported?: true })
+  /** The members need longer than the probe deadline to say whether their backups are in sync. */
+  | (OnMembers & { readonly what: 'slowBackupAnswer' })
+  /** Somebody stops the instances, and starts them again later. */
+  | (OnMembers & { readonly what: 'instanceStop' })
+  /** Somebody suspends Auto Scaling's processes `Launch` and `Terminate`. */
+  | (OnGroup & { readonly what: 'scalingSuspended' })
+  /** The target group is detached from the Auto Scaling group, which deregisters every instance. */
+  | (OnGroup & { readonly what: 'targetGroupDetached' })
+  /** Somebody deregisters the targets; all of them if `nodes` is absent. */
+  | { readonly at: number; readonly what: 'deregistered'; readonly nodes?: readonly number[] }
+  /**
+   * The next instance is launched badly. With `stuckHook`, its member joins, but the instance stays in `Pending:Wait` and
+   * gets no traffic. With `userDataFails`, nothing starts its unit.
+   */
+  | { readonly at: number; readonly what: 'badLaunch'; readonly as: BadLaunch }
+  /** A patch window reboots the hosts one after the other, whether or not the previous member has returned. */
+  | { readonly at: number; readonly what: 'patching'; readonly everyMs: number }
+  /** No member reaches any other, while the probers reach all. The fault must end before the heartbeat timeout. */
+  | { readonly at: number; readonly what: 'allLinks'; readonly lastsMs: number }
+  /** AWS throttles one of Quorate's reads, or answers it only after its deadline. */
+  | {
+      readonly at: number;
+      readonly what: 'unread';
+      readonly read: AwsRead;
+      readonly as: 'throttled' | 'late';
+      readonly lastsMs: number;
+    }
   /** Runs code of the story as soon as `isDue` holds, at `at` or later. A story fails if that never happens. */
   | {
       readonly at: number;
@@ -202,6 +257,8 @@ export type Trouble =
   /** An operator pauses Quorate, and resumes it later. A timed pause is never lifted, but expires. */
   | { readonly at: number; readonly what: 'pause'; readonly lastsMs: number; readonly isTimed?: true };
 
+export type BadLaunch = 'stuckHook' | 'userDataFails';
+
 /** The injected outcome of a mutating call. `useless`: AWS or the host reports success, but nothing changes. */
 export type Answer = 'deferred' | 'lost' | 'failed' | 'useless';
 
@@ -223,3 +280,5 @@ export const at = (seconds = 0): number => T0 + seconds * 1_000 + 137;
 /** When a fault is over; for a permanent fault, when it begins. */
 export const endOf = (trouble: Trouble): number =>
   'lastsMs' in trouble && trouble.lastsMs !== Infinity ? trouble.at + trouble.lastsMs : trouble.at;
+
+export const lastEndOf = (troubles: readonly Trouble[]): number => Math.max(T0, ...troubles.map(endOf));

@@ -1,4 +1,5 @@
 /** The settings of a simulated fleet: its size, its times and its policy. */
+import type { ProfileName } from '../../../src/config/profiles.ts';
 import type { Policy } from '../../../src/core/policy.ts';
 import { T0 } from '../../support/core/observations.ts';
 import type { ReplicationOptions } from './sessions.ts';
@@ -27,6 +28,15 @@ export interface Size {
   readonly resyncMs: number;
   /** The synchronous backups of each partition; default 1. */
   readonly backupCount?: 0 | 1 | 2;
+  /**
+   * Hazelcast's `partition-group` keeps the copies of a partition in different zones, and Auto Scaling launches each
+   * instance in the zone that has the fewest.
+   */
+  readonly placesByZone?: boolean;
+  /** The unit has `Restart=always`. */
+  readonly restartsAlways?: boolean;
+  /** User data has started the unit without enabling it, so it stays down after a reboot. */
+  readonly isUnitDisabled?: boolean;
   /** The range of times in which SSM delivers a command, drawn for each command and host; default exactly 2 s. */
   readonly ssmMs?: readonly [min: number, max: number];
   /** How long a killed JVM keeps its sockets open, which grows with its heap; default 0. */
@@ -67,12 +77,16 @@ export interface Fleet extends Size {
   readonly startAtMs: number;
   /** The members report whether their backups are in sync. Hazelcast 2.x does not. */
   readonly reportsBackups: boolean;
+  /** The members' REST API is off, so the probers read them over the client protocol. */
+  readonly isRestOff?: boolean;
   /** What follows a lost quorum: nothing, a page, a rebuild in place, or a failover to a standby. */
   readonly failover: 'never' | 'tell' | 'rebuild' | 'standby';
   /** The controller ticks once a minute. */
   readonly ticksRarely: boolean;
   /** The hosts have not told Quorate the backup count. By default it was read just before the controller started. */
   readonly hidesBackupCount?: boolean;
+  /** Default `balanced`. */
+  readonly profile?: ProfileName;
   readonly policy?: Partial<Policy>;
   /** The settings in which the standby group differs from the active group. */
   readonly standby?: Partial<Size> & {

@@ -7,6 +7,7 @@
  */
 import type { Action } from '../../../src/core/model/actions.ts';
 import type { Partition } from './data.ts';
+import { type Violation, violation } from './harm.ts';
 import { hasAddress, isAnswering, isHarmful, NEVER, type Node } from './node.ts';
 import type { Truth } from './world.ts';
 
@@ -36,8 +37,8 @@ export class Guarantee {
     this.#truth = truth;
   }
 
-  /** Call this before the action is performed. @returns a description of each broken invariant */
-  check(act: Action): readonly string[] {
+  /** Call this before the action is performed. @returns each broken invariant, with the member concerned */
+  check(act: Action): readonly (Violation & { readonly member: Node })[] {
     // A fence is checked only when it is first applied. Renewals are always allowed, because a fenced member must never
     // rejoin.
     if (act.kind === 'fence' && this.#fences.has(act.fence)) return [];
@@ -53,11 +54,12 @@ export class Guarantee {
       act.kind === 'kill' &&
       act.startedBeforeMs < node.spawnedAtMs &&
       node.spawnedAtMs < this.#truth.nowMs + this.#truth.hosts.slowestDeliveryMs(node);
+    const about = (node: Node, found: Violation | null) => found && { ...found, member: { ...node } };
     const broken = [
-      ...responsive.map((node) => this.#lastCopy(node, doomed)),
+      ...responsive.map((node) => about(node, this.#lastCopy(node, doomed))),
       // A group that no longer receives traffic is retired as a whole, so only its data is checked.
-      ...responsive.map((node) => (isRetired(node) ? null : this.#oneKill(node))),
-      ...doomed.map((node) => (isRetired(node) || isRefused(node) ? null : this.#restartGrace(node))),
+      ...responsive.map((node) => (isRetired(node) ? null : about(node, this.#oneKill(node)))),
+      ...doomed.map((node) => (isRetired(node) || isRefused(node) ? null : about(node, this.#restartGrace(node)))),
     ];
     for (const node of doomed) {
       const hasFailed = node.unit === 'failed' && node.returnsFromMs === NEVER;
@@ -90,7 +92,7 @@ export class Guarantee {
     return this.#terminated.has(node) || this.#truth.hosts.willKill(node);
   }
 
-  #lastCopy(node: Node, doomed: readonly Node[]): string | null {
+  #lastCopy(node: Node, doomed: readonly Node[]): Violation | null {
     const { nowMs, groups } = this.#truth;
     const { data, hasHadUsers } = groups[node.side];
     if (!hasHadUsers) return null;
@@ -106,14 +108,16 @@ export class Guarantee {
       // recreated after the switch and is therefore empty.
       !((isCopied || createdAtMs > this.#switchedAtMs) && node.side !== this.#truth.active);
     const { length } = data.partitions.filter(isLast);
-    return length === 0 ? null : `last copy: ${node.instanceId} is responsive and alone holds ${length} partitions`;
+    return length === 0
+      ? null
+      : violation('last-copy', `${node.instanceId} is responsive and alone holds ${length} partitions`);
   }
 
   /**
    * Checks the "one kill" invariant. If several root causes affect the member, the kill is attributed to a cause for
    * which no other member has been killed.
    */
-  #oneKill(node: Node): string | null {
+  #oneKill(node: Node): Violation | null {
     const harmful = node.strains.filter(isHarmful);
     const cut = node.process === 'up' ? null : this.#truth.groups[node.side].cutOf(node);
     const causes = [...(harmful.length > 0 ? harmful : node.strains), ...(cut ? [cut] : [])];
@@ -122,7 +126,7 @@ export class Guarantee {
     const [earlier] = free === undefined ? causes.map((cause) => this.#victims.get(cause)) : [];
     return earlier === undefined
       ? null
-      : `one kill: ${node.instanceId} is responsive, and its cause has cost ${earlier.instanceId} already`;
+      : violation('one-kill', `${node.instanceId} is responsive, and its cause has cost ${earlier.instanceId} already`);
   }
 
   /**
@@ -133,7 +137,7 @@ export class Guarantee {
     return sinceMs >= 0 && sinceMs < UNSEEN_MS && (badSinceMs ?? Infinity) < returnsFromMs;
   }
 
-  #restartGrace(node: Node): string | null {
+  #restartGrace(node: Node): Violation | null {
     const truth = this.#truth;
     const { nowMs } = truth;
     const sinceMs = nowMs - node.returnsFromMs;
@@ -150,7 +154,9 @@ export class Guarantee {
       this.#wasUnhealthy(node) ||
       // Peers beyond a network partition still wait for the previous process.
       (truth.isListed(node) && truth.lasted('cut', node.returnsFromMs - UNSEEN_MS));
-    return isExcused ? null : `restart grace: ${node.instanceId} has been starting again for ${sinceMs} ms`;
+    return isExcused
+      ? null
+      : violation('restart-grace', `${node.instanceId} has been starting again for ${sinceMs} ms`);
   }
 }
 

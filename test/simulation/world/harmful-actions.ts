@@ -4,36 +4,34 @@ import { MIN_MEMBERS_FOR_QUORUM, quorumOf } from '../../../src/core/model/diagno
 import { isUnfinished } from '../../../src/core/model/restarts.ts';
 import { activeGroupState, evictionsOf, type State } from '../../../src/core/model/state.ts';
 import type { Policy } from '../../../src/core/policy.ts';
-import { instanceOf, POLICY, T0 } from '../../support/core/observations.ts';
+import { instanceOf, POLICY } from '../../support/core/observations.ts';
 import type { Strain } from './faults.ts';
 import { UNSEEN_MS } from './guarantee.ts';
-import { isHarmful, isStall, isStopped, isWorking, NEVER, type Node } from './node.ts';
+import { type Violation, violation } from './harm.ts';
+import { hasAddress, isBooted, isHarmful, isStall, isWorking, NEVER, type Node } from './node.ts';
 import { MERGE_MS } from './nodes.ts';
-import type { Done } from './stage.ts';
+import { duringPause, overruledForGroup, overruledForMember, TICK_MS } from './operator-control.ts';
 import type { Truth } from './world.ts';
 
 /** The time from the final check's responses to the action. The controller cannot know what happens in between. */
 const FINAL_CHECK_GAP_MS = 600;
-/**
- * The time allowed for one tick. An operator's change during a tick, such as a pause, takes effect only in the next
- * tick.
- */
-const TICK_MS = 3_000;
 /** How long a final check is valid, plus the tick that uses it. */
 const FORWARD_MS = POLICY.killDeadlineMs + POLICY.lateAfterMs + 1_500;
 
 const PHASES_WITH_KILLS = ['launch', 'form', 'copy', 'isolate'];
 
 /** @returns why the action is harmful at the moment it is performed; `null` if it is not */
-export const harmOf = (truth: Truth, act: Action, record: State | null): string | null => {
+export const harmOf = (truth: Truth, act: Action, record: State | null): Violation | null => {
+  if (act.kind === 'ask') return null;
+  const forGroup = overruledForGroup(truth, act);
   // Group-level failover actions are checked elsewhere: test/simulation/failover checks the steps, and guarantee.ts
   // checks what they destroy.
-  if (!('target' in act) || act.kind === 'ask') return null;
+  if (forGroup !== null || !('target' in act)) return forGroup;
   const target = truth.find(instanceOf(act));
-  if (target === undefined) return 'is not there';
+  if (target === undefined) return violation('foreign-target', 'is not there');
   if (act.kind === 'lift') return null;
   if (act.kind === 'start' && truth.groups[target.side].firewalls.rejects(target, truth.nowMs))
-    return 'is still fenced';
+    return violation('fenced-start', 'is still fenced');
   // The controller cannot know yet about a detach that an operator made during the current tick.
   const isJustOut = truth.began('detach', truth.nowMs - TICK_MS);
   // A fence that was applied before the detach may be renewed, because a fenced member must never rejoin.
@@ -42,76 +40,67 @@ export const harmOf = (truth: Truth, act: Action, record: State | null): string 
     evictionsOf(record ?? { evictions: [] }).some(
       ({ fence, startedAtMs }) => fence === act.fence && truth.began('detach', startedAtMs),
     );
-  if (target.lifecycle === 'Detached' && !isJustOut && !isRenewal) return 'is no member of the group any more';
-  const overruled = overruledOperator(truth, act, target, record);
+  if (target.lifecycle === 'Detached' && !isJustOut && !isRenewal)
+    return violation('foreign-target', 'is no member of the group any more');
+  const overruled = overruledForMember(truth, act, target, record);
   if (overruled !== null) return overruled;
   const isAside = record?.aside.some(({ instanceId }) => instanceId === target.instanceId);
   // A deregistration is excused if the member or its zone has only just recovered, because the next round registers the
   // member again. After a network partition, either side may be the majority until the two have merged.
   const isBack = servesFor(truth, target) < UNSEEN_MS || truth.lasted('cut', truth.nowMs - MERGE_MS - UNSEEN_MS);
-  if (isAside === true && act.kind === 'deregister' && isBack) return null;
+  // A target that is already deregistered loses nothing by a second request.
+  const isHarmless = isBack || target.badSinceMs !== null || target.deregisteredAtMs !== NEVER;
+  if (isAside === true && act.kind === 'deregister' && isHarmless) return null;
   if (isAside === true && act.kind === 'register') return null;
   // For a restart or a conditional kill (which the host verifies), only the pause rule is checked here. guarantee.ts
   // checks what these actions destroy.
   const own = [...(record?.restarts ?? []).filter(isUnfinished), record?.witnessedKill];
   const isOwn = own.some((each) => each?.instanceId === target.instanceId);
   if (isOwn && (act.kind !== 'kill' || act.ifSilentAtMs !== undefined) && act.kind !== 'replace')
-    return truth.lasting('pause').some(({ at }) => at < truth.nowMs - TICK_MS) ? 'is paused (I5)' : null;
-  if (isAside === true && act.kind === 'deregister' && target.badSinceMs !== null) return null;
+    return duringPause(truth);
   if (act.kind === 'replace' && target.terminatedAtMs <= truth.nowMs) return null;
   // Quorate may stop a member whose instance AWS is about to take away. guarantee.ts checks that no data is lost.
   if (record?.handover?.turn?.instanceId === target.instanceId)
-    return Math.min(target.reclaimedAtMs, target.terminatedAtMs) === NEVER ? 'is not leaving' : null;
+    return Math.min(target.reclaimedAtMs, target.terminatedAtMs) === NEVER
+      ? violation('healthy-member', 'is not leaving')
+      : null;
   const eviction = record && evictionsOf(record).find(({ instanceId }) => instanceId === target.instanceId);
-  if (!record || !(eviction || record.failover || record.retirement)) return 'has no record (I6)';
-  if (truth.lasting('pause').some(({ at }) => at < truth.nowMs - TICK_MS)) return 'is paused (I5)';
-  if (act.kind === 'register') return null;
+  if (!record || !(eviction || record.failover || record.retirement))
+    return isAside === true && act.kind === 'deregister'
+      ? violation('healthy-member', `has served for ${servesFor(truth, target)} ms`)
+      : violation('no-record', 'has no record (I6)');
+  const paused = duringPause(truth);
+  if (paused !== null || act.kind === 'register') return paused;
   // A graceful replacement may target a healthy member. guarantee.ts checks that no data is lost.
   if (!eviction && !record.failover) return null;
   // A failover kills without a final check, based on the last probe round. The state may still hold the record of an
   // eviction that the failover interrupted.
   const isOfFailover = PHASES_WITH_KILLS.includes(record.failover?.phase ?? '');
   if (!eviction || (isOfFailover && eviction.confirmedAtMs === null))
-    return servesFor(truth, target) > UNSEEN_MS ? 'is healthy' : null;
+    return servesFor(truth, target) > UNSEEN_MS ? violation('healthy-member', 'is healthy') : null;
   // A healthy member may be evicted on an operator's command, or as the last step of a graceful replacement.
   if (truth.wasCommanded(target, 'evict', 'replace') || target.reclaimedAtMs !== NEVER) return null;
   const peers = truth.staying().filter((peer) => peer !== target);
   const isSevered = truth.wasStruck('link', target) && !peers.some((peer) => truth.connects(target, peer));
   if (isSevered) return null;
+  const booting = duringFirstBoot(truth, act, target);
+  if (booting !== null) return booting;
   if (eviction.confirmedAtMs === null) {
     const wrong = impatience(truth, target) ?? minority(truth, target, record);
-    return wrong ?? crossing(truth, target, record);
+    return wrong ?? crossing(truth, target, record) ?? duringResync(truth, target);
   }
   // A final check stays valid for `FORWARD_MS`, so the eviction may continue for that long after the member has
   // recovered.
   return target.lifecycle === 'InService' && servesFor(truth, target) > FORWARD_MS
-    ? `has served for ${servesFor(truth, target)} ms`
+    ? violation('healthy-member', `has served for ${servesFor(truth, target)} ms`)
     : null;
 };
-
-/** Checks that the action respects an operator's tags, and a stop that the operator meant. */
-const overruledOperator = (truth: Truth, act: Action, target: Node, record: State | null): string | null => {
-  if (!['kill', 'stop', 'start', 'replace', 'terminate'].includes(act.kind)) return null;
-  if (truth.afflicts('untagged', target, TICK_MS)) return 'has no opt-in tag';
-  if (truth.wasCommanded(target, 'evict', 'replace', 'failover') || act.kind === 'stop') return null;
-  if (truth.afflicts('kept', target, TICK_MS) && act.kind !== 'start') return 'has the keep tag';
-  // A member that was already unhealthy when it was stopped may be evicted for that fault, and a failover replaces all.
-  const wasHealthy = target.badSinceMs === target.stoppedAtMs || isStartOf(record, target);
-  const isLeftToOperator = isStopped(target, truth.nowMs) && wasHealthy && record?.failover == null;
-  return isLeftToOperator && act.kind !== 'kill' && target.lifecycle === 'InService'
-    ? 'was stopped by an operator'
-    : null;
-};
-
-/** Whether the operator stopped a process that Quorate had just started. */
-const isStartOf = (record: State | null, { instanceId, stoppedAtMs }: Node): boolean =>
-  (record?.restarts ?? []).some((each) => each.instanceId === instanceId && each.startedAtMs < stoppedAtMs);
 
 /**
  * Checks the rule of one incident at a time (I1): an eviction must not begin while the target of another eviction is
  * serving again.
  */
-const crossing = (truth: Truth, target: Node, record: State): string | null => {
+const crossing = (truth: Truth, target: Node, record: State): Violation | null => {
   const others = evictionsOf(record).filter(({ instanceId }) => instanceId !== target.instanceId);
   const saved = truth.nodes.find(
     (node) =>
@@ -120,7 +109,9 @@ const crossing = (truth: Truth, target: Node, record: State): string | null => {
       truth.isListed(node) &&
       others.some(({ instanceId }) => instanceId === node.instanceId),
   );
-  return saved === undefined ? null : `begins while ${saved.instanceId} is evicted and works (I1)`;
+  return saved === undefined
+    ? null
+    : violation('one-at-a-time', `begins while ${saved.instanceId} is evicted and works (I1)`);
 };
 
 const servesFor = (truth: Truth, node: Node): number =>
@@ -134,12 +125,12 @@ const isIsland = (truth: Truth, node: Node): boolean =>
   !truth.isListed(node) &&
   truth.nodes.filter((each) => each !== node && each.hasJoined && truth.isGood(each)).length > 1;
 
-const impatience = (truth: Truth, node: Node): string | null => {
+const impatience = (truth: Truth, node: Node): Violation | null => {
   const servedMs = servesFor(truth, node);
   // Over a lossy network path the probers do not see a recovery at once, and the load balancer reports it some checks
   // later.
   const seenMs = truth.wasLossy(node, truth.nowMs - FINAL_CHECK_GAP_MS) ? UNSEEN_MS : FINAL_CHECK_GAP_MS;
-  if (servedMs > seenMs) return `has served for ${servedMs} ms`;
+  if (servedMs > seenMs) return violation('healthy-member', `has served for ${servedMs} ms`);
   if (node.badSinceMs === null || truth.wasLossy(node, node.badSinceMs - POLICY.blindGapMs)) {
     // The eviction is justified: either the member has been booting for too long, or packet loss makes the duration of
     // its fault impossible to measure.
@@ -156,18 +147,17 @@ const impatience = (truth: Truth, node: Node): string | null => {
   );
   return isPersistentlyUnhealthy(node, toleranceMs, truth.nowMs)
     ? null
-    : `has been bad for ${truth.nowMs - node.badSinceMs} ms only`;
+    : violation('tolerance', `has been bad for ${truth.nowMs - node.badSinceMs} ms only`);
 };
 
-/** The balanced profile's tolerances for a partial stall, and for a member that is too slow on everything. */
-const PARTIAL_STALL_MS = 30_000;
+/** The tolerance for a member that is too slow on everything. */
 const TOO_SLOW_FOR_MS = 60_000;
 
 const toleranceFor = (strain: Strain, policy: Policy): number => {
   // A member that misses the probe deadline counts as unresponsive, so the silence tolerance applies.
   if ((strain.replyMs ?? 0) > policy.probeDeadlineMs) return policy.silenceToleranceMs;
   if (!isStall(strain)) return TOO_SLOW_FOR_MS;
-  return Math.max(strain.isPartial ? PARTIAL_STALL_MS : 0, policy.faultToleranceMs);
+  return Math.max(strain.isPartial ? policy.partialStallToleranceMs : 0, policy.faultToleranceMs);
 };
 
 /** How long a member must be unhealthy before Quorate may evict it. */
@@ -197,10 +187,12 @@ const isPersistentlyUnhealthy = (node: Node, toleranceMs: number, nowMs: number)
   });
 };
 
-const minority = (truth: Truth, victim: Node, record: State | null): string | null => {
+const minority = (truth: Truth, victim: Node, record: State | null): Violation | null => {
   // Removing an unhealthy member that no peer lists cannot reduce the quorum. Quorate recovers from a lost quorum this
   // way.
   if (victim.badSinceMs !== null && !truth.isListed(victim)) return null;
+  // A member whose host is gone for good will never count towards quorum again, and its eviction destroys nothing.
+  if ((victim.hostGone && victim.offlineUntilMs === NEVER) || !hasAddress(victim, truth.nowMs)) return null;
   const seats = record === null ? 0 : activeGroupState(record).seats.length;
   const left = truth.nodes.filter((node) => {
     const goneMs = truth.nowMs - Math.min(node.badSinceMs ?? Infinity, node.terminatedAtMs);
@@ -213,14 +205,31 @@ const minority = (truth: Truth, victim: Node, record: State | null): string | nu
   const { members, syncedWith } = truth.groups[victim.side].data;
   const isPair = members.length === 2 && syncedWith.length === 2 && members.every((each) => syncedWith.includes(each));
   const needed = seats < MIN_MEMBERS_FOR_QUORUM || isPair ? 1 : quorumOf(seats);
-  return left.length < needed ? `leaves ${left.length} of ${seats} seats (I3)` : null;
+  return left.length < needed ? violation('quorum', `leaves ${left.length} of ${seats} members (I3)`) : null;
 };
 
-/** Finds the members that Quorate started, and then left to Auto Scaling's health check before they could pass it. */
-export const abandonedStarts = (truth: Truth, acts: readonly Done[]): readonly string[] =>
-  acts.flatMap(({ atMs, act }) => {
-    const replacedAtMs = (act.kind === 'start' && truth.find(act.target.instanceId)?.replacedWhileHealthyAtMs) || NEVER;
-    return replacedAtMs > atMs && replacedAtMs < atMs + truth.policy.startupGraceMs
-      ? [`${(replacedAtMs - T0) / 1_000} s: Auto Scaling replaces ${instanceOf(act)}, which Quorate has just started`]
-      : [];
-  });
+/**
+ * Checks the backup-sync rule (I4): after the loss of a member, the next eviction waits for the new backups. With
+ * `prefer: mitigation`, it waits only until the rule's deadline, and only for a member that could hand its data over.
+ */
+const duringResync = (truth: Truth, victim: Node): Violation | null => {
+  const { nowMs, policy } = truth;
+  const { data } = truth.groups[victim.side];
+  if (data.isInSync || !data.members.includes(victim) || victim.process !== 'zombie') return null;
+  const sinceLossMs = data.partitions
+    .filter(({ holders }) => holders.length === 1 && holders[0] === victim)
+    .map(({ lostCopyAtMs }) => nowMs - lostCopyAtMs);
+  const waitMs = policy.prefer === 'data' ? NEVER : policy.safetyDeadlineMs - UNSEEN_MS;
+  const { length } = sinceLossMs.filter((ms) => ms >= UNSEEN_MS && ms < waitMs);
+  return length === 0 ? null : violation('backup-sync', `${length} of its partitions still wait for a backup (I4)`);
+};
+
+/** A new instance that is still booting gets at least the grace period that the team has set on the group. */
+const duringFirstBoot = (truth: Truth, act: Action, node: Node): Violation | null => {
+  const ageMs = truth.nowMs - node.launchedAtMs;
+  const isBooting = node.badSinceMs === null && !isBooted(node, truth.nowMs) && node.lifecycle === 'InService';
+  const isInGrace = isBooting && ageMs < (truth.groups[node.side].size.graceMs ?? 0);
+  return isInGrace && ['kill', 'replace', 'terminate'].includes(act.kind)
+    ? violation('booting-instance', `has been booting for ${ageMs} ms, within the group's grace period`)
+    : null;
+};

@@ -55,6 +55,14 @@ export interface Node {
   /** Until when the member's process reaches no peer. */
   severedUntilMs: number;
   hostGone: boolean;
+  /** When a host that is gone is reachable again. */
+  offlineUntilMs: number;
+  /** When EC2 last had the instance stopped. */
+  poweredOff: { readonly fromMs: number; readonly toMs: number } | null;
+  /** How long after its join each process on this host crashes. */
+  crashesAfterMs: number;
+  /** When the host last booted without starting the unit, or the JVM last exited with 0. Nobody has stopped the service. */
+  unstartedAtMs: number;
   /** When the host is reachable again after a reboot. */
   hostUpAtMs: number;
   /** What systemd reports while no JVM runs and no start is under way. */
@@ -84,8 +92,6 @@ export interface Node {
   /** Since when the load balancer's check fails, as far as Auto Scaling's health check has seen. */
   unhealthySinceMs: number;
   isMarkedUnhealthy: boolean;
-  /** When Auto Scaling replaced the instance for its failed health checks, although its member was healthy. */
-  replacedWhileHealthyAtMs: number;
   /** The member holds no data. */
   isLite: boolean;
   /** When the target was taken out of the load balancer. `NEVER`: it is registered. */
@@ -118,6 +124,10 @@ export const launched = (launch: Launch, bootMs: number): Node => {
     mergesAtMs: NEVER,
     severedUntilMs: -NEVER,
     hostGone: false,
+    offlineUntilMs: NEVER,
+    poweredOff: null,
+    crashesAfterMs: NEVER,
+    unstartedAtMs: NEVER,
     hostUpAtMs: launch.launchedAtMs + LAUNCH_MS,
     unit: 'failed',
     returnsFromMs: NEVER,
@@ -131,7 +141,6 @@ export const launched = (launch: Launch, bootMs: number): Node => {
     reclaimedAtMs: NEVER,
     unhealthySinceMs: NEVER,
     isMarkedUnhealthy: false,
-    replacedWhileHealthyAtMs: NEVER,
     isLite: false,
     deregisteredAtMs: NEVER,
     registeredAtMs: -NEVER,
@@ -146,6 +155,9 @@ export const hasAddress = (node: Node, nowMs: number): boolean => nowMs < node.t
 
 export const isHostUp = (node: Node, nowMs: number): boolean =>
   !node.hostGone && nowMs >= node.hostUpAtMs && hasAddress(node, nowMs);
+
+export const isPoweredOff = ({ poweredOff }: Node, nowMs: number): boolean =>
+  poweredOff !== null && nowMs < poweredOff.toMs;
 
 export const isBooted = (node: Node, nowMs: number): boolean => nowMs >= node.bootedAtMs;
 

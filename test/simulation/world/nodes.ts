@@ -2,14 +2,12 @@
  * The ground truth of a group: processes that hang, die and boot, lost hosts, isolated zones, and Auto Scaling's
  * replacements.
  */
-import type { MemberAction } from '../../../src/core/model/actions.ts';
 import type { GroupColor } from '../../../src/core/model/observed/identity.ts';
 import * as w from '../../support/core/observations.ts';
 import { Data } from './data.ts';
-import type { Fault, Restart, Strain } from './faults.ts';
+import type { BadLaunch, Fault, Restart } from './faults.ts';
 import { Firewalls } from './firewalls.ts';
 import type { Size } from './fleet.ts';
-import type { HostAct } from './hosts.ts';
 import { Lists } from './lists.ts';
 import {
   hasAddress,
@@ -24,6 +22,7 @@ import {
   OUTSIDE,
   turn,
 } from './node.ts';
+import { Strains } from './strains.ts';
 
 export const DRAIN_MS = 8_000;
 /**
@@ -36,7 +35,7 @@ export const MERGE_MS = 12_000;
 
 /** The time from asking systemd to start the service until its JVM runs. */
 const SPAWN_MS = 1_000;
-const APPLICATION_START_MS = 15_000;
+export const APPLICATION_START_MS = 15_000;
 /** The standby group's instances and addresses are numbered from here. */
 const FIRST_GREEN = 100;
 
@@ -57,6 +56,7 @@ export class Nodes {
   readonly all: Node[] = [];
   readonly data: Data;
   readonly firewalls = new Firewalls();
+  readonly strains = new Strains();
   desired: number;
   min: number;
   suspended: readonly string[] = [];
@@ -64,14 +64,15 @@ export class Nodes {
   hasHadUsers: boolean;
   /** The service of every new instance fails. */
   hasBadRelease = false;
+  badLaunch: BadLaunch | null = null;
+  /** Somebody has suspended `Launch` and `Terminate`. */
+  isFrozen = false;
   /** Until when members that start discover no peer. */
   undiscoveredUntilMs = -NEVER;
   /** How many more instances EC2 can launch until `untilMs`. */
   shortage = { launches: 0, untilMs: -NEVER };
   readonly size: Size;
   readonly #side: GroupColor;
-  /** The active partition-thread faults, each with the process that it is bound to, if any. */
-  readonly #strains = new Map<Strain, Node | null>();
   /** For each member, the last network partition that kept it from serving users. */
   readonly #cutOf = new Map<Node, object>();
   readonly #lists = new Lists();
@@ -90,7 +91,7 @@ export class Nodes {
     const { nodes, resyncMs, outsider } = size;
     this.size = size;
     this.#side = side;
-    this.data = new Data(resyncMs, size.backupCount ?? 1);
+    this.data = new Data(resyncMs, size.backupCount ?? 1, size.placesByZone === true);
     this.desired = nodes;
     this.min = nodes;
     this.hasHadUsers = nodes > 0;
@@ -112,17 +113,27 @@ export class Nodes {
     const few = Array.from({ length: this.desired + 3 }, (_, index) => w.addressOf(first + index));
     const zones = ZONES.filter((zone) => zone !== this.#cut?.zone);
     const address = few.find((each) => !taken.has(each)) ?? w.addressOf(n + 50);
-    const zone = zones[n % zones.length] ?? 'a';
+    const inTurn = zones.map((_, index) => zones[(n + index) % zones.length]!);
+    const sizeOf = (name: string): number => this.#counted(nowMs).filter((each) => each.zone === name).length;
+    const [zone = 'a'] = this.size.placesByZone ? inTurn.toSorted((a, b) => sizeOf(a) - sizeOf(b)) : inTurn;
     const names = { n, side: this.#side, instanceId: w.idOf(n), address, zone };
     const node = launched({ ...names, launchedAtMs: atMs }, bootMs);
     node.isLite = this.size.outsider === 'data';
     if (this.hasBadRelease) this.failToStart(node, nowMs);
+    if (this.badLaunch === 'userDataFails') this.#leaveInactive(node, nowMs);
+    if (this.badLaunch === 'stuckHook') Object.assign(node, { lifecycle: 'Pending:Wait', deregisteredAtMs: -NEVER });
+    this.badLaunch = null;
     this.all.push(node);
     return node;
   }
 
   failToStart(node: Node, nowMs: number): void {
     this.#die(node, 'failed', nowMs);
+  }
+
+  #leaveInactive(node: Node, nowMs: number): void {
+    this.#die(node, 'inactive', nowMs);
+    node.unstartedAtMs = nowMs;
   }
 
   cutOf(node: Node): object | undefined {
@@ -170,7 +181,7 @@ export class Nodes {
   #counted(nowMs: number): readonly Node[] {
     return this.all.filter(
       (node) =>
-        ['InService', 'ReplacingRootVolume'].includes(node.lifecycle) &&
+        ['InService', 'ReplacingRootVolume', 'Pending:Wait'].includes(node.lifecycle) &&
         (hasAddress(node, nowMs) || node.noticedFromMs !== null),
     );
   }
@@ -189,6 +200,8 @@ export class Nodes {
       this.#lists.drop(node, nowMs + BREAK_MS);
     }
     for (const node of this.all) {
+      if (nowMs >= node.offlineUntilMs && hasAddress(node, nowMs))
+        Object.assign(node, { hostGone: false, offlineUntilMs: NEVER });
       if (!hasAddress(node, nowMs)) {
         if (!node.hasJoined) continue;
         node.hasJoined = false;
@@ -209,9 +222,9 @@ export class Nodes {
       nowMs,
       listed.some(({ zone }) => !this.reaches(zone, viewer?.zone ?? zone)),
     );
-    this.#applyStrains(nowMs);
+    this.strains.apply(this.all, this.data, nowMs);
     for (let missing = this.desired - this.#counted(nowMs).length; missing > 0; missing -= 1) {
-      if (nowMs < this.shortage.untilMs && this.shortage.launches === 0) break;
+      if (this.isFrozen || (nowMs < this.shortage.untilMs && this.shortage.launches === 0)) break;
       this.shortage.launches -= 1;
       this.#launch(nowMs, nowMs + LAUNCH_MS, this.size.bootMs);
     }
@@ -228,29 +241,6 @@ export class Nodes {
     return this.all.find((x) => x.hasJoined && x.process === 'up' && hasAddress(x, nowMs));
   }
 
-  /** @param node the process that the fault is bound to, or `null` if the fault is not bound to one process */
-  strain(strain: Strain, node: Node | null): void {
-    this.#strains.set(strain, node);
-  }
-
-  #applyStrains(nowMs: number): void {
-    if (this.#strains.size === 0) return;
-    for (const [strain, node] of this.#strains) {
-      const isOver = nowMs >= strain.at + strain.lastsMs || node?.process === 'dead';
-      if (isOver) this.#strains.delete(strain);
-    }
-    const isHit = (node: Node, [strain, bound]: readonly [Strain, Node | null]): boolean => {
-      if (strain.on === 'member') return node === bound;
-      if (strain.on === 'partition') return node === this.data.ownerOf(strain.node);
-      return nowMs >= strain.at + ((node.n + strain.node) % 3) * strain.staggerMs;
-    };
-    for (const node of this.all.filter((each) => hasAddress(each, nowMs))) {
-      const hits = [...this.#strains].filter((each) => node.hasJoined && isHit(node, each));
-      node.strains = hits.map(([strain]) => strain);
-      turn(node, node.process, nowMs);
-    }
-  }
-
   /** Makes a member that its peers have dropped run alone until it merges back into the cluster. */
   #isolate(node: Node, nowMs: number): void {
     this.#lists.join(node, [], nowMs);
@@ -259,6 +249,7 @@ export class Nodes {
   }
 
   #liveOn(node: Node, nowMs: number): void {
+    if (nowMs >= node.bootedAtMs + node.crashesAfterMs && node.process !== 'hung') this.#respawn(node, nowMs);
     if (node.waves !== null && nowMs >= node.waves.nextAtMs) {
       const { nextAtMs, pauseMs, everyMs } = node.waves;
       node.waves.nextAtMs += everyMs;
@@ -343,12 +334,21 @@ export class Nodes {
     if (!this.hasBadRelease) this.restart(node, { how: 'restart', downMs: 0, bootMs: APPLICATION_START_MS }, nowMs);
   }
 
-  /** Restarts the process as an operator or a deployment would, whether or not it is healthy. */
-  restart(node: Node, { how, downMs, bootMs }: Restart, nowMs: number): void {
+  /** The process ends, and systemd starts the next one. */
+  #respawn(node: Node, nowMs: number): void {
+    node.returnsFromMs = NEVER;
+    this.restart(node, { how: 'restart', downMs: 0, bootMs: APPLICATION_START_MS }, nowMs);
+  }
+
+  /**
+   * Restarts the process as an operator or a deployment would, whether or not it is healthy.
+   * @returns whether the restart took effect
+   */
+  restart(node: Node, { how, downMs, bootMs }: Restart, nowMs: number): boolean {
     const isStop = how === 'stop' || how === 'unclearStop';
     // An operator can stop a service that is still starting.
     const isReturning = node.returnsFromMs !== NEVER && !(isStop && nowMs >= node.returnsFromMs);
-    if (!isHostUp(node, nowMs) || isReturning || (node.isMasked && how !== 'reboot')) return;
+    if (!isHostUp(node, nowMs) || isReturning || (node.isMasked && how !== 'reboot')) return false;
     this.#die(node, how === 'unclearStop' ? 'failed' : 'inactive', nowMs);
     if (isStop) node.stoppedAtMs = nowMs;
     const startsAtMs = how === 'restart' ? nowMs : nowMs + downMs;
@@ -360,10 +360,12 @@ export class Nodes {
     node.returnsFromMs = isStop ? startsAtMs : nowMs;
     node.spawnedAtMs = startsAtMs + SPAWN_MS;
     node.bootedAtMs = startsAtMs + bootMs;
+    node.unstartedAtMs = NEVER;
+    return true;
   }
 
   sever(node: Node, nowMs: number, lastsMs: number): void {
-    if (node.process !== 'up' || !node.hasJoined) return;
+    if (node.process !== 'up' || !node.hasJoined || this.listOf(node, nowMs).length === 1) return;
     node.severedUntilMs = nowMs + lastsMs;
     if (lastsMs > this.size.heartbeatMs) {
       node.droppedAtMs = nowMs + this.size.heartbeatMs;
@@ -468,8 +470,19 @@ export class Nodes {
         node.goodIn10 = fault.goodIn10;
         turn(node, 'zombie', nowMs);
         break;
+      case 'offline':
+        Object.assign(node, { hostGone: true, offlineUntilMs: nowMs + fault.lastsMs });
+        this.#hang(node, node.offlineUntilMs, nowMs);
+        break;
+      case 'crashLoop':
+        node.crashesAfterMs = fault.upMs;
+        this.#respawn(node, nowMs);
+        break;
       case 'kill':
-        this.#die(node, 'failed', nowMs);
+      case 'exit':
+        if (this.size.restartsAlways) this.#respawn(node, nowMs);
+        else if (fault.kind === 'kill') this.#die(node, 'failed', nowMs);
+        else this.#leaveInactive(node, nowMs);
         break;
     }
   }
@@ -488,8 +501,9 @@ export class Nodes {
     if (this.#cut !== null) this.#cut = { ...this.#cut, untilMs: nowMs };
     this.#divide(nowMs);
     this.#merge(nowMs);
-    this.#strains.clear();
+    this.strains.clear();
     this.hasBadRelease = false;
+    this.badLaunch = null;
     this.undiscoveredUntilMs = -NEVER;
     this.shortage.untilMs = -NEVER;
     for (const node of this.all.filter((each) => hasAddress(each, nowMs))) {
@@ -497,6 +511,8 @@ export class Nodes {
       node.pauseUntilMs = 0;
       node.waves = null;
       node.strains = [];
+      node.crashesAfterMs = NEVER;
+      if (node.lifecycle === 'Pending:Wait') Object.assign(node, { lifecycle: 'InService', deregisteredAtMs: NEVER });
       if (node.process === 'dead' && node.returnsFromMs === NEVER) {
         node.isMasked = false;
         this.restart(node, { how: 'restart', downMs: 0, bootMs: this.size.bootMs }, nowMs);
@@ -552,39 +568,7 @@ export class Nodes {
       if (!isRefused || needed.length === 0) continue;
       this.#lists.drop(node, nowMs + BREAK_MS);
       if (node.process === 'up') this.#isolate(node, nowMs);
-    }
-  }
-
-  /** Applies an action that AWS carries out. hosts.ts handles the commands for hosts. */
-  obey(node: Node, act: Exclude<MemberAction, HostAct>, nowMs: number): void {
-    if (!hasAddress(node, nowMs) && node.noticedFromMs === null) return;
-    switch (act.kind) {
-      case 'deregister':
-        node.deregisteredAtMs = Math.min(node.deregisteredAtMs, nowMs);
-        break;
-      case 'register':
-        if (node.deregisteredAtMs !== NEVER) node.registeredAtMs = nowMs;
-        node.deregisteredAtMs = NEVER;
-        break;
-      case 'replace':
-        if (act.shrink && node.lifecycle === 'InService') this.desired -= 1;
-        this.terminate(node, nowMs);
-        break;
-      case 'terminate':
-        this.terminate(node, nowMs, 1_000);
-        break;
-      case 'enterStandby':
-        if (node.lifecycle === 'InService') node.lifecycle = 'Standby';
-        node.deregisteredAtMs = Math.min(node.deregisteredAtMs, nowMs);
-        break;
-      case 'exitStandby':
-        if (node.lifecycle === 'Standby') this.desired += 1;
-        node.lifecycle = 'InService';
-        node.deregisteredAtMs = NEVER;
-        break;
-      case 'resize':
-        this.desired = act.desired;
-        break;
+      if (node.process === 'hung') node.droppedAtMs = Math.min(node.droppedAtMs, nowMs);
     }
   }
 }

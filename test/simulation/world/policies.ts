@@ -1,5 +1,5 @@
 /** The policy that the controller has in a story. */
-import { DEREGISTER_AFTER_MS, type Policy } from '../../../src/core/policy.ts';
+import { DEREGISTER_AFTER_MS, FAST, type Policy, PROFILES } from '../../../src/core/policy.ts';
 import { EVICTIONS_ONLY, POLICY } from '../../support/core/observations.ts';
 import type { Fleet } from './fleet.ts';
 
@@ -19,8 +19,9 @@ const RARE_TICKS: Partial<Policy> = {
   faultToleranceMs: 120_000,
 };
 
-export const policyOf = ({ failover, ticksRarely, policy }: Fleet): Policy => ({
+export const policyOf = ({ failover, ticksRarely, profile, policy }: Fleet): Policy => ({
   ...POLICIES[failover],
   ...(ticksRarely ? RARE_TICKS : { deregisterAfterMs: DEREGISTER_AFTER_MS }),
+  ...(profile && (profile === 'fast' ? FAST : PROFILES[profile])),
   ...policy,
 });

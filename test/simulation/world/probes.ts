@@ -2,6 +2,7 @@
 import type { Preview } from '../../../src/core/model/observed/failover.ts';
 import type { ExtraProbes, PeerCheck, UnservedData } from '../../../src/core/model/observed/probes.ts';
 import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
+import { PEER_CHECKS_MAX } from '../../../src/prober/protocol.ts';
 import * as w from '../../support/core/observations.ts';
 import type { Round } from '../../support/members/evaluated.ts';
 import { CHECK_TIMEOUT_MS } from './aws.ts';
@@ -37,6 +38,8 @@ const NO_SUCH_PAGE = { answer: 'wrong', cause: 'status', detail: '404', tookMs: 
 export class Probes {
   readonly #truth: Truth;
   readonly #canaries = new Canaries();
+  /** When each prober sent the backup question that a slow member has yet to answer. */
+  readonly #backupQuestions = new Map<string, number>();
   readonly #draw: (below: number) => number;
 
   constructor(truth: Truth, seed: number) {
@@ -52,13 +55,18 @@ export class Probes {
     const nodes = this.#truth.nodes.filter(
       (node) => ids.includes(node.instanceId) && hasAddress(node, this.#truth.nowMs),
     );
-    const sights = nodes.map((node) => [node.instanceId, this.#filtered(node, this.#sight(observer, node, asked))]);
+    const sights = nodes.map((node) => [
+      node.instanceId,
+      this.#filtered(node, this.#byClient(this.#sight(observer, node, asked))),
+    ]);
     return {
       observer,
       // A prober can always reach the load balancer, which has a node in every zone, including an isolated one.
       sighted: true,
       sights: Object.fromEntries(sights) as Record<string, ProbeResponses>,
-      crossings: questions.crossings.map((pair) => this.#cross(observer, pair, asked.deadlineMs)),
+      crossings: questions.crossings
+        .slice(0, PEER_CHECKS_MAX)
+        .map((pair) => this.#cross(observer, pair, asked.deadlineMs)),
       ...this.#unserved(observer, nodes),
     };
   }
@@ -76,6 +84,13 @@ export class Probes {
     const names = silent.map(({ address }) => address);
     const share = silent.length / owners.length;
     return share === 0 ? {} : { unserved: { share, cause: 'outsideOwner', names } };
+  }
+
+  /** A member whose REST API is off closes HTTP connections, and the prober then asks it over the client protocol. */
+  #byClient(responses: ProbeResponses): ProbeResponses {
+    const { tcp, health, view } = responses;
+    const isAsked = this.#truth.fleet.isRestOff && tcp.answer === 'ok' && health.answer !== 'silent';
+    return isAsked ? { ...responses, health: w.CLOSED, view: w.CLOSED, client: { health, view } } : responses;
   }
 
   /** A security group drops the packets, whatever the state of the application behind it. */
@@ -136,12 +151,12 @@ export class Probes {
     const application = isWaiting ? w.NO_ANSWER : WORKS.application;
     return {
       ...WORKS,
+      view: { answer: 'ok', tookMs: 2, value: { members } },
       canary: node.isLite
         ? { answer: 'none', why: 'noPartition' }
         : this.#canaries.read(observer, node, this.#truth.nowMs, deadlineMs),
-      view: { answer: 'ok', tookMs: 2, value: { members } },
       application: this.#truth.isPortOpen(node) ? application : w.REFUSED,
-      safe: questions.safety ? this.#safe(node, listed) : null,
+      safe: questions.safety ? this.#delayed(observer, node, this.#safe(node, listed)) : null,
     };
   }
 
@@ -156,6 +171,17 @@ export class Probes {
     if (!isAnswered) return w.NO_ANSWER;
     const { members, isInSync } = group.data;
     return { answer: 'ok', value: isInSync || !members.includes(node), tookMs: 2 };
+  }
+
+  /** As in src/prober/backup-safety.ts, a slow answer misses the round that asked for it, and the next round gets it. */
+  #delayed(observer: string, node: Node, safe: ProbeResponses['safe']): ProbeResponses['safe'] {
+    if (safe?.answer !== 'ok' || !this.#truth.afflicts('slowBackupAnswer', node)) return safe;
+    const { nowMs } = this.#truth;
+    const key = `${observer} ${node.instanceId}`;
+    const askedAtMs = this.#backupQuestions.get(key);
+    if (askedAtMs === undefined) this.#backupQuestions.set(key, nowMs);
+    else this.#backupQuestions.delete(key);
+    return askedAtMs === undefined ? w.NO_ANSWER : { ...safe, tookMs: nowMs - askedAtMs };
   }
 
   /** The member list, in which both groups appear if the standby's members have joined the wrong cluster. */

@@ -4,19 +4,19 @@ import { T0 } from '../../support/core/observations.ts';
 import type { Fault, Strain, Trouble } from './faults.ts';
 import { DEFAULT_CHECK, FASTEST_CHECK, type Fleet, HEARTBEAT_MS } from './fleet.ts';
 
-const at = fc.integer({ min: 20, max: 240 }).map((s) => T0 + s * 1_000 + 137);
-const node = fc.nat(8);
-const seconds = (max: number) => fc.integer({ min: 1, max }).map((s) => s * 1_000);
-const is = <const T>(...values: readonly [T, ...T[]]) => fc.constantFrom(...values);
+export const at = fc.integer({ min: 20, max: 240 }).map((s) => T0 + s * 1_000 + 137);
+export const node = fc.nat(8);
+export const seconds = (max: number) => fc.integer({ min: 1, max }).map((s) => s * 1_000);
+export const is = <const T>(...values: readonly [T, ...T[]]) => fc.constantFrom(...values);
 
-const lastingFault: fc.Arbitrary<Fault> = fc.oneof(
+export const lastingFault: fc.Arbitrary<Fault> = fc.oneof(
   is({ kind: 'hang' }, { kind: 'kill' }, { kind: 'hostGone' }),
   is(0, 1, 3, 4).map((goodIn10): Fault => ({ kind: 'zombie', goodIn10 })),
 );
 const pause = fc
   .oneof(fc.integer({ min: 500, max: 14_000 }), is(2_000, 12_000, 25_000))
   .map((lastsMs): Fault => ({ kind: 'pause', lastsMs }));
-const fault = fc.record({ at, what: is('node'), node, fault: fc.oneof(lastingFault, pause) });
+export const fault = fc.record({ at, what: is('node'), node, fault: fc.oneof(lastingFault, pause) });
 
 type Choices = { readonly [Key in keyof Strain]?: fc.Arbitrary<Strain[Key]> };
 
@@ -37,8 +37,8 @@ const strainOf = (choices: Choices): fc.Arbitrary<Strain> =>
 const late = is(340, 1_200, 3_000);
 const lastsMs = is(12_000, 60_000, Infinity, Infinity);
 const staggerMs = is(0, 0, 2_000, 8_000, 40_000);
-const stuckMember = strainOf({});
-const strain = fc.oneof(
+export const stuckMember = strainOf({});
+export const strain = fc.oneof(
   stuckMember,
   // One long call stalls a member temporarily.
   strainOf({ lastsMs: is(3_000, 12_000, 40_000) }),
@@ -60,7 +60,7 @@ const strain = fc.oneof(
   }),
 );
 
-const service = fc.record({
+export const service = fc.record({
   at,
   what: is('service'),
   nodes: fc.array(node, { minLength: 1, maxLength: 3 }),

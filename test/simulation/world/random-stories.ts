@@ -1,12 +1,10 @@
 /** Defines the kinds of random story, and the checks on the final state of each kind. */
 import fc from 'fast-check';
-import { knownFailureOf } from '../../../lab/user-judge/known-failures.ts';
-import { describeBreach } from '../../../lab/user-judge/view.ts';
 import { T0 } from '../../support/core/observations.ts';
 import { drive, type Played, type Script } from './drive.ts';
+import { leftOversIn, unclosedIn, unrecoveredIn } from './ending.ts';
 import type { Trouble } from './faults.ts';
 import type { Fleet } from './fleet.ts';
-import { NEVER } from './node.ts';
 import { anyFleet, fleet, futility, lastingTrouble, ownTrouble, temptation, trouble } from './random-faults.ts';
 
 const MINUTE_MS = 60_000;
@@ -17,29 +15,7 @@ interface Ended {
   readonly played: Played;
   /** Descriptions of the failed checks; empty if there are none. */
   readonly flaws: readonly string[];
-  /**
-   * User-impact violations (lab/user-judge) other than the known failures. long.ts prints them, but they do not fail a
-   * random story.
-   */
-  readonly breaches: readonly string[];
 }
-
-/** Every incident that was announced must get a closing message. */
-const unclosedIncidents = ({ reports }: Played): readonly string[] => {
-  const last = reports.findLast(({ message }) => message !== undefined)?.message;
-  return last === undefined || last.moment === 'over' ? [] : [`no end was told of: ${last.topic}`];
-};
-
-/**
- * Returns the user-impact violations that are not known failures. Stories with a controller crash are exempt: the
- * checks cover only faults of the cluster, its hosts and its group, and a separate alarm reports a dead controller.
- */
-const unknownBreaches = ({ ticksRarely, troubles }: Script, { breaches }: Played): string[] =>
-  troubles.some(({ what }) => what === 'die')
-    ? []
-    : breaches
-        .filter((each) => !knownFailureOf(ticksRarely ? 'random, rare ticks' : 'random', each))
-        .map(describeBreach);
 
 /** Arbitrary faults, until operators repair everything after five minutes. */
 export const healed: fc.Arbitrary<Healed> = fc.tuple(anyFleet, fc.array(trouble, { maxLength: 8 }));
@@ -63,6 +39,7 @@ const scriptOf = ([base, troubles]: Healed, healAtMs: number): Script => ({
   untilMs: healAtMs + 20 * MINUTE_MS,
   // Operators intervene when an invocation ends, which is at most two minutes later.
   quietFromMs: OVER_MS + 2 * MINUTE_MS,
+  skipsCalmTicks: true,
 });
 
 const LATE_HEAL_MS = OVER_MS + 6 * MINUTE_MS;
@@ -72,22 +49,8 @@ export const playTempted = async (story: Healed): Promise<Ended> => await playHe
 
 export const playHealed = async (story: Healed, healAtMs: number = OVER_MS): Promise<Ended> => {
   const script = scriptOf(story, healAtMs);
-  const { troubles } = script;
   const played = await drive(script);
-  const { truth, reports, wrongs } = played;
-  const last = reports.at(-1);
-  const isCalm = last?.plan.kind === 'watch' && last.inFlight === null && !last.finishing.length;
-  // Quorate does not retry a registration that AWS has permanently refused.
-  const isRefused = troubles.some((each) => each.what === 'answer' && each.act === 'register' && each.as === 'failed');
-  const left = truth.staying().filter((node) => node.deregisteredAtMs !== NEVER && !isRefused);
-  const flaws = [
-    ...wrongs,
-    ...(isCalm && last.cluster.condition === 'Quorate' ? [] : [`it ends with: ${last?.sentence}`]),
-    ...left.map(({ instanceId }) => `${instanceId} is left out of the load balancer`),
-    ...truth.fenced().map((fence) => `a fence is left: ${fence}`),
-    ...unclosedIncidents(played),
-  ];
-  return { played, flaws, breaches: unknownBreaches(script, played) };
+  return { played, flaws: [...played.wrongs, ...unrecoveredIn(played), ...leftOversIn(played, script)] };
 };
 
 /** One member is permanently unhealthy, and the controller has faults of its own. */
@@ -104,7 +67,7 @@ export const playCured = async ([base, fault, others]: Cured): Promise<Ended> =>
   const cureMs = ((mayReboot ? 8 : 5) + deaths) * MINUTE_MS;
   // The replacement instance gets 5 min to boot, which is twice the longest generated boot time.
   const untilMs = fault.at + cureMs + 5 * MINUTE_MS;
-  const script = { ...base, untilMs, troubles: [fault, ...others], quietFromMs: OVER_MS };
+  const script = { ...base, untilMs, troubles: [fault, ...others], quietFromMs: OVER_MS, skipsCalmTicks: true };
   const played = await drive(script);
   const victim = played.truth.nodes.find(({ badSinceMs }) => badSinceMs !== null);
   const goneMs = (victim?.terminatedAtMs ?? Infinity) - fault.at;
@@ -113,7 +76,7 @@ export const playCured = async ([base, fault, others]: Cured): Promise<Ended> =>
     ...played.wrongs,
     ...(goneMs < cureMs ? [] : ['the sick member was not replaced in time']),
     ...(last?.cluster.condition === 'Quorate' ? [] : [`it ends with: ${last?.sentence}`]),
-    ...unclosedIncidents(played),
+    ...unclosedIn(played),
   ];
-  return { played, flaws, breaches: unknownBreaches(script, played) };
+  return { played, flaws };
 };

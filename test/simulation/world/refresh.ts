@@ -1,6 +1,7 @@
 /** An instance refresh, which takes the next instance after its warm-up, whether or not the last member has joined. */
 import type { ActiveRefresh } from '../../../src/core/model/observed/inventory.ts';
 import type { Trouble } from './faults.ts';
+import { actOnInstance } from './instance-actions.ts';
 import type { Node } from './node.ts';
 import type { Nodes } from './nodes.ts';
 
@@ -60,7 +61,7 @@ export class Refresh {
 
   #returnToService(node: Node, nowMs: number): void {
     node.lifecycle = 'InService';
-    this.#group.obey(node, { kind: 'register', target: node }, nowMs);
+    actOnInstance(this.#group, node, { kind: 'register', target: node }, nowMs);
     if (this.#group.hasBadRelease) this.#group.failToStart(node, nowMs);
   }
 

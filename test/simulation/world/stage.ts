@@ -5,11 +5,14 @@ import type { Deps, TickReport } from '../../../src/controller/ports.ts';
 import type { Action, ActionResult } from '../../../src/core/model/actions.ts';
 import { RESTART_MEMBER, RETAINED_GROUP } from '../../../src/core/model/observed/commands.ts';
 import type { State } from '../../../src/core/model/state.ts';
-import { instanceOf, T0 } from '../../support/core/observations.ts';
+import { instanceOf } from '../../support/core/observations.ts';
 import { MemoryStore } from '../../support/fakes/memory-store.ts';
+import { inventoryDelayMs, isUnread, THROTTLED, withoutUnread } from './aws-reads.ts';
+import { CalmTicks } from './calm-ticks.ts';
 import type { Script } from './drive.ts';
-import { at, endOf, type Trouble } from './faults.ts';
+import { type AwsRead, at, endOf, type Trouble } from './faults.ts';
 import { Guarantee } from './guarantee.ts';
+import type { Harm } from './harm.ts';
 import { harmOf } from './harmful-actions.ts';
 import type { Node } from './node.ts';
 import { OnCall } from './on-call.ts';
@@ -40,14 +43,12 @@ const ACT_MS = 100;
  */
 const BACKGROUND_ROUND_MS = 3_000;
 
-const read = async <T>(value: T) => await Promise.resolve({ ok: true, value } as const);
-
 export class Stage {
   readonly truth: Truth;
   readonly store = new MemoryStore();
   readonly acts: Done[] = [];
   readonly reports: TickReport[] = [];
-  readonly wrongs: string[] = [];
+  readonly harms: Harm[] = [];
   readonly users: Users;
   readonly onCall = new OnCall(() => this.store.row('api'));
   readonly over = new AbortController();
@@ -55,6 +56,7 @@ export class Stage {
   readonly #calmMs: number;
   readonly #waiting = new Set<{ readonly atMs: number; readonly wake: () => void }>();
   readonly #guarantee: Guarantee;
+  readonly #calmTicks: CalmTicks | null;
   readonly #deaths: Extract<Trouble, { what: 'die' }>[] = [];
   readonly #events = new Set<Extract<Trouble, { what: 'event' }>>();
   #loop = runLoop;
@@ -65,6 +67,9 @@ export class Stage {
     if (script.state !== undefined) this.store.put('api', { state: script.state });
     this.#guarantee = new Guarantee(this.truth);
     this.users = new Users(this.truth);
+    // Snapshots and a story's own code act on a healthy fleet too, and rare ticks leave nothing to skip.
+    const isEveryTickNeeded = this.truth.policy.vault !== null || script.adapt !== undefined || script.ticksRarely;
+    this.#calmTicks = script.skipsCalmTicks && !isEveryTickNeeded ? new CalmTicks(this.truth, READ_MS) : null;
     this.truth.onPass = () => {
       const { nowMs } = this.truth;
       for (const look of [...this.#waiting].filter(({ atMs }) => atMs <= nowMs)) {
@@ -76,7 +81,7 @@ export class Stage {
       if (nowMs < script.startAtMs) return;
       this.users.look();
       const areRequestsFailing = (this.users.requests.at(-1)?.failed ?? 0) > 0;
-      this.onCall.watch(nowMs, areRequestsFailing);
+      if (!this.#calmTicks?.isSkipping) this.onCall.watch(nowMs, areRequestsFailing);
       if (areRequestsFailing) this.#calmSinceMs = Math.max(this.#calmSinceMs, nowMs);
     };
     this.truth.onCommand = (command, node) => this.#command(command, node);
@@ -96,6 +101,12 @@ export class Stage {
 
   get hasPendingEvents(): boolean {
     return this.#events.size > 0;
+  }
+
+  /** No tick is skipped while an event or a crash of the controller waits for its moment. */
+  get #skipper(): CalmTicks | null {
+    const isDeathDue = this.#deaths.some((each) => each.when === 'commit' && each.at <= this.truth.nowMs);
+    return this.hasPendingEvents || isDeathDue || this.over.signal.aborted ? null : this.#calmTicks;
   }
 
   /** Adds faults to the running story. Their times count from now, instead of from the start of the story. */
@@ -123,7 +134,9 @@ export class Stage {
   }
 
   async invoke(deps: Deps, options: Parameters<typeof runLoop>[1]): Promise<void> {
-    await this.#loop(deps, { ...options, signal: AbortSignal.any([this.over.signal, this.#deployed.signal]) });
+    const signal = AbortSignal.any([this.over.signal, this.#deployed.signal]);
+    if (this.#calmTicks) this.#calmTicks.untilMs = options.untilMs;
+    await this.#loop(deps, { ...options, policy: this.#calmTicks?.policy ?? options.policy, signal });
   }
 
   #await(trouble: Trouble): void {
@@ -176,9 +189,9 @@ export class Stage {
     this.#dieIfDue('act');
     const startedAtMs = this.truth.nowMs;
     const wrong = harmOf(this.truth, act, this.state);
-    for (const each of [...this.#guarantee.check(act), ...(wrong === null ? [] : [wrong])]) {
-      this.wrongs.push(`${(startedAtMs - T0) / 1000} s: ${act.kind} ${instanceOf(act)}: ${each}`);
-    }
+    const target = this.truth.find(instanceOf(act));
+    const own = wrong === null ? [] : [{ ...wrong, ...(target && { member: { ...target } }) }];
+    for (const each of [...this.#guarantee.check(act), ...own]) this.harms.push({ ...each, atMs: startedAtMs, act });
     this.acts.push({ atMs: startedAtMs, act });
     const performed = await this.#call(act);
     if (['done', 'unknown'].includes(performed.outcome)) this.#guarantee.note(act);
@@ -223,13 +236,16 @@ export class Stage {
 
   deps(): Deps {
     const { truth } = this;
+    const read = async <T>(name: AwsRead, value: T) =>
+      await Promise.resolve(isUnread(truth, name) ? THROTTLED : ({ ok: true, value } as const));
     return {
       store: this.store,
       observers: ['probe-a', 'probe-b'].map((name) => this.#observer(name)),
       clock: {
         nowMs: () => truth.nowMs,
         sleep: async (ms) => {
-          truth.advance(truth.nowMs + Math.max(0, ms));
+          const dueAtMs = truth.nowMs + Math.max(0, ms);
+          truth.advance(this.#skipper?.wakeAtMs(dueAtMs, this.state) ?? dueAtMs);
           await Promise.resolve();
         },
       },
@@ -237,20 +253,22 @@ export class Stage {
         truth.policy.standby || truth.policy.vault != null
           ? {
               routing: async () =>
-                truth.lasting('routingError').length > 0
-                  ? { ok: false, error: 'Throttling' }
-                  : await read(truth.balancer.routing),
-              courier: async () => await read(truth.sessions.report()),
-              vault: async () => await read(truth.sessions.snapshot),
+                truth.lasting('routingError').length > 0 ? THROTTLED : await read('routing', truth.balancer.routing),
+              courier: async () => await read('replicationReport', truth.sessions.report()),
+              vault: async () => await read('snapshotReport', truth.sessions.snapshot),
             }
           : null,
-      ...(truth.fleet.readsMetrics && { balancerMetrics: { read: async () => await read(this.users.counts()) } }),
+      ...(truth.fleet.readsMetrics && {
+        balancerMetrics: { read: async () => await read('metrics', this.users.counts()) },
+      }),
       inventory: {
         read: async (side) => {
           const atMs = truth.nowMs;
-          const inventory = truth.aws.inventory(side);
+          if (side === truth.active) this.#calmTicks?.noteRead();
+          const inventory = withoutUnread(truth, truth.aws.inventory(side));
           await Promise.resolve();
-          truth.advance(atMs + (truth.lasting('slow').length > 0 ? SLOW_READ_MS : READ_MS));
+          const readMs = truth.lasting('slow').length > 0 ? SLOW_READ_MS : READ_MS;
+          truth.advance(atMs + Math.max(readMs, inventoryDelayMs(truth)));
           return inventory;
         },
       },
@@ -261,7 +279,9 @@ export class Stage {
           const results = instanceIds.map((instanceId) => ({
             commandId,
             instanceId,
-            ...truth.hosts.statusOf(commandId, truth.find(instanceId)!, truth.nowMs),
+            ...(isUnread(truth, 'commandResults')
+              ? ({ status: 'unknown', detail: THROTTLED.error } as const)
+              : truth.hosts.statusOf(commandId, truth.find(instanceId)!, truth.nowMs)),
           }));
           return await Promise.resolve(results);
         },
@@ -270,9 +290,10 @@ export class Stage {
         report: async (report) => {
           this.reports.push(report);
           this.onCall.receive(report, truth.nowMs);
-          if (this.onCall.isIncidentOpen || !isCalm(report))
+          this.#calmTicks?.noteTick(isCalm(report));
+          if (this.onCall.isIncidentOpen || !isCalm(report) || truth.isUnfolding)
             this.#calmSinceMs = Math.max(this.#calmSinceMs, report.atMs);
-          if (report.atMs - this.#calmSinceMs >= this.#calmMs) this.over.abort();
+          if (report.atMs - this.#calmSinceMs >= this.#calmMs || this.#skipper?.isOver(this.state)) this.over.abort();
           await Promise.resolve();
         },
       },

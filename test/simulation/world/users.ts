@@ -150,6 +150,31 @@ export class Users {
   }
 
   /**
+   * The share of the sessions that users can no longer read: those that were lost or stranded, and those whose owner is
+   * hung or stalled for good. Every data member owns an equal share of the sessions.
+   */
+  get unreachableShare(): number {
+    const { nowMs, groups, active } = this.#truth;
+    const isHungForGood = ({ process, pauseUntilMs }: Node): boolean => process === 'hung' && pauseUntilMs === NEVER;
+    const running = groups[active].all.filter((node) => node.hasJoined && !isHungForGood(node));
+    const viewer = running.find(({ process }) => process === 'up') ?? running[0];
+    const owners = viewer === undefined ? [] : groups[active].listOf(viewer, nowMs).filter(({ isLite }) => !isLite);
+    const unread = owners.map((owner) =>
+      Math.max(
+        stalledShare(owner),
+        owner.process === 'hung' && !isHungForGood(owner) ? 0 : this.#unresponsiveShare(owner),
+      ),
+    );
+    const lost = this.lostShares.at(-1)?.share ?? 0;
+    return owners.length === 0 ? 1 : lost + ((1 - lost) * unread.reduce((sum, each) => sum + each, 0)) / owners.length;
+  }
+
+  /** The duration of the failures, weighted by the share of requests that failed. */
+  get failedMs(): number {
+    return this.requests.reduce((sum, { failed }) => sum + failed, 0);
+  }
+
+  /**
    * The faults that only the load balancer sees, and that it has not reported yet. It reports errors when the first
    * whole minute of them can be read from CloudWatch, and blocked targets when it finds none of them healthy.
    */
@@ -187,7 +212,10 @@ export class Users {
     const truth = this.#truth;
     const { nowMs } = truth;
     // A member that runs alone (`island`) responds without the cluster's sessions, so its responses count as failures.
-    const isUseless = target.process === 'dead' || target.process === 'island' || !truth.isPortOpen(target);
+    // If no other member runs, it is the cluster.
+    const isApart =
+      target.process === 'island' && truth.groups[target.side].all.some((each) => each !== target && each.hasJoined);
+    const isUseless = target.process === 'dead' || isApart || !truth.isPortOpen(target);
     const owners = truth.groups[target.side].listOf(target, nowMs).filter(({ isLite }) => !isLite);
     if (isUseless || owners.length === 0 || truth.failsApplication(target, 'users', ignored)) return 1;
     const own = this.#unresponsiveShare(target);

@@ -14,20 +14,21 @@ import { Balancer } from './balancer.ts';
 import type { Trouble } from './faults.ts';
 import type { Fleet } from './fleet.ts';
 import { Hosts, isForHosts } from './hosts.ts';
+import { actOnInstance } from './instance-actions.ts';
+import { Maintenance } from './maintenance.ts';
 import { hasAddress, isAnswering, isBooted, NEVER, type Node, OUTSIDE } from './node.ts';
 import { Nodes } from './nodes.ts';
 import { policyOf } from './policies.ts';
 import { Probes } from './probes.ts';
 import { Sessions } from './sessions.ts';
 
-/** The wait before a deployment restarts the next member. Backups are in sync by then. */
-const CALM_MS = 15_000;
-
 /**
  * The longest step by which simulated time advances, so that the fleet and its users are also updated between rare
  * ticks.
  */
 const STEP_MS = 1_000;
+
+const NONE: readonly never[] = [];
 
 export interface Story extends Fleet {
   readonly troubles: readonly Trouble[];
@@ -46,21 +47,24 @@ export class Truth {
   readonly fleet: Fleet;
   readonly aws: Aws;
   readonly hosts: Hosts;
+  readonly maintenance = new Maintenance(this);
   readonly probes: Probes;
   readonly sessions: Sessions;
   /** Called whenever time has passed. */
   onPass: (() => void) | null = null;
   /** Called when an operator gives a command, with the member that it names. */
   onCommand: ((command: Extract<Trouble, { what: 'command' }>, node?: Node) => void) | null = null;
-  #troubles: readonly Trouble[];
+  #troubles: readonly Trouble[] = [];
+  /** The kinds of fault in the story. Most questions are about other kinds, and need no search. */
+  readonly #kinds = new Set<Trouble['what']>();
   /** The members that each fault affected. */
   readonly #struck = new Map<Trouble, readonly Node[]>();
+  /** The faults that met a running member. A fault for a process that is already down or hung changes nothing. */
+  readonly effective = new Set<Trouble>();
   readonly #knowsAgents: boolean;
   readonly #namesInstances: boolean;
   #commands = 0;
   #answers: Extract<Trouble, { what: 'answer' }>[] = [];
-  /** The members that a rolling restart has yet to restart. */
-  #rolling: { readonly nodes: Node[]; readonly bootMs: number } | null = null;
 
   constructor(story: Story) {
     this.nowMs = Math.min(T0, story.startAtMs);
@@ -68,7 +72,7 @@ export class Truth {
     this.fleet = story;
     this.#knowsAgents = story.seed % 2 === 1;
     this.#namesInstances = story.namesInstances === true;
-    this.#troubles = [...story.troubles].sort((a, b) => a.at - b.at);
+    for (const trouble of story.troubles) this.inject(trouble);
     this.groups = {
       blue: new Nodes('blue', this.nowMs, story),
       green: new Nodes('green', this.nowMs, { ...story, nodes: 0, ...story.standby }),
@@ -82,6 +86,7 @@ export class Truth {
   /** Adds a fault to a story that is already running. */
   inject(trouble: Trouble): void {
     this.#troubles = [...this.#troubles, trouble].sort((a, b) => a.at - b.at);
+    this.#kinds.add(trouble.what);
   }
 
   /** The group that receives traffic. Faults are injected there. */
@@ -107,6 +112,36 @@ export class Truth {
     return this.#nodes.staying(this.nowMs);
   }
 
+  get nextFaultAtMs(): number {
+    return this.#troubles.find((each) => !this.#struck.has(each))?.at ?? NEVER;
+  }
+
+  /** Whether a fault that has begun will still strike again by itself, although all members may be healthy now. */
+  get isUnfolding(): boolean {
+    const isDue = (node: Node): boolean =>
+      node.waves !== null || Math.min(node.crashesAfterMs, node.reclaimedAtMs, node.terminatedAtMs) !== NEVER;
+    return (
+      this.maintenance.isActive ||
+      this.aws.isRefreshing ||
+      this.nodes.some((node) => hasAddress(node, this.nowMs) && isDue(node))
+    );
+  }
+
+  /** Whether every member is healthy and serves, and only re-replication goes on until the next fault. */
+  get isSteady(): boolean {
+    const { nowMs } = this;
+    const running = this.nodes.filter((node) => hasAddress(node, nowMs) && node.lifecycle !== OUTSIDE);
+    return (
+      !this.isUnfolding &&
+      // A fault of one process ends with that process, so the members are asked instead.
+      [...this.#kinds].every((what) => what === 'strain' || this.lasting(what).length === 0) &&
+      this.lasting('strain').every(({ on }) => on === 'member') &&
+      this.balancer.routing.side === this.active &&
+      running.length === this.#nodes.desired &&
+      running.every((node) => this.isGood(node) && node.strains.length === 0 && this.aws.targetOf(node) === 'healthy')
+    );
+  }
+
   advance(toMs: number): void {
     do {
       const next = this.#troubles.find((each) => !this.#struck.has(each));
@@ -121,7 +156,7 @@ export class Truth {
   #pass(toMs: number): void {
     const { blue, green } = this.groups;
     this.nowMs = Math.max(this.nowMs, toMs);
-    this.#rollOn();
+    this.maintenance.live();
     this.hosts.live(this.nowMs);
     this.aws.live();
     blue.live(this.nowMs);
@@ -129,19 +164,8 @@ export class Truth {
     this.onPass?.();
   }
 
-  /** Continues a rolling restart: the next member restarts once the previous one has been back for a while. */
-  #rollOn(): void {
-    if (this.#rolling === null) return;
-    const { nodes, bootMs } = this.#rolling;
-    const isCalm = this.staying().every((node) => this.isGood(node) && this.nowMs - node.goodSinceMs >= CALM_MS);
-    const next = isCalm ? nodes.shift() : undefined;
-    const restart = { how: 'restart', downMs: 0, bootMs } as const;
-    if (next !== undefined) this.groups[next.side].restart(next, restart, this.nowMs);
-    if (nodes.length === 0) this.#rolling = null;
-  }
-
   heal(): void {
-    this.#rolling = null;
+    this.maintenance.heal();
     this.#answers = [];
     this.aws.heal();
     for (const group of Object.values(this.groups)) group.heal(this.nowMs);
@@ -196,6 +220,7 @@ export class Truth {
 
   /** The faults of this kind that are currently active. */
   lasting<K extends Trouble['what']>(what: K): readonly Extract<Trouble, { what: K }>[] {
+    if (!this.#kinds.has(what)) return NONE;
     return this.#troubles.filter(
       (each): each is Extract<Trouble, { what: K }> =>
         each.what === what && each.at <= this.nowMs && 'lastsMs' in each && this.nowMs < each.at + each.lastsMs,
@@ -203,12 +228,13 @@ export class Truth {
   }
 
   /** Whether a fault of this kind currently affects the member, and has done so for at least `forMs`. */
-  afflicts(what: 'untagged' | 'kept' | 'agentDown' | 'torn', node: Node, forMs = 0): boolean {
+  afflicts(what: 'untagged' | 'kept' | 'agentDown' | 'torn' | 'slowBackupAnswer', node: Node, forMs = 0): boolean {
     return this.lasting(what).some((each) => this.hit(each, node) && each.at + forMs <= this.nowMs);
   }
 
   /** The faults of this kind that currently affect the group. */
   lastingOn<K extends Trouble['what']>(side: GroupColor, what: K): readonly Extract<Trouble, { what: K }>[] {
+    if (!this.#kinds.has(what)) return NONE;
     return this.lasting(what).filter((each) => !('side' in each) || each.side === side);
   }
 
@@ -257,6 +283,7 @@ export class Truth {
       from === to ||
       (this.groups[from.side].reaches(from.zone, to.zone) &&
         Math.max(from.severedUntilMs, to.severedUntilMs) <= this.nowMs &&
+        this.lasting('allLinks').length === 0 &&
         !this.lasting('link').some((each) => this.hit(each, from) && this.hit(each, to)))
     );
   }
@@ -274,26 +301,24 @@ export class Truth {
       .flatMap((n) => candidates[n % Math.max(1, candidates.length)] ?? [])
       .filter((node) => hasAddress(node, this.nowMs));
     this.#struck.set(trouble, struck);
+    if (struck.some(({ process }) => process === 'up')) this.effective.add(trouble);
     this.aws.strike(trouble, struck);
+    this.maintenance.strike(trouble, struck, there);
     if (trouble.what === 'command') this.onCommand?.(trouble, struck[0]);
     if (trouble.what === 'outsider') {
       for (const node of this.nodes.filter(({ lifecycle }) => lifecycle === OUTSIDE))
         this.#nodes.harm(node, trouble.fault, this.nowMs);
     }
-    if (trouble.what === 'rolling') {
-      this.#rolling = { nodes: [...there], bootMs: trouble.bootMs };
-    }
     if (trouble.what === 'cut') this.#nodes.cutOff(trouble.zone, this.nowMs, trouble.lastsMs);
     if (trouble.what === 'answer') this.#answers.push(trouble);
     if (trouble.what === 'strain' && trouble.on !== 'member') {
-      this.#nodes.strain(trouble, null);
-      if (trouble.on === 'all') this.groups[oppositeGroup(this.active)].strain(trouble, null);
+      this.#nodes.strains.add(trouble, null);
+      if (trouble.on === 'all') this.groups[oppositeGroup(this.active)].strains.add(trouble, null);
     }
     for (const node of struck) {
       const group = this.groups[node.side];
-      if (trouble.what === 'strain' && trouble.on === 'member') group.strain(trouble, node);
+      if (trouble.what === 'strain' && trouble.on === 'member') group.strains.add(trouble, node);
       if (trouble.what === 'severed') group.sever(node, this.nowMs, trouble.lastsMs);
-      if (trouble.what === 'service') group.restart(node, trouble, this.nowMs);
       if (trouble.what === 'node') group.harm(node, trouble.fault, this.nowMs);
     }
   }
@@ -329,7 +354,7 @@ export class Truth {
     const node = this.find(act.target.instanceId);
     if (node === undefined) return null;
     if (!isForHosts(act)) {
-      if (!isUseless) this.groups[node.side].obey(node, act, this.nowMs);
+      if (!isUseless) actOnInstance(this.groups[node.side], node, act, this.nowMs);
       return null;
     }
     this.#commands += 1;

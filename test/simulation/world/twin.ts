@@ -1,0 +1,50 @@
+/** Plays a story's fleet and faults without Quorate, and compares what users got in the two worlds. */
+import type { Played, Script } from './drive.ts';
+import { NEVER } from './node.ts';
+import { Users } from './users.ts';
+import { Truth } from './world.ts';
+
+/** Two worlds in which requests fail for up to this much longer or shorter count as equal. */
+const EQUAL_WITHIN_MS = 5_000;
+/** Allows for the rounding of floating-point sums. */
+const EPSILON = 1e-9;
+const STEP_MS = 10_000;
+
+export type World = Pick<Played, 'truth' | 'users'>;
+
+export interface Comparison {
+  /** `incomparable`: a fault met a member that ran only because of Quorate's actions. */
+  readonly verdict: 'better' | 'equal' | 'worse' | 'incomparable';
+  /** The measure that decided. Requests count only if the sessions are equal. */
+  readonly by: 'sessions' | 'requests';
+  readonly detail: string;
+  /** The world without Quorate. */
+  readonly twin: World;
+}
+
+export const playTwin = (script: Script): World => {
+  const truth = new Truth(script);
+  const users = new Users(truth);
+  truth.onPass = () => {
+    if (truth.nowMs >= script.startAtMs) users.look();
+  };
+  while (truth.nowMs < script.untilMs && !(truth.nextFaultAtMs === NEVER && truth.isSteady))
+    truth.advance(Math.min(script.untilMs, truth.nowMs + STEP_MS));
+  return { truth, users };
+};
+
+const describe = ({ users }: World): string =>
+  `${Number((100 * users.unreachableShare).toFixed(1))} % of the sessions and ${Math.round(users.failedMs / 1_000)} s of requests`;
+
+export const compareWithTwin = (script: Script, played: Played): Comparison => {
+  // Probes and host queries change nothing, so a story without an action is its own twin.
+  const twin = played.acts.length === 0 ? played : playTwin(script);
+  const sessions = played.users.unreachableShare - twin.users.unreachableShare;
+  const by = Math.abs(sessions) > EPSILON ? 'sessions' : 'requests';
+  const [more, margin] =
+    by === 'sessions' ? [sessions, 0] : [played.users.failedMs - twin.users.failedMs, EQUAL_WITHIN_MS];
+  const detail = `users lose ${describe(played)}; without Quorate, ${describe(twin)}`;
+  if ([...played.truth.effective].some((fault) => !twin.truth.effective.has(fault)))
+    return { verdict: 'incomparable', by, detail, twin };
+  return { verdict: more > margin ? 'worse' : more < -margin ? 'better' : 'equal', by, detail, twin };
+};
