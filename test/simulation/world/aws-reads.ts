@@ -21,17 +21,17 @@ const REFRESH_UNKNOWN = {
 
 /** For each optional read, the inventory without its answer. The cached reads are taken to have nothing cached. */
 const WITHOUT: Readonly<Partial<Record<AwsRead, (inventory: Inventory) => Inventory>>> = {
-  targetHealth: withInstances(({ isTargetSilent: _, ...instance }) => ({ ...instance, target: 'unknown' })),
+  targetHealth: withInstances(({ isTargetSilent: _silent, ...instance }) => ({ ...instance, target: 'unknown' })),
   agents: withInstances((instance) => ({ ...instance, agentOnline: null })),
   impairments: withInstances((instance) => ({ ...instance, impairments: [] })),
-  refreshes: ({ refresh: _, otherActors, ...inventory }) => ({
+  refreshes: ({ refresh: _refresh, otherActors, ...inventory }) => ({
     ...inventory,
     otherActors: [REFRESH_UNKNOWN, ...otherActors.filter(({ kind }) => kind !== 'instanceRefresh')],
   }),
   balancerAddresses: (inventory) => ({ ...inventory, balancerAddresses: null, mayRegisterSlowly: true }),
   crossZone: (inventory) => ({ ...inventory, isZonal: true }),
-  deregistrationDelay: ({ deregistrationDelayMs: _, ...inventory }) => inventory,
-  scalingActivities: ({ scaling: _, ...inventory }) => inventory,
+  deregistrationDelay: ({ deregistrationDelayMs: _delayMs, ...inventory }) => inventory,
+  scalingActivities: ({ scaling: _scaling, ...inventory }) => inventory,
 };
 
 export const isUnread = (truth: Truth, read: AwsRead): boolean =>

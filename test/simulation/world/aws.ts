@@ -51,18 +51,23 @@ interface Replacement {
   readonly atMs: number;
   /** A copy of the member, as it was at the time. */
   readonly member: Readonly<Node>;
+  readonly wasHealthy: boolean;
+  /** When the target was last healthy while its application passed the check. */
+  readonly passedAtMs: number;
   /** The target was registered, and its application would have passed a health check. */
   readonly wasServing: boolean;
 }
 
 export class Aws {
-  /** The instances that Auto Scaling replaced for their failed health checks, although their members were healthy. */
-  readonly healthyReplacements: Replacement[] = [];
+  /** The instances that Auto Scaling's health checks have replaced. */
+  readonly replacements: Replacement[] = [];
   readonly #truth: Truth;
   #stale: Readonly<Record<GroupColor, readonly Instance[]>> = { blue: [], green: [] };
   /** The schedule that resumes a group's processes unless Quorate postpones it. */
   readonly #resumes = new Map<GroupColor, { atMs: number; processes: readonly string[] }>();
   #refresh: Refresh | null = null;
+  #areHooksCompleted = false;
+  readonly #passedAtMs = new Map<Node, number>();
   /** The targets whose last failed health check timed out. */
   readonly #silent = new Set<Node>();
   /** The targets that somebody other than Quorate has deregistered. */
@@ -123,11 +128,17 @@ export class Aws {
 
   heal(): void {
     const { groups, nowMs } = this.#truth;
+    this.#refresh?.cancel(nowMs);
     this.#refresh = null;
+    this.#areHooksCompleted = true;
     // Operators undo their own change of the listener if it leads nowhere, or if it is only half made.
     const { balancer, active } = this.#truth;
     if (this.#truth.began('listener', -NEVER) && (groups[active].desired === 0 || balancer.routing.isHalf))
-      balancer.route({ side: groups[active].desired > 0 ? active : oppositeGroup(active) });
+      this.#truth.inject({
+        at: nowMs,
+        what: 'listener',
+        side: groups[active].desired > 0 ? active : oppositeGroup(active),
+      });
     for (const node of [...this.#deregistered].filter(({ lifecycle }) => lifecycle === 'InService'))
       actOnInstance(groups[node.side], node, { kind: 'register', target: node }, nowMs);
   }
@@ -213,13 +224,16 @@ export class Aws {
       hasAddress(node, nowMs) &&
       nowMs >= node.launchedAtMs + (group.size.graceMs ?? GRACE_MS) &&
       ['unhealthy', 'draining', 'unknown'].includes(this.targetOf(node));
+    if (group.size.hasElbChecks && this.targetOf(node) === 'healthy' && this.#passes(node))
+      this.#passedAtMs.set(node, nowMs);
     node.unhealthySinceMs = isFailing ? Math.min(node.unhealthySinceMs, nowMs) : NEVER;
     const isFoundStopped = isPoweredOff(node, nowMs) && nowMs >= node.poweredOff!.fromMs + NOTICE_MS;
     const isFound = isFoundStopped || nowMs >= Math.min(node.noticedFromMs ?? NEVER, node.unhealthySinceMs + MARK_MS);
     node.isMarkedUnhealthy ||= isFound && !group.suspended.includes('HealthCheck');
     if (!node.isMarkedUnhealthy || group.suspended.includes('ReplaceUnhealthy') || group.isFrozen) return;
     const wasServing = this.#isInUse(node) && this.#passes(node);
-    if (this.#truth.isGood(node)) this.healthyReplacements.push({ atMs: nowMs, member: { ...node }, wasServing });
+    const [wasHealthy, passedAtMs] = [this.#truth.isGood(node), this.#passedAtMs.get(node) ?? -NEVER];
+    this.replacements.push({ atMs: nowMs, member: { ...node }, wasHealthy, wasServing, passedAtMs });
     group.terminate(node, nowMs);
   }
 
@@ -302,7 +316,7 @@ export class Aws {
 
   #isListed({ side, lifecycle, terminatedAtMs, noticedFromMs, noticedAtMs }: Node): boolean {
     if (lifecycle === OUTSIDE) return false;
-    if (this.#truth.groups[side].size.hasEndlessHook) return true;
+    if (this.#truth.groups[side].size.hasEndlessHook && !this.#areHooksCompleted) return true;
     const untilMs = Math.max(terminatedAtMs, noticedAtMs) + (lifecycle === 'Detached' ? 0 : LISTED_MS);
     return noticedFromMs !== null || this.#truth.nowMs < untilMs;
   }

@@ -16,7 +16,8 @@ const REPEATS_MAX = 40;
 const nameOf = (act: Action): string => {
   const subject = 'side' in act ? act.side : instanceOf(act);
   const detail = 'hosts' in act ? act.hosts : 'node' in act ? [act.node.instanceId] : [];
-  return [act.kind, subject, ...detail].join(' ');
+  // With the profile `fast`, each new pause of a member gets a conditional kill of its own (docs/safety.md).
+  return [act.kind, subject, ...detail, act.kind === 'kill' && act.ifSilentAtMs].join(' ');
 };
 
 /** An action that does not help must back off. */
@@ -34,9 +35,10 @@ const RESUME_MS = MARK_MS + 2_000;
  * had just started, and those that were serving again when it resumed Auto Scaling.
  */
 const earlyResumes = (truth: Truth, acts: readonly Done[]): readonly Harm[] =>
-  truth.aws.healthyReplacements.flatMap(({ atMs, member, wasServing }) => {
+  truth.aws.replacements.flatMap(({ atMs, member, wasHealthy, wasServing, passedAtMs }) => {
+    if (!wasHealthy) return [];
     const cause = acts.findLast(({ atMs: doneAtMs, act }) => {
-      if (doneAtMs >= atMs) return false;
+      if (doneAtMs >= atMs || passedAtMs > Math.max(doneAtMs, member.goodSinceMs)) return false;
       if (act.kind === 'start')
         return act.target.instanceId === member.instanceId && atMs < doneAtMs + truth.policy.startupGraceMs;
       const isResume =

@@ -19,7 +19,20 @@ export interface Partition {
   isCopied: boolean;
 }
 
+/** A holder of data that the cluster has lost. */
+export interface Departure {
+  readonly node: Node;
+  readonly atMs: number;
+  /** `ended`: the process ended, and systemd reports no failure. `dropped`: it still runs outside the cluster. */
+  readonly how: 'crashed' | 'ended' | 'dropped';
+  /** Since when backups had not been in sync. Departures that share this time can lose data together. */
+  readonly unsyncedSinceMs: number;
+}
+
 export class Data {
+  readonly departures: Departure[] = [];
+  /** When backups were last found out of sync after having been in sync. */
+  unsyncedSinceMs = -NEVER;
   readonly partitions: readonly Partition[] = Array.from({ length: PARTITIONS }, (_, id) => ({
     id,
     holders: [],
@@ -53,16 +66,25 @@ export class Data {
     const passedMs = nowMs - this.#nowMs;
     const isFirst = this.#nowMs === -NEVER;
     const isSame = members.length === this.members.length && members.every((x) => this.members.includes(x));
+    const before = this.members;
     this.#nowMs = nowMs;
     this.members = members;
-    if (!isSame && !isFirst) this.#startOver();
-    else if (this.#leftMs !== null && members.length > 0 && members.every(isWorking) && !isCut) {
+    if (!isSame && !isFirst) {
+      this.#startOver(nowMs);
+      for (const node of before.filter((each) => !members.includes(each))) this.#noteDeparture(node, nowMs, 'dropped');
+    } else if (this.#leftMs !== null && members.length > 0 && members.every(isWorking) && !isCut) {
       this.#leftMs -= passedMs;
       this.#migrate(this.#leftMs);
     }
   }
 
-  #startOver(): void {
+  #noteDeparture(node: Node, atMs: number, how: Departure['how']): void {
+    if (this.partitions.some(({ holders }) => holders.includes(node)))
+      this.departures.push({ node, atMs, how, unsyncedSinceMs: this.unsyncedSinceMs });
+  }
+
+  #startOver(nowMs: number): void {
+    if (this.isInSync) this.unsyncedSinceMs = nowMs;
     this.#leftMs = this.#resyncMs;
     this.#migrated = 0;
   }
@@ -122,8 +144,9 @@ export class Data {
   }
 
   /** Removes the partition copies that a process held, because the process has ended. */
-  lose(node: Node, nowMs: number): void {
-    if (this.members.includes(node)) this.#startOver();
+  lose(node: Node, nowMs: number, how: Departure['how']): void {
+    if (this.members.includes(node)) this.#startOver(nowMs);
+    this.#noteDeparture(node, nowMs, how);
     for (const partition of this.partitions) {
       if (!partition.holders.includes(node)) continue;
       partition.holders = partition.holders.filter((each) => each !== node);

@@ -3,18 +3,19 @@ import type { Played, Script } from './drive.ts';
 import { NEVER } from './node.ts';
 
 /** The controller must be idle, find the cluster healthy, and have closed every incident that it announced. */
-export const unrecoveredIn = ({ reports }: Played): readonly string[] => {
-  const last = reports.at(-1);
+export const unrecoveredIn = (played: Played): readonly string[] => {
+  const last = played.reports.at(-1);
   const isCalm = last?.plan.kind === 'watch' && last.inFlight === null && last.finishing.length === 0;
   return [
     ...(isCalm && last.cluster.condition === 'Quorate' ? [] : [`it ends with: ${last?.sentence}`]),
-    ...unclosedIn({ reports }),
+    ...unclosedIn(played),
   ];
 };
 
-export const unclosedIn = ({ reports }: Pick<Played, 'reports'>): readonly string[] => {
-  const last = reports.findLast(({ message }) => message !== undefined)?.message;
-  return last === undefined || last.moment === 'over' ? [] : [`the incident was never closed: ${last.topic}`];
+/** A reminder or a piece of advice opens no incident. */
+export const unclosedIn = ({ messages }: Played): readonly string[] => {
+  const last = messages.findLast(({ kind }) => kind !== 'reminder');
+  return last === undefined || last.kind === 'closing' ? [] : [`the incident was never closed: ${last.subject}`];
 };
 
 /** Quorate must have undone its deregistrations and fences. */

@@ -8,7 +8,17 @@ import { instanceOf, POLICY } from '../../support/core/observations.ts';
 import type { Strain } from './faults.ts';
 import { UNSEEN_MS } from './guarantee.ts';
 import { type Violation, violation } from './harm.ts';
-import { hasAddress, isBooted, isHarmful, isStall, isWorking, NEVER, type Node } from './node.ts';
+import {
+  hasAddress,
+  isBooted,
+  isGoneForGood,
+  isHarmful,
+  isHostUp,
+  isStall,
+  isWorking,
+  NEVER,
+  type Node,
+} from './node.ts';
 import { MERGE_MS } from './nodes.ts';
 import { duringPause, overruledForGroup, overruledForMember, TICK_MS } from './operator-control.ts';
 import type { Truth } from './world.ts';
@@ -76,8 +86,11 @@ export const harmOf = (truth: Truth, act: Action, record: State | null): Violati
   // A failover kills without a final check, based on the last probe round. The state may still hold the record of an
   // eviction that the failover interrupted.
   const isOfFailover = PHASES_WITH_KILLS.includes(record.failover?.phase ?? '');
-  if (!eviction || (isOfFailover && eviction.confirmedAtMs === null))
-    return servesFor(truth, target) > UNSEEN_MS ? violation('healthy-member', 'is healthy') : null;
+  if (!eviction || (isOfFailover && eviction.confirmedAtMs === null)) {
+    // An operator may command the rebuild of a healthy cluster.
+    const isWrong = servesFor(truth, target) > UNSEEN_MS && !truth.wasCommanded(target, 'failover');
+    return isWrong ? violation('healthy-member', 'is healthy') : null;
+  }
   // A healthy member may be evicted on an operator's command, or as the last step of a graceful replacement.
   if (truth.wasCommanded(target, 'evict', 'replace') || target.reclaimedAtMs !== NEVER) return null;
   const peers = truth.staying().filter((peer) => peer !== target);
@@ -142,7 +155,7 @@ const impatience = (truth: Truth, node: Node): Violation | null => {
   // If a pause ends during the final check, the controller cannot know that it has ended.
   const wasSilent = truth.nowMs - node.silentAtMs <= FINAL_CHECK_GAP_MS;
   const toleranceMs = Math.min(
-    isDropped ? truth.policy.faultToleranceMs : toleranceOf(node, truth.policy),
+    isDropped ? truth.policy.faultToleranceMs : toleranceOf(node, truth),
     wasSilent ? truth.policy.silenceToleranceMs : Infinity,
   );
   return isPersistentlyUnhealthy(node, toleranceMs, truth.nowMs)
@@ -161,9 +174,11 @@ const toleranceFor = (strain: Strain, policy: Policy): number => {
 };
 
 /** How long a member must be unhealthy before Quorate may evict it. */
-const toleranceOf = ({ process, strains, hostGone }: Node, policy: Policy): number => {
+const toleranceOf = (node: Node, { policy, nowMs }: Truth): number => {
+  const { process, strains } = node;
   // With the profile `fast`, a shorter tolerance applies when peers confirm that the host is unreachable.
-  if ((process === 'cut' || hostGone) && policy.witnessedToleranceMs !== undefined) return policy.witnessedToleranceMs;
+  if ((process === 'cut' || !isHostUp(node, nowMs)) && policy.witnessedToleranceMs !== undefined)
+    return policy.witnessedToleranceMs;
   const isSilent = process === 'hung' || process === 'cut';
   const own = isSilent ? policy.silenceToleranceMs : policy.faultToleranceMs;
   return Math.min(
@@ -190,9 +205,9 @@ const isPersistentlyUnhealthy = (node: Node, toleranceMs: number, nowMs: number)
 const minority = (truth: Truth, victim: Node, record: State | null): Violation | null => {
   // Removing an unhealthy member that no peer lists cannot reduce the quorum. Quorate recovers from a lost quorum this
   // way.
-  if (victim.badSinceMs !== null && !truth.isListed(victim)) return null;
+  if ((victim.badSinceMs !== null || !victim.hasJoined) && !truth.isListed(victim)) return null;
   // A member whose host is gone for good will never count towards quorum again, and its eviction destroys nothing.
-  if ((victim.hostGone && victim.offlineUntilMs === NEVER) || !hasAddress(victim, truth.nowMs)) return null;
+  if (isGoneForGood(victim) || !hasAddress(victim, truth.nowMs)) return null;
   const seats = record === null ? 0 : activeGroupState(record).seats.length;
   const left = truth.nodes.filter((node) => {
     const goneMs = truth.nowMs - Math.min(node.badSinceMs ?? Infinity, node.terminatedAtMs);
@@ -209,19 +224,19 @@ const minority = (truth: Truth, victim: Node, record: State | null): Violation |
 };
 
 /**
- * Checks the backup-sync rule (I4): after the loss of a member, the next eviction waits for the new backups. With
- * `prefer: mitigation`, it waits only until the rule's deadline, and only for a member that could hand its data over.
+ * Checks the backup-sync rule (I4): with `prefer: data`, no member is evicted while the backups of a lost one are being
+ * rebuilt. With `mitigation`, the rule exempts every member that its peers cannot reach, which all evictable ones of
+ * this world can appear to be.
  */
 const duringResync = (truth: Truth, victim: Node): Violation | null => {
-  const { nowMs, policy } = truth;
   const { data } = truth.groups[victim.side];
-  if (data.isInSync || !data.members.includes(victim) || victim.process !== 'zombie') return null;
-  const sinceLossMs = data.partitions
-    .filter(({ holders }) => holders.length === 1 && holders[0] === victim)
-    .map(({ lostCopyAtMs }) => nowMs - lostCopyAtMs);
-  const waitMs = policy.prefer === 'data' ? NEVER : policy.safetyDeadlineMs - UNSEEN_MS;
-  const { length } = sinceLossMs.filter((ms) => ms >= UNSEEN_MS && ms < waitMs);
-  return length === 0 ? null : violation('backup-sync', `${length} of its partitions still wait for a backup (I4)`);
+  if (truth.policy.prefer !== 'data' || data.isInSync || !data.members.includes(victim) || !victim.hasJoined)
+    return null;
+  const lost = data.departures.find(
+    ({ node, atMs, unsyncedSinceMs }) =>
+      unsyncedSinceMs === data.unsyncedSinceMs && !data.members.includes(node) && truth.nowMs - atMs >= UNSEEN_MS,
+  );
+  return lost ? violation('backup-sync', `the backups of ${lost.node.instanceId} are not rebuilt yet (I4)`) : null;
 };
 
 /** A new instance that is still booting gets at least the grace period that the team has set on the group. */

@@ -4,7 +4,7 @@ import { NEVER, type Node } from './node.ts';
 import { APPLICATION_START_MS } from './nodes.ts';
 import type { Truth } from './world.ts';
 
-/** The wait before a deployment restarts the next member. Backups are in sync by then. */
+/** The least wait before a deployment restarts the next member. It also waits until backups are in sync. */
 const CALM_MS = 15_000;
 /** The assumed time for which a host is unreachable when it reboots after a patch. */
 const PATCH_REBOOT_MS = 45_000;
@@ -59,7 +59,7 @@ export class Maintenance {
     const truth = this.#truth;
     const { nodes, bootMs } = this.#rolling;
     const isCalm = truth.staying().every((node) => truth.isGood(node) && truth.nowMs - node.goodSinceMs >= CALM_MS);
-    const next = isCalm ? nodes.shift() : undefined;
+    const next = isCalm && truth.groups[truth.active].data.isInSync ? nodes.shift() : undefined;
     if (next !== undefined) this.#restart(next, { how: 'restart', downMs: 0, bootMs });
     if (nodes.length === 0) this.#rolling = null;
   }

@@ -156,6 +156,8 @@ export const hasAddress = (node: Node, nowMs: number): boolean => nowMs < node.t
 export const isHostUp = (node: Node, nowMs: number): boolean =>
   !node.hostGone && nowMs >= node.hostUpAtMs && hasAddress(node, nowMs);
 
+export const isGoneForGood = ({ hostGone, offlineUntilMs }: Node): boolean => hostGone && offlineUntilMs === NEVER;
+
 export const isPoweredOff = ({ poweredOff }: Node, nowMs: number): boolean =>
   poweredOff !== null && nowMs < poweredOff.toMs;
 

@@ -205,7 +205,7 @@ export class Nodes {
       if (!hasAddress(node, nowMs)) {
         if (!node.hasJoined) continue;
         node.hasJoined = false;
-        this.data.lose(node, nowMs);
+        this.data.lose(node, nowMs, 'ended');
         const lagMs = node.hostGone ? this.size.heartbeatMs : BREAK_MS;
         this.#lists.drop(node, node.terminatedAtMs + lagMs);
       } else if (!node.hostGone) {
@@ -306,7 +306,7 @@ export class Nodes {
     node.returnsFromMs = NEVER;
     node.spawnedAtMs = NEVER;
     node.bootedAtMs = NEVER;
-    this.data.lose(node, nowMs);
+    this.data.lose(node, nowMs, unit === 'failed' ? 'crashed' : 'ended');
     if (this.#waitsForMaster(node, nowMs)) this.#undropped.add(node);
     else this.#lists.drop(node, nowMs + BREAK_MS);
   }
@@ -336,8 +336,11 @@ export class Nodes {
 
   /** The process ends, and systemd starts the next one. */
   #respawn(node: Node, nowMs: number): void {
+    const sinceMs = Math.min(node.returnsFromMs, nowMs);
     node.returnsFromMs = NEVER;
-    this.restart(node, { how: 'restart', downMs: 0, bootMs: APPLICATION_START_MS }, nowMs);
+    // A process that did not live to join has not ended the restart that was pending.
+    if (this.restart(node, { how: 'restart', downMs: 0, bootMs: APPLICATION_START_MS }, nowMs))
+      node.returnsFromMs = sinceMs;
   }
 
   /**
@@ -514,7 +517,7 @@ export class Nodes {
       node.crashesAfterMs = NEVER;
       if (node.lifecycle === 'Pending:Wait') Object.assign(node, { lifecycle: 'InService', deregisteredAtMs: NEVER });
       if (node.process === 'dead' && node.returnsFromMs === NEVER) {
-        node.isMasked = false;
+        Object.assign(node, { isMasked: false, hostUpAtMs: Math.min(node.hostUpAtMs, nowMs) });
         this.restart(node, { how: 'restart', downMs: 0, bootMs: this.size.bootMs }, nowMs);
       }
       if (node.process === 'dead') continue;

@@ -38,6 +38,10 @@ export class Refresh {
       .filter((node) => node.launchedAtMs >= this.#startedAtMs || this.#rebooted.includes(node));
   }
 
+  cancel(nowMs: number): void {
+    for (const node of this.#rebooted) if (node.lifecycle === 'ReplacingRootVolume') this.#returnToService(node, nowMs);
+  }
+
   live(nowMs: number): 'ended' | 'active' {
     for (const node of this.#rebooted) {
       if (node.lifecycle === 'ReplacingRootVolume' && nowMs >= node.hostUpAtMs) this.#returnToService(node, nowMs);

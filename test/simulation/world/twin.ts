@@ -5,7 +5,7 @@ import { Users } from './users.ts';
 import { Truth } from './world.ts';
 
 /** Two worlds in which requests fail for up to this much longer or shorter count as equal. */
-const EQUAL_WITHIN_MS = 5_000;
+export const EQUAL_WITHIN_MS = 5_000;
 /** Allows for the rounding of floating-point sums. */
 const EPSILON = 1e-9;
 const STEP_MS = 10_000;

@@ -6,7 +6,7 @@ import type { Period, Requests } from '../../../lab/user-judge/view.ts';
 import type { BalancerCounts } from '../../../src/core/model/stored/history.ts';
 import { PARTITIONS, type Partition } from './data.ts';
 import type { Trouble } from './faults.ts';
-import { hasAddress, isAnswering, NEVER, type Node } from './node.ts';
+import { hasAddress, isAnswering, isGoneForGood, NEVER, type Node } from './node.ts';
 import type { Truth } from './world.ts';
 
 /** The request timeout, which is the same as for the lab's simulated users. */
@@ -38,6 +38,8 @@ export class Users {
   readonly #behind: { readonly atMs: number; left: readonly Partition[] }[] = [];
   /** When the cluster first continued without each partition, because it had dropped all the partition's holders. */
   readonly #stranded = new Map<number, number>();
+  /** Those of the stranded partitions whose hosts are gone for good. They were lost then, and not at the termination. */
+  readonly #vanished = new Map<number, number>();
   #side: Truth['active'];
   /** The time of the last traffic switch, as long as no request has succeeded since. */
   #unservedSinceMs: number | null = null;
@@ -50,7 +52,7 @@ export class Users {
     this.#side = truth.active;
     for (const [side, { data }] of Object.entries(truth.groups)) {
       data.onLoss = ({ id }) => {
-        if (side === truth.active) this.#losses.push({ atMs: truth.nowMs, id });
+        if (side === truth.active) this.#losses.push({ atMs: this.#vanished.get(id) ?? truth.nowMs, id });
       };
     }
   }
@@ -97,7 +99,9 @@ export class Users {
     track(this.splits, outside.some(isAnswering), nowMs);
     if (outside.length === 0 || data.members.length === 0) return;
     for (const partition of data.partitions) {
-      if (!this.#stranded.has(partition.id) && data.isStranded(partition)) this.#stranded.set(partition.id, nowMs);
+      if (this.#stranded.has(partition.id) || !data.isStranded(partition)) continue;
+      this.#stranded.set(partition.id, nowMs);
+      if (partition.holders.every(isGoneForGood)) this.#vanished.set(partition.id, nowMs);
     }
   }
 
