@@ -1,12 +1,14 @@
 /**
- * `npm run test:mutations [-- NAME...]`: plants each known fault in a copy of the checkout, and fails unless a test
- * catches it. The checkout itself is never changed.
+ * `npm run test:mutations [-- --search NAME...]`: plants each known fault in a copy of the checkout, and fails unless a test
+ * catches it. With `--search`, it switches safety rules off, and the random search must fail within three minutes. The
+ * checkout itself is never changed.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { MUTATIONS, type Mutation } from './test/mutations.ts';
+import { SEARCH_MUTATIONS } from './test/search-mutations.ts';
 
 const CHECKOUT = resolve(import.meta.dirname, '..');
 
@@ -29,22 +31,47 @@ const runTests = (copy: string, path: string): { hasPassed: boolean; hasFailedTe
   return { hasPassed: status === 0, hasFailedTest };
 };
 
+/** The search passes CI with this seed, so a new class is the work of the fault. */
+const SEARCH = ['tools/search.ts', '--seed', '1', '--minutes', '3', '--bail', '--json'];
+
+const isCaughtBySearch = (copy: string, rule: string): boolean => {
+  const { stdout } = spawnSync(process.execPath, SEARCH, {
+    cwd: copy,
+    encoding: 'utf8',
+    stdio: ['ignore', 'pipe', 'ignore'],
+  });
+  const { seconds, stories, classes }: SearchResult = JSON.parse(stdout);
+  const found = classes.filter(({ standing }) => standing === 'new').map(({ name }) => name);
+  console.log(
+    `  after ${stories} stories and ${Math.round(seconds)} s, the new classes are: ${found.join(', ') || 'none'}`,
+  );
+  return found.includes(rule);
+};
+
+interface SearchResult {
+  readonly seconds: number;
+  readonly stories: number;
+  readonly classes: readonly { readonly name: string; readonly standing: string }[];
+}
+
 const isCaught = (copy: string, { file, from, to, caughtBy }: Mutation): boolean => {
   const source = readFileSync(join(copy, file), 'utf8');
   writeFileSync(join(copy, file), source.replace(from, to));
-  const { hasFailedTest } = runTests(copy, caughtBy);
+  const result = isSearch ? isCaughtBySearch(copy, caughtBy) : runTests(copy, caughtBy).hasFailedTest;
   writeFileSync(join(copy, file), source);
-  return hasFailedTest;
+  return result;
 };
 
-const mutate = (copy: string, mutations: readonly Mutation[]): boolean => {
+const passWithoutFault = (copy: string, mutations: readonly Mutation[]): boolean => {
   const paths = [...new Set(mutations.map(({ caughtBy }) => caughtBy))];
   console.log('Running the tests without a fault ...');
   const failing = paths.find((path) => !runTests(copy, path).hasPassed);
-  if (failing !== undefined) {
-    console.error(`The tests fail without a fault. Fix them first: npx vitest run ${failing}`);
-    return false;
-  }
+  if (failing !== undefined) console.error(`The tests fail without a fault. Fix them first: npx vitest run ${failing}`);
+  return failing === undefined;
+};
+
+const mutate = (copy: string, mutations: readonly Mutation[]): boolean => {
+  if (!isSearch && !passWithoutFault(copy, mutations)) return false;
   const caught = mutations.filter((mutation) => {
     const result = isCaught(copy, mutation);
     console.log(`${result ? 'caught' : 'MISSED'} ${mutation.name}: ${mutation.fault}`);
@@ -54,16 +81,18 @@ const mutate = (copy: string, mutations: readonly Mutation[]): boolean => {
   return caught.length === mutations.length;
 };
 
-const names = process.argv.slice(2);
-const unknown = names.filter((name) => MUTATIONS.every((mutation) => mutation.name !== name));
+const isSearch = process.argv.includes('--search');
+const known = isSearch ? SEARCH_MUTATIONS : MUTATIONS;
+const names = process.argv.slice(2).filter((each) => each !== '--search');
+const unknown = names.filter((name) => known.every((mutation) => mutation.name !== name));
 if (unknown.length > 0) {
-  console.error(`Unknown: ${unknown.join(', ')}. The mutations are: ${MUTATIONS.map(({ name }) => name).join(', ')}`);
+  console.error(`Unknown: ${unknown.join(', ')}. The mutations are: ${known.map(({ name }) => name).join(', ')}`);
   process.exit(2);
 }
 const copy = mkdtempSync(join(tmpdir(), 'quorate-mutations-'));
 try {
   copyCheckout(copy);
-  const selected = MUTATIONS.filter(({ name }) => names.length === 0 || names.includes(name));
+  const selected = known.filter(({ name }) => names.length === 0 || names.includes(name));
   process.exitCode = mutate(copy, selected) ? 0 : 1;
 } finally {
   rmSync(copy, { recursive: true, force: true });

@@ -6,6 +6,7 @@ import { CLUSTER_CONDITIONS, NODE_CONDITIONS, namesOf } from '../../../src/core/
 import { ruleName } from '../../../src/core/safety/names.ts';
 import { RULES } from '../../../src/doctor/audit/findings.ts';
 import { REMEDY_FINDINGS } from '../../../src/doctor/audit/remedies.ts';
+import { TRADE_OFFS } from '../../simulation/search/trade-offs.ts';
 import { rebuildCommands } from '../../support/runbook.ts';
 import { headingsOf, read, rowNamesIn, sectionOf } from './manual.ts';
 
@@ -27,6 +28,11 @@ describe('the manual', () => {
   it("states each of the judge's known failures as a limit, and no other", () => {
     const stated = [...read('docs/notifications.md').matchAll(/<!--limit:([\w-]+)-->/g)];
     expect(new Set(stated.map(([, id]) => id))).toEqual(new Set(KNOWN_FAILURES.map(({ id }) => id)));
+  });
+
+  it('states each trade-off of the random search, and no other', () => {
+    const stated = [...read('docs/safety.md').matchAll(/<!--trade-off:([\w-]+)-->/g)];
+    expect(stated.map(([, id]) => id)).toEqual(TRADE_OFFS.map(({ story }) => story.name));
   });
 
   it('has a row for every audit finding', () => {

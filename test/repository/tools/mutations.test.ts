@@ -1,11 +1,15 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { MUTATIONS } from '../../../tools/test/mutations.ts';
+import { MUTATIONS, type Mutation } from '../../../tools/test/mutations.ts';
+import { SEARCH_MUTATIONS } from '../../../tools/test/search-mutations.ts';
+
+const matchesOnce = ({ file, from }: Mutation) => readFileSync(file, 'utf8').split(from).length === 2;
 
 it('every mutation matches one place in the source, and names tests that exist', () => {
-  const stale = MUTATIONS.filter(
-    ({ file, from, caughtBy }) => readFileSync(file, 'utf8').split(from).length !== 2 || !existsSync(caughtBy),
-  );
+  const stale = [
+    ...MUTATIONS.filter((each) => !matchesOnce(each) || !existsSync(each.caughtBy)),
+    ...SEARCH_MUTATIONS.filter((each) => !matchesOnce(each)),
+  ];
 
   expect(stale.map(({ name }) => name)).toEqual([]);
 });

@@ -1,6 +1,8 @@
 /** Stories that long runs have found, each with the invariant that it broke. */
 import { expect, it } from 'vitest';
 import { T0 } from '../../support/core/observations.ts';
+import { wideStory } from '../search/stories.ts';
+import { drive } from '../world/drive.ts';
 import { HEALTHY_FLEET } from '../world/fleet.ts';
 import { NEVER } from '../world/node.ts';
 import { playHealed, playTempted } from '../world/random-stories.ts';
@@ -123,4 +125,14 @@ it('a loss of quorum pages although a booting instance makes the cluster look as
   const page = played.reports.find(({ message }) => message?.topic === 'lost');
   expect([page?.cluster.condition, page?.message?.moment]).toEqual(['Forming', 'person']);
   expect(page?.atMs).toBeLessThan(at(130));
+});
+
+it('a second deregistration of a target that is already out is no harm', async () => {
+  const { script } = wideStory('out', { nodes: 2, heartbeatMs: 20_000, profile: 'fast', ssmMs: [8_000, 8_000] }, [
+    { at: at(23), what: 'severed', nodes: [1], lastsMs: 90_000 },
+    { at: at(33), what: 'node', node: 0, fault: { kind: 'pause', lastsMs: 25_000 } },
+  ]);
+  const { acts, wrongs } = await drive(script);
+  expect(acts.filter(({ act }) => act.kind === 'deregister').length).toBeGreaterThan(1);
+  expect(wrongs).toEqual([]);
 });

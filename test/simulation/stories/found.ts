@@ -1,9 +1,10 @@
 /**
- * Stories found by random search, each named after the property that must hold in it. Operators repair everything after
- * 11 minutes.
+ * Stories found by random search, each named after the property that must hold in it. In those of `STORIES`, operators
+ * repair everything after 11 minutes.
  */
 
 import { T0 } from '../../support/core/observations.ts';
+import { ordinaryStory, wideStory } from '../search/stories.ts';
 import type { Trouble } from '../world/faults.ts';
 import { at } from '../world/faults.ts';
 import { type Fleet, HEALTHY_FLEET } from '../world/fleet.ts';
@@ -325,7 +326,22 @@ const STORIES: readonly (readonly [string, Partial<Fleet>, readonly Trouble[]])[
   ],
 ];
 
-export const FOUND: readonly Story[] = STORIES.map(([name, fleet, troubles]) => ({
-  name: fleet.ticksRarely ? `${name}, rare ticks` : name,
-  script: temptedScript([{ ...HEALTHY_FLEET, ...fleet }, troubles]),
-}));
+export const FOUND: readonly Story[] = [
+  ...STORIES.map(([name, fleet, troubles]) => ({
+    name: fleet.ticksRarely ? `${name}, rare ticks` : name,
+    script: temptedScript([{ ...HEALTHY_FLEET, ...fleet }, troubles]),
+  })),
+  // Paste the stories that `npm run test:search` prints here.
+  ordinaryStory('a patch window costs no session if the unit is enabled', { hasElbChecks: true }, [
+    { at: at(8), what: 'patching', everyMs: 120_000 },
+  ]),
+  wideStory(
+    'a host that is gone is evicted although another member is cut from its peers',
+    { nodes: 6, heartbeatMs: 20_000, backupCount: 2, bootMs: 150_000 },
+    [
+      { at: at(15), what: 'console', node: 0 },
+      { at: at(37), what: 'node', node: 1, fault: { kind: 'hostGone' } },
+      { at: at(40), what: 'severed', nodes: [4], lastsMs: 20_000 },
+    ],
+  ),
+];

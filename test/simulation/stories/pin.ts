@@ -1,7 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { knownFailureOf } from '../../../lab/user-judge/known-failures.ts';
 import { describeBreach } from '../../../lab/user-judge/view.ts';
-import { drive, failuresOf } from '../world/drive.ts';
+import { classify } from '../search/classes.ts';
+import { judge } from '../search/findings.ts';
+import { failuresOf } from '../world/drive.ts';
 import { lineOf } from './line.ts';
 import { isSelected, pinnedLineOf } from './sample.ts';
 import type { Story } from './story.ts';
@@ -16,15 +18,18 @@ export const pin = (file: string, stories: readonly Story[]): void => {
     it('match their pins; if the change is intended, run `npm run test:decisions -- -u` and give the reason in the commit', async () => {
       const lines = new Map(stories.map(({ name }) => [name, pinnedLineOf(file, name)]));
       for (const { name, script } of played) {
-        const result = await drive({ ...script, skipsCalmTicks: true });
-        lines.set(name, lineOf(name, result));
+        const judged = await judge({ ...script, skipsCalmTicks: true });
+        const { played: result, comparison } = judged;
+        lines.set(name, `${lineOf(name, result)}${comparison === null ? '' : ` | ${comparison.verdict} with Quorate`}`);
+        if (comparison?.verdict === 'worse' && !classify(judged).some(({ standing }) => standing === 'trade-off'))
+          unknown.push(`${name}: ${comparison.detail}`);
         const failures = failuresOf(result).filter((each) => !knownFailureOf(name, each));
         unknown.push(...failures.map((each) => `${name}: ${describeBreach(each)}`));
       }
       await expect(`${[...lines.values()].join('\n')}\n`).toMatchFileSnapshot(`pinned/${file}.txt`);
     });
 
-    it('have only the failures listed in lab/user-judge/known-failures.ts', () => {
+    it('have only the failures listed in lab/user-judge/known-failures.ts, and the trade-offs of the manual', () => {
       expect(unknown).toEqual([]);
     });
   });

@@ -1,0 +1,36 @@
+/** Draws the stories of a search. The seed and a story's number determine it, whichever thread plays it. */
+import { createHash } from 'node:crypto';
+import fc from 'fast-check';
+import { at } from '../world/faults.ts';
+import { is, seconds } from '../world/random-faults.ts';
+import { aimed, ordinaryFault, wideFaults } from './draw-faults.ts';
+import { ordinaryFleet, wideFleet } from './draw-fleets.ts';
+import type { RandomStory } from './stories.ts';
+
+/**
+ * The faults of an ordinary story name different members, and only the original ones, so that they strike the same
+ * members in the twin.
+ */
+const ordinary: fc.Arbitrary<RandomStory> = ordinaryFleet.chain((fleet) => {
+  const members = fc.shuffledSubarray([...Array(fleet.nodes).keys()], { minLength: 2, maxLength: 2 });
+  const afterMs = fc.oneof(seconds(30), seconds(180));
+  return fc
+    .tuple(ordinaryFault, ordinaryFault, is(1, 2), members, seconds(30), afterMs)
+    .map(([first, second, count, [one, other], startMs, ms]) => {
+      const troubles = [aimed(first, at() + startMs, one!), aimed(second, at() + startMs + ms, other!)];
+      return { kind: 'ordinary', fleet, troubles: troubles.slice(0, count) };
+    });
+});
+
+const wide: fc.Arbitrary<RandomStory> = fc
+  .tuple(wideFleet, wideFaults)
+  .map(([fleet, { troubles, needs }]) => ({ kind: 'wide', fleet: { ...fleet, ...needs }, troubles }));
+
+/** Stories with an even number are ordinary. */
+export const drawStory = (searchSeed: number, number: number): RandomStory => {
+  const seed = createHash('sha256').update(`${searchSeed} ${number}`).digest().readUInt32BE() >>> 1;
+  const [story] = fc.sample(number % 2 === 0 ? ordinary : wide, { seed, numRuns: 1, unbiased: true });
+  const troubles = story!.troubles.toSorted((a, b) => a.at - b.at);
+  // The copy gives every object the usual prototype, which fast-check leaves out now and then.
+  return structuredClone({ kind: story!.kind, fleet: { ...story!.fleet, seed }, troubles });
+};

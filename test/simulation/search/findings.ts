@@ -1,0 +1,56 @@
+/** Plays one story, and lists what is wrong in it by the rules of the judges. */
+import { knownFailureOf } from '../../../lab/user-judge/known-failures.ts';
+import type { Breach } from '../../../lab/user-judge/view.ts';
+import { T0 } from '../../support/core/observations.ts';
+import { drive, type Played, type Script } from '../world/drive.ts';
+import { leftOversIn, unrecoveredIn } from '../world/ending.ts';
+import { describeHarm, type Harm, type HarmRule } from '../world/harm.ts';
+import { type Comparison, compareWithTwin } from '../world/twin.ts';
+
+export type Rule = HarmRule | Exclude<Breach['rule'], 'harm'> | 'worse' | 'left-over' | 'not-recovered';
+
+export interface Finding {
+  readonly rule: Rule;
+  /** When the rule was broken; for a rule about the whole story, its end. */
+  readonly atMs: number;
+  readonly detail: string;
+  readonly harm?: Harm;
+}
+
+export interface Judged {
+  readonly script: Script;
+  readonly played: Played;
+  readonly comparison: Comparison | null;
+  readonly findings: readonly Finding[];
+}
+
+/** The name by which lab/user-judge/known-failures.ts recognizes the story's known limits. */
+const nameOf = ({ troubles, ticksRarely }: Script): string =>
+  [
+    troubles.some(({ what }) => what === 'die') ? 'the controller dies' : 'random',
+    ...(troubles.some(({ what }) => what === 'link' || what === 'cut') ? ['network cut'] : []),
+    ...(ticksRarely ? ['rare ticks'] : []),
+  ].join(', ');
+
+export const judge = async (script: Script): Promise<Judged> => {
+  const played = await drive(script);
+  const { harms, breaches, truth } = played;
+  const comparison = script.hasTwin ? compareWithTwin(script, played) : null;
+  const atEnd = (rule: Rule, details: readonly string[]): readonly Finding[] =>
+    details.length === 0 ? [] : [{ rule, atMs: truth.nowMs, detail: details.join('; ') }];
+  const isRepaired = script.healAtMs !== undefined;
+  const unrecovered = isRepaired ? unrecoveredIn(played) : [];
+  const findings = [
+    // A harmful action takes several steps, each of which breaks the same rule.
+    ...[...Map.groupBy(harms, ({ rule }) => rule).values()]
+      .map(([first]) => first!)
+      .map((harm) => ({ rule: harm.rule, atMs: harm.atMs, detail: describeHarm(harm), harm })),
+    ...atEnd('worse', comparison?.verdict === 'worse' ? [comparison.detail] : []),
+    ...atEnd('not-recovered', unrecovered),
+    ...atEnd('left-over', isRepaired && unrecovered.length === 0 ? leftOversIn(played, script) : []),
+    ...breaches
+      .filter((each) => !knownFailureOf(nameOf(script), each))
+      .map(({ rule, atS, detail }) => ({ rule: rule as Rule, atMs: T0 + atS * 1_000, detail: `${atS} s: ${detail}` })),
+  ];
+  return { script, played, comparison, findings };
+};

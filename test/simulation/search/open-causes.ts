@@ -1,0 +1,79 @@
+/** The ground-truth conditions of the open classes, one for each cause. This file goes when open-classes.ts is empty. */
+import { INVENTORY_MAX_AGE_MS } from '../../../src/core/model/observed/inventory.ts';
+import { T0 } from '../../support/core/observations.ts';
+import type { Departure } from '../world/data.ts';
+import { NEVER } from '../world/node.ts';
+import type { Finding, Judged } from './findings.ts';
+import { actionsOn, departuresOfLosses, faultsDuring, heldBack, isByQuorate } from './ground-truth.ts';
+
+export type Cause = (judged: Judged, finding: Finding) => boolean;
+
+/** A host booted without starting its unit, and Quorate neither started the member nor let Auto Scaling replace it. */
+export const unitNotStarted: Cause = (judged) =>
+  heldBack(judged).some(({ member }) => member.unstartedAtMs !== NEVER && member.hostUpAtMs > member.unstartedAtMs);
+
+/** Quorate killed the owner of a poisoned partition, and left it down although it may restart members. */
+export const uselessKill: Cause = (judged) =>
+  judged.played.truth.policy.restart === true &&
+  judged.played.truth.nodes.some((node) =>
+    actionsOn(judged.played, node, 'kill').some(({ atMs }) =>
+      faultsDuring(judged, 'strain', atMs).some(({ on }) => on === 'partition'),
+    ),
+  );
+
+/** A member crashed at least three times on its host, and its instance was left in service. */
+export const crashLoop: Cause = ({ played }) =>
+  played.truth.nodes.some(({ crashesAfterMs, spells }) => crashesAfterMs !== NEVER && spells.length >= 3);
+
+/** Quorate terminated an instance that needed longer to boot than the startup grace. */
+export const slowBoot: Cause = ({ script, played }) =>
+  script.bootMs > played.truth.policy.startupGraceMs && played.harms.some(({ rule }) => rule === 'booting-instance');
+
+/** The member has never run on its instance, so its grace is counted from the launch and not from its start. */
+export const graceFromLaunch: Cause = (_, { harm }) =>
+  harm?.member !== undefined && harm.member.launchedAtMs > T0 && harm.member.spells.length === 0;
+
+/** The target health was not read when Quorate resumed Auto Scaling, or while it waited for a restarted member. */
+export const unreadTargetHealth: Cause = (judged, { atMs, harm }) => {
+  const replaced = judged.played.truth.aws.replacements.find(({ member }) => member === harm?.member);
+  return faultsDuring(judged, 'unread', atMs - INVENTORY_MAX_AGE_MS, replaced?.atMs).some(
+    ({ read }) => read === 'targetHealth',
+  );
+};
+
+/** The load balancer had no target: their group was detached, or all were deregistered. */
+export const noTargets: Cause = (judged, { atMs }) =>
+  faultsDuring(judged, 'targetGroupDetached', atMs).length > 0 ||
+  faultsDuring(judged, 'deregistered', atMs).some(({ nodes }) => nodes === undefined);
+
+/** A member other than the victim was cut from its peers, and still counted towards quorum. */
+export const cutLinks: Cause = (judged, { atMs, harm }) =>
+  faultsDuring(judged, 'severed', atMs).some((fault) =>
+    judged.played.truth.nodes.some(
+      (node) => node.instanceId !== harm?.member?.instanceId && judged.played.truth.hit(fault, node),
+    ),
+  );
+
+/** Quorate had terminated another instance, whose member still ran and was relied on for backups. */
+export const backupOnLeavingInstance: Cause = ({ played }, { atMs, harm }) =>
+  played.truth.nodes.some(
+    (node) =>
+      node.instanceId !== harm?.member?.instanceId &&
+      node.badSinceMs === null &&
+      atMs < node.terminatedAtMs &&
+      actionsOn(played, node, 'replace').some((each) => each.atMs < atMs),
+  );
+
+/** The fleet has more members than Quorate's account of the data holds. */
+export const over16Members: Cause = ({ script }) => script.nodes > 16;
+
+const lostThrough =
+  (isCause: (departure: Departure, judged: Judged) => boolean): Cause =>
+  (judged, { atMs }) =>
+    departuresOfLosses(judged.played, atMs + 1_000).some((all) => all.some((each) => isCause(each, judged)));
+
+/** A holder of the lost data was stopped, restarted or terminated by others, which Quorate takes for a graceful departure. */
+export const abruptStop: Cause = lostThrough((each, { played }) => each.how === 'ended' && !isByQuorate(played, each));
+
+/** A holder of the lost data was dropped by its peers while it still ran. */
+export const droppedHolder: Cause = lostThrough(({ how }) => how === 'dropped');

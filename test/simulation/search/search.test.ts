@@ -1,0 +1,81 @@
+/** Shrinking, printing, the verdict of a search, and its command. */
+import { spawnSync } from 'node:child_process';
+import { describe, expect, it } from 'vitest';
+import { FAULTS } from '../stories/faults.ts';
+import { at } from '../world/faults.ts';
+import type { Standing } from './classes.ts';
+import { drawStory } from './draw.ts';
+import type { Outcome } from './play.ts';
+import { printStory } from './print.ts';
+import { shrink } from './shrink.ts';
+import { ordinaryStory, type RandomStory, scriptOf, wideStory } from './stories.ts';
+import { Tally } from './tally.ts';
+
+it('shrinking keeps only the faults, settings and members that the property needs', async () => {
+  const story: RandomStory = {
+    kind: 'wide',
+    fleet: { nodes: 9, hasElbChecks: true, isRestOff: true, policy: { prefer: 'data', restart: true } },
+    troubles: [FAULTS.gc(1, 50), FAULTS.hang(2, 100), FAULTS.stall(3, 150)],
+  };
+  const holds = async ({ fleet, troubles }: RandomStory) =>
+    await Promise.resolve(
+      (fleet.nodes ?? 3) >= 4 && fleet.policy?.restart === true && troubles.some(({ what }) => what === 'strain'),
+    );
+
+  expect(await shrink(story, holds)).toEqual({
+    kind: 'wide',
+    fleet: { nodes: 4, policy: { restart: true } },
+    troubles: [FAULTS.stall(3, 20)],
+  });
+});
+
+it('a printed story can be pasted, and is the same story', () => {
+  for (const story of Array.from({ length: 200 }, (_, number) => drawStory(1, number))) {
+    const source = `return [${printStory("it's", story)}][0]`;
+    // oxlint-disable-next-line typescript/no-implied-eval -- The test runs the text as a developer's file would.
+    const pasted = new Function('ordinaryStory', 'wideStory', 'at', source)(ordinaryStory, wideStory, at);
+    expect(pasted).toEqual({ name: "it's", script: scriptOf(story) });
+  }
+});
+
+describe('a search', () => {
+  const failuresWith = (standing: Standing, found: number, of: number) => {
+    const tally = new Tally();
+    const passed: Outcome = { story: drawStory(1, 0), ticks: 1, verdict: 'equal', findings: [], line: '' };
+    const failed: Outcome = { ...passed, verdict: 'worse', findings: [{ name: 'worse', standing, detail: '' }] };
+    for (let number = 0; number < of; number += 1) tally.add(number < found ? failed : passed, number);
+    return tally.failures;
+  };
+
+  it('fails on one finding of a new class', () => {
+    expect(failuresWith('new', 1, 1_000)).toEqual(['a finding of the rule worse is in no known class']);
+  });
+
+  it.each(['open', 'counted'] as const)('passes with findings that are %s', (standing) => {
+    expect(failuresWith(standing, 100, 1_000)).toEqual([]);
+  });
+
+  it('fails if trade-offs excuse over 2 % of the ordinary stories', () => {
+    expect(failuresWith('trade-off', 20, 1_000)).toEqual([]);
+    expect(failuresWith('trade-off', 21, 1_000)).toEqual(['trade-offs excuse over 2 % of the ordinary stories']);
+  });
+});
+
+describe('the command', () => {
+  const search = (...args: string[]) => spawnSync(process.execPath, ['tools/search.ts', ...args], { encoding: 'utf8' });
+
+  it('prints its result as JSON', () => {
+    const { status, stdout } = search('--seed', '1', '--stories', '2', '--bail', '--json');
+    expect([status, JSON.parse(stdout)]).toMatchObject([0, { seed: 1, stories: 2, failures: [] }]);
+  });
+
+  it.each([
+    [['--minutes', 'ten'], 'Give a number above 0'],
+    [['--seed', '-1'], 'Give a whole number from 0'],
+    [['--minutes', '1', '--stories', '5'], 'cannot be used with'],
+  ])('refuses %j', (args, message) => {
+    const { status, stderr } = search(...args);
+    expect(status).toBe(2);
+    expect(stderr).toContain(message);
+  });
+});

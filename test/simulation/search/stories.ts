@@ -1,0 +1,67 @@
+/** The two kinds of story that the search plays. What it prints is a call of one of these functions. */
+import { T0 } from '../../support/core/observations.ts';
+import { type Story, story } from '../stories/story.ts';
+import type { Script } from '../world/drive.ts';
+import { endOf, lastEndOf, type Trouble } from '../world/faults.ts';
+import { type Fleet, HEALTHY_FLEET, PRODUCTION } from '../world/fleet.ts';
+
+export interface Settings extends Partial<Fleet> {
+  /** In a wide story, the time from the end of the last fault until operators repair everything; default 6 min. */
+  readonly repairsAfterMs?: number;
+}
+
+/** A story as plain data, which can be shrunk, printed and sent to another thread. */
+export interface RandomStory {
+  readonly kind: 'ordinary' | 'wide';
+  readonly fleet: Settings;
+  readonly troubles: readonly Trouble[];
+}
+
+const MINUTE_MS = 60_000;
+/** After the last fault, both worlds of an ordinary story get a boot and this long: a startup grace, and a warm-up. */
+const AFTERMATH_MS = 375_000;
+/** Every deadline that protects a member has passed by then. */
+const REPAIRS_AFTER_MS = 6 * MINUTE_MS;
+/** The time for a repaired fleet to recover. A failed failover backs off for 10 min. */
+const RECOVERY_MS = 20 * MINUTE_MS;
+/** Without the members' own reports, Quorate assumes that backups are in sync after five minutes of probes. */
+const UNREPORTED_WATCH_MS = 310_000;
+
+const defaultsFor = ({ reportsBackups = true, ticksRarely = false }: Settings): Partial<Script> => ({
+  ...PRODUCTION,
+  // This is Hazelcast's default since 3.9.
+  heartbeatMs: 60_000,
+  failover: 'tell',
+  // Quorate watches first. It cannot tell a start during a fault from a first deployment.
+  ...((!reportsBackups || ticksRarely) && { startAtMs: T0 - UNREPORTED_WATCH_MS }),
+  calmMs: MINUTE_MS,
+  skipsCalmTicks: true,
+});
+
+/** When a fault has struck its last member. */
+const lastStrikeOf = (trouble: Trouble, nodes: number): number => {
+  if (trouble.what === 'patching' || trouble.what === 'refresh') return trouble.at + (nodes - 1) * trouble.everyMs;
+  if (trouble.what === 'rolling') return trouble.at + nodes * MINUTE_MS;
+  return trouble.what === 'spot' ? trouble.at + 2 * MINUTE_MS : endOf(trouble);
+};
+
+/** A common fleet, placed by zone, in which no operator intervenes. It is compared with its twin. */
+export const ordinaryStory = (name: string, fleet: Settings, troubles: readonly Trouble[]): Story => {
+  const nodes = fleet.nodes ?? HEALTHY_FLEET.nodes;
+  const lastMs = Math.max(T0, ...troubles.map((each) => lastStrikeOf(each, nodes)));
+  const untilMs = lastMs + (fleet.bootMs ?? PRODUCTION.bootMs) + AFTERMATH_MS;
+  const script = { placesByZone: true, hasTwin: true, quietFromMs: lastEndOf(troubles) };
+  return story(name, (untilMs - T0) / MINUTE_MS, { ...defaultsFor(fleet), ...script, ...fleet }, troubles);
+};
+
+/** Any fleet with any faults. Operators repair them in the end, and the fleet must then recover. */
+export const wideStory = (name: string, settings: Settings, troubles: readonly Trouble[]): Story => {
+  const { repairsAfterMs = REPAIRS_AFTER_MS, ...fleet } = settings;
+  const quietFromMs = lastEndOf(troubles);
+  const healAtMs = quietFromMs + repairsAfterMs;
+  const minutes = (healAtMs + RECOVERY_MS - T0) / MINUTE_MS;
+  return story(name, minutes, { ...defaultsFor(fleet), healAtMs, quietFromMs, ...fleet }, troubles);
+};
+
+export const scriptOf = ({ kind, fleet, troubles }: RandomStory): Script =>
+  (kind === 'ordinary' ? ordinaryStory : wideStory)('random', fleet, troubles).script;

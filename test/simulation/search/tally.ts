@@ -1,0 +1,64 @@
+/** Adds up the outcomes of a search, and decides whether it has failed. */
+import type { ClassedFinding, Standing } from './classes.ts';
+import type { Outcome } from './play.ts';
+import { TRADE_OFF_BUDGET } from './trade-offs.ts';
+
+export interface FoundClass extends Pick<ClassedFinding, 'name' | 'standing'> {
+  /** The numbers of the stories in which the class was found. */
+  readonly stories: number[];
+  /** How many of those stories are ordinary. */
+  ordinary: number;
+  /** The story that is quickest to play, and so to shrink. */
+  example: Outcome;
+}
+
+const WORST_FIRST: readonly Standing[] = ['new', 'open', 'trade-off', 'counted'];
+/** In fewer ordinary stories, a few trade-offs exceed their budget by chance. */
+const BUDGET_FROM_STORIES = 500;
+
+export class Tally {
+  stories = 0;
+  ticks = 0;
+  readonly verdicts = { better: 0, equal: 0, worse: 0, incomparable: 0 };
+  readonly #classes = new Map<string, FoundClass>();
+
+  add(outcome: Outcome, number: number): void {
+    this.stories += 1;
+    this.ticks += outcome.ticks;
+    if (outcome.verdict !== null) this.verdicts[outcome.verdict] += 1;
+    for (const { name, standing } of outcome.findings) {
+      const found = this.#classes.get(name) ?? { name, standing, stories: [], ordinary: 0, example: outcome };
+      found.stories.push(number);
+      if (outcome.story.kind === 'ordinary') found.ordinary += 1;
+      if (outcome.ticks < found.example.ticks) found.example = outcome;
+      this.#classes.set(name, found);
+    }
+  }
+
+  get ordinary(): number {
+    return Object.values(this.verdicts).reduce((sum, count) => sum + count, 0);
+  }
+
+  get classes(): readonly FoundClass[] {
+    const rank = ({ standing }: FoundClass): number => WORST_FIRST.indexOf(standing);
+    return [...this.#classes.values()].toSorted((a, b) => rank(a) - rank(b) || b.stories.length - a.stories.length);
+  }
+
+  /** The ordinary stories that a trade-off has excused. */
+  get excused(): number {
+    return this.classes.reduce((sum, { standing, ordinary }) => sum + (standing === 'trade-off' ? ordinary : 0), 0);
+  }
+
+  get newClasses(): readonly FoundClass[] {
+    return this.classes.filter(({ standing }) => standing === 'new');
+  }
+
+  /** Why the search has failed; empty if it has passed. */
+  get failures(): readonly string[] {
+    const isOverBudget = this.ordinary >= BUDGET_FROM_STORIES && this.excused > TRADE_OFF_BUDGET * this.ordinary;
+    return [
+      ...this.newClasses.map(({ name }) => `a finding of the rule ${name} is in no known class`),
+      ...(isOverBudget ? [`trade-offs excuse over ${100 * TRADE_OFF_BUDGET} % of the ordinary stories`] : []),
+    ];
+  }
+}

@@ -1,0 +1,107 @@
+/** `npm run test:search`: plays random stories on all cores, and fails on a finding of a new class (CONTRIBUTING.md). */
+import { randomInt } from 'node:crypto';
+import { Command, InvalidArgumentError, Option } from 'commander';
+import type { Outcome } from '../test/simulation/search/play.ts';
+import { describeStory, progressLine, summaryLines } from '../test/simulation/search/report.ts';
+import { Tally } from '../test/simulation/search/tally.ts';
+import { Threads } from '../test/simulation/search/threads.ts';
+
+const PROGRESS_EVERY_MS = 10_000;
+
+const numberThat =
+  (isAllowed: (value: number) => boolean, allowed: string) =>
+  (text: string): number => {
+    if (text.trim() === '' || !isAllowed(Number(text))) throw new InvalidArgumentError(`Give ${allowed}.`);
+    return Number(text);
+  };
+const wholeFrom = (min: number): ((text: string) => number) =>
+  numberThat((value) => Number.isSafeInteger(value) && value >= min, `a whole number from ${min}`);
+
+interface Options {
+  readonly seed: number;
+  readonly minutes: number;
+  readonly stories?: number;
+  readonly story?: number;
+  readonly bail?: true;
+  readonly json?: true;
+}
+
+const options = new Command('npm run test:search --')
+  .description('Plays random stories in the simulator, and compares the ordinary ones with doing nothing.')
+  .addOption(
+    new Option('--seed <N>', 'the same seed draws the same stories')
+      .argParser(wholeFrom(0))
+      .default(randomInt(2 ** 31), 'a new one'),
+  )
+  .addOption(
+    new Option('--minutes <M>', 'how long to search; shrinking takes extra time')
+      .argParser(numberThat((value) => Number.isFinite(value) && value > 0, 'a number above 0'))
+      .default(3),
+  )
+  .addOption(new Option('--stories <N>', 'play the first N stories').argParser(wholeFrom(1)).conflicts('minutes'))
+  .addOption(
+    new Option('--story <N>', 'play only the story with this number')
+      .argParser(wholeFrom(0))
+      .conflicts(['minutes', 'stories']),
+  )
+  .option('--bail', 'stop at the first new class, and shrink only new classes')
+  .option('--json', 'print the result as JSON, and the progress to stderr')
+  .showHelpAfterError()
+  .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2))
+  .parse()
+  .opts<Options>();
+
+const { seed, bail, json } = options;
+const say = json ? console.error : console.log;
+const tally = new Tally();
+const threads = new Threads();
+const startedAtMs = performance.now();
+const elapsedS = (): number => (performance.now() - startedAtMs) / 1_000;
+
+let isInterrupted = false;
+process.on('SIGINT', () => {
+  isInterrupted = true;
+});
+
+function* storiesToPlay(): Generator<{ readonly seed: number; readonly number: number }> {
+  const { story: first = 0, stories = options.story === undefined ? Infinity : 1, minutes } = options;
+  for (let number = first; number < first + stories; number += 1) {
+    const isTimeUp = stories === Infinity && elapsedS() >= 60 * minutes;
+    if (isInterrupted || isTimeUp || (bail && tally.newClasses.length > 0)) return;
+    yield { seed, number };
+  }
+}
+
+say(`Searching with --seed ${seed} on ${threads.count} cores. Ctrl+C ends it early, with the results so far.`);
+const progress = setInterval(() => say(progressLine(tally, elapsedS())), PROGRESS_EVERY_MS);
+await threads.run(storiesToPlay(), (outcome, { number }) => tally.add(outcome, number));
+clearInterval(progress);
+const seconds = elapsedS();
+
+const toShrink = bail ? tally.newClasses : tally.classes;
+const shrunk = new Map<string, Outcome>();
+
+function* storiesToShrink(): Generator<{ readonly example: Outcome; readonly className: string }> {
+  for (const { name, example } of toShrink) if (!isInterrupted) yield { example, className: name };
+}
+
+await threads.run(storiesToShrink(), (outcome, { className }) =>
+  say(`  shrunk ${shrunk.set(className, outcome).size} of ${toShrink.length}: ${className}`),
+);
+await threads.end();
+
+const { stories, ticks, verdicts, failures } = tally;
+if (json) {
+  const classes = tally.classes.map(({ example, ...found }) => ({
+    ...found,
+    example: describeStory(found.name, shrunk.get(found.name) ?? example),
+  }));
+  console.log(JSON.stringify({ seed, seconds, stories, ticks, verdicts, classes, failures }, null, 2));
+} else {
+  // The new classes come last, next to the summary.
+  for (const { name, example } of toShrink.toReversed()) say(`\n${describeStory(name, shrunk.get(name) ?? example)}`);
+  say(`\n${summaryLines(tally, seconds).join('\n')}`);
+  say(`To play one story again: npm run test:search -- --seed ${seed} --story N`);
+  say(failures.length === 0 ? '\nPassed.' : `\nFAILED: ${failures.join('; ')}. See CONTRIBUTING.md, "Random search".`);
+}
+process.exitCode = failures.length > 0 ? 1 : isInterrupted ? 130 : 0;
