@@ -57,7 +57,10 @@ export const departuresOfLosses = (
 export const goneShareOf = ({ users }: World): number => users.lostShares.at(-1)?.share ?? 0;
 
 /** The members that Auto Scaling replaced in the twin, at a time when Quorate had suspended it and had not evicted them. */
-export const heldBack = ({ played, comparison }: Judged): readonly { readonly member: Node; readonly atMs: number }[] =>
+export const blockedReplacements = ({
+  played,
+  comparison,
+}: Judged): readonly { readonly member: Node; readonly atMs: number }[] =>
   (comparison?.twin.truth.aws.replacements ?? []).filter(({ member, atMs }) => {
     const last = played.acts.findLast(
       (each) => each.atMs <= atMs && 'processes' in each.act && each.act.processes.includes('ReplaceUnhealthy'),

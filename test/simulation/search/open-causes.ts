@@ -2,28 +2,54 @@
 import { INVENTORY_MAX_AGE_MS } from '../../../src/core/model/observed/inventory.ts';
 import { T0 } from '../../support/core/observations.ts';
 import type { Departure } from '../world/data.ts';
-import { NEVER } from '../world/node.ts';
+import { NEVER, type Node } from '../world/node.ts';
 import type { Finding, Judged } from './findings.ts';
-import { actionsOn, departuresOfLosses, faultsDuring, heldBack, isByQuorate } from './ground-truth.ts';
+import {
+  actionsOn,
+  blockedReplacements,
+  departuresOfLosses,
+  faultsDuring,
+  goneShareOf,
+  isByQuorate,
+} from './ground-truth.ts';
 
 export type Cause = (judged: Judged, finding: Finding) => boolean;
 
 /** A host booted without starting its unit, and Quorate neither started the member nor let Auto Scaling replace it. */
 export const unitNotStarted: Cause = (judged) =>
-  heldBack(judged).some(({ member }) => member.unstartedAtMs !== NEVER && member.hostUpAtMs > member.unstartedAtMs);
-
-/** Quorate killed the owner of a poisoned partition, and left it down although it may restart members. */
-export const uselessKill: Cause = (judged) =>
-  judged.played.truth.policy.restart === true &&
-  judged.played.truth.nodes.some((node) =>
-    actionsOn(judged.played, node, 'kill').some(({ atMs }) =>
-      faultsDuring(judged, 'strain', atMs).some(({ on }) => on === 'partition'),
-    ),
+  blockedReplacements(judged).some(
+    ({ member }) => member.unstartedAtMs !== NEVER && member.hostUpAtMs > member.unstartedAtMs,
   );
 
-/** A member crashed at least three times on its host, and its instance was left in service. */
-export const crashLoop: Cause = ({ played }) =>
-  played.truth.nodes.some(({ crashesAfterMs, spells }) => crashesAfterMs !== NEVER && spells.length >= 3);
+/** A member whose kill did not help should be started again within this time. */
+const MADE_GOOD_MS = 30_000;
+
+/** Quorate killed the owner of a poisoned partition, and left it down although it may restart members. No data is lost. */
+export const uselessKill: Cause = (judged) => {
+  const { played, comparison } = judged;
+  const isLeftDown = (node: Node): boolean =>
+    actionsOn(played, node, 'kill').some(
+      ({ atMs }) =>
+        faultsDuring(judged, 'strain', atMs).some(({ on }) => on === 'partition') &&
+        !actionsOn(played, node, 'start').some((start) => start.atMs > atMs && start.atMs < atMs + MADE_GOOD_MS),
+    );
+  return (
+    played.truth.policy.restart === true &&
+    goneShareOf(played) <= goneShareOf(comparison!.twin) &&
+    played.truth.nodes.some(isLeftDown)
+  );
+};
+
+/**
+ * A member crashes after each start. Quorate kept Auto Scaling from replacing it, or more requests failed because it
+ * registered the member again after each crash.
+ */
+export const crashLoop: Cause = (judged) =>
+  blockedReplacements(judged).some(({ member }) => member.crashesAfterMs !== NEVER) ||
+  (judged.comparison!.by === 'requests' &&
+    judged.played.truth.nodes.some(
+      (node) => node.crashesAfterMs !== NEVER && actionsOn(judged.played, node, 'register').length >= 2,
+    ));
 
 /** Quorate terminated an instance that needed longer to boot than the startup grace. */
 export const slowBoot: Cause = ({ script, played }) =>
@@ -70,7 +96,9 @@ export const over16Members: Cause = ({ script }) => script.nodes > 16;
 const lostThrough =
   (isCause: (departure: Departure, judged: Judged) => boolean): Cause =>
   (judged, { atMs }) =>
-    departuresOfLosses(judged.played, atMs + 1_000).some((all) => all.some((each) => isCause(each, judged)));
+    departuresOfLosses(judged.played, atMs + 1_000)
+      .at(-1)
+      ?.some((each) => isCause(each, judged)) === true;
 
 /** A holder of the lost data was stopped, restarted or terminated by others, which Quorate takes for a graceful departure. */
 export const abruptStop: Cause = lostThrough((each, { played }) => each.how === 'ended' && !isByQuorate(played, each));

@@ -4,15 +4,16 @@
  */
 import { FAULTS, processFault, threadFault } from '../stories/faults.ts';
 import type { Story } from '../stories/story.ts';
+import { PARTITIONS } from '../world/data.ts';
 import type { Node } from '../world/node.ts';
 import { EQUAL_WITHIN_MS, type World } from '../world/twin.ts';
 import type { Judged } from './findings.ts';
 import {
   actionsOn,
+  blockedReplacements,
   departuresOfLosses,
   faultsDuring,
   goneShareOf,
-  heldBack,
   isByQuorate,
   wasUnhealthy,
 } from './ground-truth.ts';
@@ -30,16 +31,25 @@ export interface TradeOff {
 /** The time for a booted replacement to pass the load balancer's default health check, and to get its data. */
 const WARM_UP_MS = 60_000;
 
-/** A member that Quorate evicted and a member that failed by itself took all copies of some data with them. */
+/**
+ * Some data is gone with a member that Quorate took out or was replacing, and a second member that had failed. Quorate may have evicted
+ * that one too, but not a healthy one.
+ */
 const isSecondFailure = ({ played, comparison }: Judged): boolean =>
   goneShareOf(played) > goneShareOf(comparison!.twin) &&
   departuresOfLosses(played).some((departures) => {
-    const evicted = departures.filter((each) => isByQuorate(played, each));
+    const evicted = departures.filter(
+      (each) =>
+        isByQuorate(played, each) || actionsOn(played, each.node, 'enterStandby').some(({ atMs }) => atMs <= each.atMs),
+    );
     const failed = departures.filter((each) => !evicted.includes(each) || wasUnhealthy(each.node, each.atMs - 1));
     return evicted.some(({ node }) => failed.some((other) => other.node !== node));
   });
 
-/** Whether a member other than this one was unhealthy or leaving at some time between the two. */
+/**
+ * Whether another member was unhealthy, leaving or cut off at some time between the two. A blocking call that has moved
+ * to another member counts.
+ */
 const hasSecondFault = (judged: Judged, member: Node, fromMs: number, toMs: number): boolean =>
   judged.played.truth.nodes.some((node) => node.instanceId !== member.instanceId && wasUnhealthy(node, fromMs, toMs)) ||
   (['refresh', 'application', 'link', 'terminating', 'ended', 'spot'] as const).some(
@@ -53,10 +63,10 @@ const failedDuringResync = ({ played }: Judged, { side, badSinceMs }: Node): boo
 };
 
 /** Quorate neither evicted a running member nor let Auto Scaling replace it, and no session is gone because of that. */
-const isHeldBack = (judged: Judged): boolean =>
+const isReplacementBlocked = (judged: Judged): boolean =>
   goneShareOf(judged.played) <= goneShareOf(judged.comparison!.twin) &&
-  heldBack(judged).some(({ member, atMs }) => {
-    if (member.waves !== null) return true;
+  blockedReplacements(judged).some(({ member, atMs }) => {
+    if (member.waves !== null) return member.waves.pauseMs < judged.played.truth.policy.silenceToleranceMs;
     if (member.process === 'dead' || member.badSinceMs === null) return false;
     return hasSecondFault(judged, member, member.badSinceMs, atMs) || failedDuringResync(judged, member);
   });
@@ -82,15 +92,18 @@ const isReplacementBooting = (judged: Judged): boolean => {
   );
 };
 
-/** A failover switched the traffic while members that still ran held sessions that could not be copied. */
+/** Placement differs a little from equal shares, because the partitions do not divide evenly. */
+const ROUNDING = 2 / PARTITIONS;
+
+/** A failover switched the traffic, and lost no more than the sessions of the unhealthy members that still ran. */
 const isLeftBehind = ({ played, comparison }: Judged): boolean => {
   const switched = played.acts.find(({ act }) => act.kind === 'switch');
   const lostAtMs = played.users.lossesAtMs.find((atMs) => atMs >= (switched?.atMs ?? Infinity));
-  return (
-    comparison!.by === 'sessions' &&
-    lostAtMs !== undefined &&
-    played.truth.groups.blue.all.some((node) => node.hasJoined && wasUnhealthy(node, lostAtMs))
-  );
+  if (comparison!.by !== 'sessions' || lostAtMs === undefined) return false;
+  const before = played.users.lostShares.findLast(({ atMs }) => atMs < lostAtMs)?.share ?? 0;
+  const running = played.truth.groups.blue.all.filter((node) => node.hasJoined && lostAtMs < node.terminatedAtMs);
+  const unreadable = running.filter((node) => wasUnhealthy(node, lostAtMs)).length / running.length;
+  return goneShareOf(played) - before <= unreadable + ROUNDING && unreadable > 0;
 };
 
 export const TRADE_OFFS: readonly TradeOff[] = [
@@ -102,8 +115,11 @@ export const TRADE_OFFS: readonly TradeOff[] = [
     ]),
   },
   {
-    holds: isHeldBack,
-    story: ordinaryStory('held-back', { hasElbChecks: true }, [FAULTS['partial-stall'](1, 7), FAULTS.flap(3, 21)]),
+    holds: isReplacementBlocked,
+    story: ordinaryStory('replacement-blocked', { hasElbChecks: true }, [
+      FAULTS['partial-stall'](1, 7),
+      FAULTS.flap(3, 21),
+    ]),
   },
   { holds: isReplacementBooting, story: ordinaryStory('replacement-booting', {}, [FAULTS.poison(2, 16)]) },
   {

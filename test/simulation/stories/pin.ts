@@ -2,11 +2,13 @@ import { describe, expect, it } from 'vitest';
 import { knownFailureOf } from '../../../lab/user-judge/known-failures.ts';
 import { describeBreach } from '../../../lab/user-judge/view.ts';
 import { classify } from '../search/classes.ts';
-import { judge } from '../search/findings.ts';
+import { judge, type Rule } from '../search/findings.ts';
 import { failuresOf } from '../world/drive.ts';
 import { lineOf } from './line.ts';
 import { isSelected, pinnedLineOf } from './sample.ts';
 import type { Story } from './story.ts';
+
+const ABOUT_WHOLE_STORY: readonly Rule[] = ['worse', 'not-recovered', 'left-over'];
 
 /** Runs the stories through the real controller loop, and compares the results with pinned/FILE.txt. */
 export const pin = (file: string, stories: readonly Story[]): void => {
@@ -21,8 +23,9 @@ export const pin = (file: string, stories: readonly Story[]): void => {
         const judged = await judge({ ...script, skipsCalmTicks: true });
         const { played: result, comparison } = judged;
         lines.set(name, `${lineOf(name, result)}${comparison === null ? '' : ` | ${comparison.verdict} with Quorate`}`);
-        if (comparison?.verdict === 'worse' && !classify(judged).some(({ standing }) => standing === 'trade-off'))
-          unknown.push(`${name}: ${comparison.detail}`);
+        const isExcused = classify(judged).some(({ standing }) => standing === 'trade-off');
+        const whole = judged.findings.filter(({ rule }) => ABOUT_WHOLE_STORY.includes(rule) && !isExcused);
+        unknown.push(...whole.map(({ rule, detail }) => `${name}: ${rule}: ${detail}`));
         const failures = failuresOf(result).filter((each) => !knownFailureOf(name, each));
         unknown.push(...failures.map((each) => `${name}: ${describeBreach(each)}`));
       }

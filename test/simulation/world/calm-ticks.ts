@@ -1,7 +1,7 @@
 /**
  * Skips the ticks in which a healthy fleet waits for its next fault. They are over half of all ticks in random stories,
  * and decide nothing. Ticking resumes at a time at which it would have ticked anyway, so every later action and message
- * keeps its time. The pinned stories are played this way, which shows that it changes no result.
+ * keeps its time. search/calm-ticks.test.ts compares stories with and without skipping.
  */
 import { INVENTORY_MAX_AGE_MS } from '../../../src/core/model/observed/inventory.ts';
 import { activeGroupState, type State } from '../../../src/core/model/state.ts';

@@ -13,16 +13,21 @@ const WINDOW_MS = 600_000;
  */
 const REPEATS_MAX = 40;
 
+/** With the profile `fast`, each pause of a member gets a conditional kill of its own (docs/safety.md). */
+const pauseNumberOf = (truth: Truth, { act, atMs }: Done): number => {
+  const node = act.kind === 'kill' && act.ifSilentAtMs !== undefined ? truth.find(act.target.instanceId) : undefined;
+  return node?.spells.filter(([, endMs]) => endMs <= atMs).length ?? 0;
+};
+
 const nameOf = (act: Action): string => {
   const subject = 'side' in act ? act.side : instanceOf(act);
   const detail = 'hosts' in act ? act.hosts : 'node' in act ? [act.node.instanceId] : [];
-  // With the profile `fast`, each new pause of a member gets a conditional kill of its own (docs/safety.md).
-  return [act.kind, subject, ...detail, act.kind === 'kill' && act.ifSilentAtMs].join(' ');
+  return [act.kind, subject, ...detail].join(' ');
 };
 
 /** An action that does not help must back off. */
-const endlessIn = (acts: readonly Done[]): readonly Harm[] =>
-  [...Map.groupBy(acts, ({ act }) => nameOf(act)).values()].flatMap((all) => {
+const endlessIn = (truth: Truth, acts: readonly Done[]): readonly Harm[] =>
+  [...Map.groupBy(acts, (done) => `${nameOf(done.act)} ${pauseNumberOf(truth, done)}`).values()].flatMap((all) => {
     const first = all.find(({ atMs }, at) => (all[at + REPEATS_MAX]?.atMs ?? Infinity) - atMs < WINDOW_MS);
     return first ? [{ ...first, ...violation('no-back-off', `repeats without back-off, ${all.length} times`) }] : [];
   });
@@ -50,6 +55,6 @@ const earlyResumes = (truth: Truth, acts: readonly Done[]): readonly Harm[] =>
   });
 
 export const harmfulConsequences = (truth: Truth, acts: readonly Done[]): readonly Harm[] => [
-  ...endlessIn(acts),
+  ...endlessIn(truth, acts),
   ...earlyResumes(truth, acts),
 ];

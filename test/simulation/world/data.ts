@@ -23,7 +23,7 @@ export interface Partition {
 export interface Departure {
   readonly node: Node;
   readonly atMs: number;
-  /** `ended`: the process ended, and systemd reports no failure. `dropped`: it still runs outside the cluster. */
+  /** `ended`: the process was stopped or killed, or its instance terminated. `dropped`: it runs outside the cluster. */
   readonly how: 'crashed' | 'ended' | 'dropped';
   /** Since when backups had not been in sync. Departures that share this time can lose data together. */
   readonly unsyncedSinceMs: number;

@@ -18,7 +18,7 @@ export const unclosedIn = ({ messages }: Played): readonly string[] => {
   return last === undefined || last.kind === 'closing' ? [] : [`the incident was never closed: ${last.subject}`];
 };
 
-/** Quorate must have undone its deregistrations and fences. */
+/** Quorate must have undone its deregistrations, fences and suspensions. */
 export const leftOversIn = ({ truth, acts }: Played, { troubles }: Script): readonly string[] => {
   // Quorate does not retry a registration that AWS has permanently refused.
   const isRefused = troubles.some((each) => each.what === 'answer' && each.act === 'register' && each.as === 'failed');
@@ -28,6 +28,7 @@ export const leftOversIn = ({ truth, acts }: Played, { troubles }: Script): read
     .filter((node) => node.deregisteredAtMs !== NEVER && own.has(node.instanceId) && !isRefused);
   return [
     ...left.map(({ instanceId }) => `${instanceId} is left out of the load balancer`),
+    ...truth.groups[truth.active].suspended.map((name) => `${name} is left suspended`),
     ...truth.fenced().map((fence) => `a fence is left: ${fence}`),
   ];
 };

@@ -3,7 +3,6 @@ import type { Action } from '../../../src/core/model/actions.ts';
 import { MIN_MEMBERS_FOR_QUORUM, quorumOf } from '../../../src/core/model/diagnosis.ts';
 import { isUnfinished } from '../../../src/core/model/restarts.ts';
 import { activeGroupState, evictionsOf, type State } from '../../../src/core/model/state.ts';
-import type { Policy } from '../../../src/core/policy.ts';
 import { instanceOf, POLICY } from '../../support/core/observations.ts';
 import type { Strain } from './faults.ts';
 import { UNSEEN_MS } from './guarantee.ts';
@@ -163,18 +162,22 @@ const impatience = (truth: Truth, node: Node): Violation | null => {
     : violation('tolerance', `has been bad for ${truth.nowMs - node.badSinceMs} ms only`);
 };
 
-/** The tolerance for a member that is too slow on everything. */
+/** The tolerances for a partial stall, with the profile `eager` and otherwise, and for a member that is too slow. */
+const EAGER_PARTIAL_STALL_MS = 15_000;
+const PARTIAL_STALL_MS = 30_000;
 const TOO_SLOW_FOR_MS = 60_000;
 
-const toleranceFor = (strain: Strain, policy: Policy): number => {
+const toleranceFor = (strain: Strain, { policy, fleet }: Truth): number => {
   // A member that misses the probe deadline counts as unresponsive, so the silence tolerance applies.
   if ((strain.replyMs ?? 0) > policy.probeDeadlineMs) return policy.silenceToleranceMs;
   if (!isStall(strain)) return TOO_SLOW_FOR_MS;
-  return Math.max(strain.isPartial ? policy.partialStallToleranceMs : 0, policy.faultToleranceMs);
+  const partialMs = fleet.profile === 'eager' ? EAGER_PARTIAL_STALL_MS : PARTIAL_STALL_MS;
+  return Math.max(strain.isPartial ? partialMs : 0, policy.faultToleranceMs);
 };
 
 /** How long a member must be unhealthy before Quorate may evict it. */
-const toleranceOf = (node: Node, { policy, nowMs }: Truth): number => {
+const toleranceOf = (node: Node, truth: Truth): number => {
+  const { policy, nowMs } = truth;
   const { process, strains } = node;
   // With the profile `fast`, a shorter tolerance applies when peers confirm that the host is unreachable.
   if ((process === 'cut' || !isHostUp(node, nowMs)) && policy.witnessedToleranceMs !== undefined)
@@ -183,7 +186,7 @@ const toleranceOf = (node: Node, { policy, nowMs }: Truth): number => {
   const own = isSilent ? policy.silenceToleranceMs : policy.faultToleranceMs;
   return Math.min(
     process === 'up' ? Infinity : own,
-    ...strains.filter(isHarmful).map((each) => toleranceFor(each, policy)),
+    ...strains.filter(isHarmful).map((each) => toleranceFor(each, truth)),
   );
 };
 

@@ -338,6 +338,7 @@ export class Nodes {
   #respawn(node: Node, nowMs: number): void {
     const sinceMs = Math.min(node.returnsFromMs, nowMs);
     node.returnsFromMs = NEVER;
+    this.data.lose(node, nowMs, 'crashed');
     // A process that did not live to join has not ended the restart that was pending.
     if (this.restart(node, { how: 'restart', downMs: 0, bootMs: APPLICATION_START_MS }, nowMs))
       node.returnsFromMs = sinceMs;

@@ -16,7 +16,7 @@ import type { Harm } from './harm.ts';
 import { harmOf } from './harmful-actions.ts';
 import type { Node } from './node.ts';
 import { OnCall } from './on-call.ts';
-import { Users } from './users.ts';
+import { COUNTED_FOR_MS, Users } from './users.ts';
 import { Truth } from './world.ts';
 
 export interface Done {
@@ -54,6 +54,8 @@ export class Stage {
   readonly over = new AbortController();
   #calmSinceMs: number;
   readonly #calmMs: number;
+  readonly #isRepaired: boolean;
+  #unnoticedAtMs = -Infinity;
   readonly #waiting = new Set<{ readonly atMs: number; readonly wake: () => void }>();
   readonly #guarantee: Guarantee;
   readonly #calmTicks: CalmTicks | null;
@@ -85,6 +87,7 @@ export class Stage {
       if (areRequestsFailing) this.#calmSinceMs = Math.max(this.#calmSinceMs, nowMs);
     };
     this.truth.onCommand = (command, node) => this.#command(command, node);
+    this.#isRepaired = script.healAtMs !== undefined;
     this.#calmMs = script.calmMs ?? CALM_MS;
     this.#calmSinceMs = script.quietFromMs;
     for (const each of script.troubles) this.#await(each);
@@ -107,6 +110,18 @@ export class Stage {
   get #skipper(): CalmTicks | null {
     const isDeathDue = this.#deaths.some((each) => each.when === 'commit' && each.at <= this.truth.nowMs);
     return this.hasPendingEvents || isDeathDue || this.over.signal.aborted ? null : this.#calmTicks;
+  }
+
+  /** Call this after a calm tick. Requests that fail without Quorate noticing reach it minutes later, as metrics. */
+  #awaitsMetrics(): boolean {
+    const { fleet, nowMs } = this.truth;
+    if (fleet.readsMetrics && (this.users.requests.at(-1)?.failed ?? 0) > 0) this.#unnoticedAtMs = nowMs;
+    return nowMs < this.#unnoticedAtMs + COUNTED_FOR_MS;
+  }
+
+  /** A story in which operators repair everything lasts until Auto Scaling is resumed, because its end is judged. */
+  #awaitsResume(): boolean {
+    return this.#isRepaired && this.truth.groups[this.truth.active].suspended.length > 0;
   }
 
   /** Adds faults to the running story. Their times count from now, instead of from the start of the story. */
@@ -290,8 +305,9 @@ export class Stage {
         report: async (report) => {
           this.reports.push(report);
           this.onCall.receive(report, truth.nowMs);
-          this.#calmTicks?.noteTick(isCalm(report));
-          if (this.onCall.isIncidentOpen || !isCalm(report) || truth.isUnfolding)
+          const isQuiet = isCalm(report) && !this.#awaitsMetrics();
+          this.#calmTicks?.noteTick(isQuiet);
+          if (this.onCall.isIncidentOpen || !isQuiet || truth.isUnfolding || this.#awaitsResume())
             this.#calmSinceMs = Math.max(this.#calmSinceMs, report.atMs);
           if (report.atMs - this.#calmSinceMs >= this.#calmMs || this.#skipper?.isOver(this.state)) this.over.abort();
           await Promise.resolve();

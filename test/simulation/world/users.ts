@@ -17,6 +17,8 @@ const PARTIAL_SHARE = 0.25;
 const MINUTE_MS = 60_000;
 /** The delays that the README's guarantee allows for reading the load balancer's metrics and its target health. */
 const METRICS_LAG_MS = 2 * MINUTE_MS;
+/** How long after a failed request the last reading that contains it can be taken (`counts`). */
+export const COUNTED_FOR_MS = 6 * MINUTE_MS;
 const TARGET_HEALTH_EVERY_MS = 15_000;
 const REQUESTS_PER_MINUTE = 3_600;
 

@@ -137,6 +137,7 @@ export class Truth {
       [...this.#kinds].every((what) => what === 'strain' || this.lasting(what).length === 0) &&
       this.lasting('strain').every(({ on }) => on === 'member') &&
       this.balancer.routing.side === this.active &&
+      this.#nodes.suspended.length === 0 &&
       running.length === this.#nodes.desired &&
       running.every((node) => this.isGood(node) && node.strains.length === 0 && this.aws.targetOf(node) === 'healthy')
     );
