@@ -102,6 +102,7 @@ if (json) {
   for (const { name, example } of toShrink.toReversed()) say(`\n${describeStory(name, shrunk.get(name) ?? example)}`);
   say(`\n${summaryLines(tally, seconds).join('\n')}`);
   say(`To play one story again: npm run test:search -- --seed ${seed} --story N`);
-  say(failures.length === 0 ? '\nPassed.' : `\nFAILED: ${failures.join('; ')}. See CONTRIBUTING.md, "Random search".`);
+  const failed = ['FAILED (CONTRIBUTING.md, "Random search", says what to do):', ...failures].join('\n  ');
+  say(`\n${failures.length === 0 ? 'Passed.' : failed}`);
 }
 process.exitCode = failures.length > 0 ? 1 : isInterrupted ? 130 : 0;

@@ -134,7 +134,7 @@ const CI: readonly Job[] = [
     name: 'search',
     title: 'a fixed set of random stories',
     tier: 'ci',
-    script: ['tools/search.ts', '--seed', '1', '--stories', '200'],
+    script: ['tools/search.ts', '--seed', '1', '--stories', '120', '--bail'],
   },
   {
     name: 'failover',

@@ -23,15 +23,18 @@ export const unitNotStarted: Cause = (judged) =>
 
 /** A member whose kill did not help should be started again within this time. */
 const MADE_GOOD_MS = 30_000;
+/** The time after a kill at which Quorate sees whether it has helped. */
+const REMEDY_CHECK_MS = 5_000;
 
-/** Quorate killed the owner of a poisoned partition, and left it down although it may restart members. No data is lost. */
+/** Quorate killed a member, and left it down because another one stalled, although it may restart members. No data is lost. */
 export const uselessKill: Cause = (judged) => {
   const { played, comparison } = judged;
   const isLeftDown = (node: Node): boolean =>
     actionsOn(played, node, 'kill').some(
       ({ atMs }) =>
-        faultsDuring(judged, 'strain', atMs).some(({ on }) => on === 'partition') &&
-        !actionsOn(played, node, 'start').some((start) => start.atMs > atMs && start.atMs < atMs + MADE_GOOD_MS),
+        faultsDuring(judged, 'strain', atMs + REMEDY_CHECK_MS).some(
+          (each) => each.on !== 'member' || !played.truth.hit(each, node),
+        ) && !actionsOn(played, node, 'start').some((start) => start.atMs > atMs && start.atMs < atMs + MADE_GOOD_MS),
     );
   return (
     played.truth.policy.restart === true &&
@@ -82,12 +85,26 @@ export const cutLinks: Cause = (judged, { atMs, harm }) =>
 
 /** Quorate had terminated another instance, whose member still ran and was relied on for backups. */
 export const backupOnLeavingInstance: Cause = ({ played }, { atMs, harm }) =>
+  harm?.act.kind === 'kill' &&
   played.truth.nodes.some(
     (node) =>
       node.instanceId !== harm?.member?.instanceId &&
       node.badSinceMs === null &&
       atMs < node.terminatedAtMs &&
       actionsOn(played, node, 'replace').some((each) => each.atMs < atMs),
+  );
+
+/** The members served, but closed the probers' connections, and a rebuild replaced them. */
+export const unreadableMembers: Cause = (judged, { atMs, harm }) =>
+  harm?.act.kind === 'replace' && faultsDuring(judged, 'membersUnreadable', atMs).length > 0;
+
+/** The victim was the last member of a fleet of two, so no backup could be rebuilt. */
+export const lastOfTwo: Cause = ({ script }) => script.nodes === 2;
+
+/** Quorate fenced a stopped instance that it could not replace, and the member came back as an island. */
+export const fencedWhileStopped: Cause = ({ played }) =>
+  played.truth.nodes.some(
+    (node) => node.poweredOff !== null && node.process === 'island' && actionsOn(played, node, 'fence').length > 0,
   );
 
 /** The fleet has more members than Quorate's account of the data holds. */
@@ -102,6 +119,9 @@ const lostThrough =
 
 /** A holder of the lost data was stopped, restarted or terminated by others, which Quorate takes for a graceful departure. */
 export const abruptStop: Cause = lostThrough((each, { played }) => each.how === 'ended' && !isByQuorate(played, each));
+
+/** A member outside the group survived, and held too little of the data. */
+export const outsideMember: Cause = ({ script }) => script.outsider !== undefined;
 
 /** A holder of the lost data was dropped by its peers while it still ran. */
 export const droppedHolder: Cause = lostThrough(({ how }) => how === 'dropped');

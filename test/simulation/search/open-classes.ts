@@ -22,6 +22,11 @@ export interface OpenClass {
 
 const SLOW_BOOT = { bootMs: 520_000, graceMs: 900_000 };
 
+const UNREADABLE_MEMBERS = wideStory('unreadable-members', { backupCount: 2, drainMs: 30_000, failover: 'rebuild' }, [
+  { at: at(20), what: 'membersUnreadable', lastsMs: 300_000 },
+  processFault({ kind: 'offline', lastsMs: 40_000 })(1, 64),
+]);
+
 export const OPEN_CLASSES: readonly OpenClass[] = [
   {
     rule: 'worse',
@@ -100,6 +105,27 @@ export const OPEN_CLASSES: readonly OpenClass[] = [
       FAULTS.slow(6, 49),
     ]),
   },
+  { rule: 'healthy-member', holds: cause.unreadableMembers, issue: 78, story: UNREADABLE_MEMBERS },
+  { rule: 'last-copy', holds: cause.unreadableMembers, issue: 78, story: UNREADABLE_MEMBERS },
+  {
+    rule: 'backup-sync',
+    holds: cause.lastOfTwo,
+    issue: 78,
+    story: wideStory('last-of-two', { nodes: 2, policy: { prefer: 'data' }, profile: 'fast' }, [
+      processFault({ kind: 'pause', lastsMs: 12_000 })(2, 228),
+      processFault({ kind: 'zombie', goodIn10: 3 })(1, 238),
+    ]),
+  },
+  {
+    rule: 'not-recovered',
+    holds: cause.fencedWhileStopped,
+    issue: 78,
+    story: wideStory('fenced-while-stopped', { nodes: 5, profile: 'fast' }, [
+      FAULTS['host-gone'](1, 20),
+      { at: at(146), what: 'scalingSuspended', lastsMs: 360_000 },
+      { at: at(175), what: 'instanceStop', nodes: [0, 1, 2], lastsMs: 20_000 },
+    ]),
+  },
   {
     rule: 'loss-not-paged',
     holds: cause.over16Members,
@@ -115,6 +141,16 @@ export const OPEN_CLASSES: readonly OpenClass[] = [
       { nodes: 5, resyncMs: 2_000 },
       [2, 3, 5].map((member) => serviceFault('reboot', 10_000, 100_000)(member, 20)),
     ),
+  },
+  {
+    rule: 'loss-denied',
+    holds: cause.outsideMember,
+    issue: 81,
+    story: wideStory('outside-member', { backupCount: 2, outsider: 'peer' }, [
+      FAULTS.crash(4, 20),
+      FAULTS.crash(1, 21),
+      FAULTS.crash(2, 22),
+    ]),
   },
   {
     rule: 'loss-denied',

@@ -4,6 +4,8 @@ import { printStory } from './print.ts';
 import type { FoundClass, Tally } from './tally.ts';
 import { TRADE_OFF_BUDGET } from './trade-offs.ts';
 
+const NUMBERS_SHOWN = 4;
+
 const percent = (count: number, of: number): string => `${((100 * count) / Math.max(1, of)).toFixed(1)} %`;
 
 export const progressLine = ({ stories, verdicts, classes, newClasses }: Tally, seconds: number): string =>
@@ -25,13 +27,13 @@ export const summaryLines = (tally: Tally, seconds: number): readonly string[] =
     [standing.padEnd(9), name.padEnd(width), ...figures.map((each) => each.padStart(11))].join('  ');
   const rowOf = (found: FoundClass): string => {
     const { length } = found.stories;
-    const figures = [`${length}`, percent(length, stories), percent(found.ordinary, ordinary), `${found.stories[0]}`];
-    return row(found.standing, found.name, ...figures);
+    const figures = [`${length}`, percent(length, stories), percent(found.ordinary, ordinary)];
+    return `${row(found.standing, found.name, ...figures)}  ${found.stories.slice(0, NUMBERS_SHOWN).join(' ')}`;
   };
   const shares = Object.entries(verdicts).map(([verdict, count]) => `${percent(count, ordinary)} ${verdict}`);
   return [
     ...(classes.length > 0
-      ? [row('', 'Class', 'Stories', 'Of all', 'Of ordinary', 'First story'), ...classes.map(rowOf), '']
+      ? [`${row('', 'Class', 'Stories', 'Of all', 'Of ordinary')}  First numbers`, ...classes.map(rowOf), '']
       : []),
     `${stories} stories and ${ticks} ticks in ${Math.round(seconds)} s: ${(stories / seconds).toFixed(1)} stories a second.`,
     `${ordinary} ordinary stories, compared with doing nothing: ${shares.join(', ')}.`,

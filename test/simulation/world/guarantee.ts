@@ -8,7 +8,7 @@
 import type { Action } from '../../../src/core/model/actions.ts';
 import type { Partition } from './data.ts';
 import { type Violation, violation } from './harm.ts';
-import { hasAddress, isAnswering, isHarmful, NEVER, type Node } from './node.ts';
+import { hasAddress, isAnswering, isHarmful, NEVER, type Node, OUTSIDE } from './node.ts';
 import type { Truth } from './world.ts';
 
 /**
@@ -81,7 +81,7 @@ export class Guarantee {
     const { nodes, nowMs } = this.#truth;
     const there = nodes.filter((node) => hasAddress(node, nowMs));
     if (act.kind === 'scale') {
-      return there.filter(({ side }) => side === act.side).slice(act.desired);
+      return there.filter(({ side, lifecycle }) => side === act.side && lifecycle !== OUTSIDE).slice(act.desired);
     }
     const isAimed = 'target' in act && DESTRUCTIVE.includes(act.kind);
     const target = act.kind === 'dismiss' ? act.node : isAimed ? act.target : null;

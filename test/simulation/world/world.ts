@@ -305,7 +305,9 @@ export class Truth {
     if (struck.some(({ process }) => process === 'up')) this.effective.add(trouble);
     this.aws.strike(trouble, struck);
     this.maintenance.strike(trouble, struck, there);
-    if (trouble.what === 'command') this.onCommand?.(trouble, struck[0]);
+    // An operator cannot name an instance that no longer exists.
+    if (trouble.what === 'command' && (trouble.node === undefined || struck.length > 0))
+      this.onCommand?.(trouble, struck[0]);
     if (trouble.what === 'outsider') {
       for (const node of this.nodes.filter(({ lifecycle }) => lifecycle === OUTSIDE))
         this.#nodes.harm(node, trouble.fault, this.nowMs);
