@@ -20,6 +20,7 @@ export type PolicyKey = Exclude<
   | 'verifyBy'
   | 'sessions'
   | 'vault'
+  | 'isStartupGraceSet'
   | 'restart'
   | 'deregisterAfterMs'
   | 'witnessedToleranceMs'
@@ -77,7 +78,7 @@ const FIELDS: Readonly<Record<PolicyKey, readonly [Range, help: string]>> = {
   ],
   startupGraceMs: [
     DURATION,
-    'How long a new or restarted member may take to become healthy. Set it to cover your slowest boot.',
+    "How long a new or restarted member may take to become healthy. If it is not set, a new instance gets at least its group's health check grace period. If you set it, cover your slowest boot.",
   ],
   stableAfterMs: [DURATION_OR_NONE, 'How long a new member must be in the cluster before it counts towards quorum.'],
   lateAfterMs: [DURATION, 'A tick that begins this much later than it was due takes no action.'],

@@ -243,6 +243,7 @@ const toPolicy = (entry: FleetEntry): Policy => {
   };
   return {
     ...amounts,
+    ...(overrides.some(([key]) => key === 'startupGraceMs') && { isStartupGraceSet: true }),
     ...remediesOf(entry, amounts.tickEveryMs),
     mode,
     prefer,

@@ -51,6 +51,11 @@ export interface Policy {
   readonly partialStallToleranceMs: number;
   /** The time from launch until a member that was never healthy counts as failed. */
   readonly startupGraceMs: number;
+  /**
+   * The fleets file sets `startupGrace`, so that value applies even if the Auto Scaling group's health check grace
+   * period is longer. Otherwise a new instance gets at least the group's grace period.
+   */
+  readonly isStartupGraceSet?: true;
   /** How long the cluster must list a new member before it fills a member slot. */
   readonly stableAfterMs: number;
   /**

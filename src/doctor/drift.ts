@@ -13,7 +13,7 @@ export type Configuration = DataOf<typeof Configuration>;
 /** Policy settings that the fleets file has next to `policy`, not inside it. */
 const BESIDE_POLICY = /^policy\.(?=(mode|prefer|failover)$)/;
 /** Settings that are derived from others. */
-const DERIVED = /^(name|policy\.(standby|verifyBy|sessions|vault\b.*))$/;
+const DERIVED = /^(name|policy\.(isStartupGraceSet|standby|verifyBy|sessions|vault\b.*))$/;
 
 /** @param fleets the names of all fleets of the deployment or the file */
 export const configurationOf = (fleet: Fleet, deploy: DeployConfig, fleets: readonly string[]): Configuration => {

@@ -17,7 +17,13 @@ export const answerDoctor = async (
   event: unknown,
   doctors: readonly Named[],
 ): Promise<
-  { readonly ok: true; readonly report: DoctorReport; readonly configuration: Configuration } | ApiRefusal
+  | {
+      readonly ok: true;
+      readonly report: DoctorReport;
+      readonly configuration: Configuration;
+      readonly isStartupGraceSet: boolean;
+    }
+  | ApiRefusal
 > => {
   const parsed = v.safeParse(DoctorRequest, event);
   if (!parsed.success) return invalidRequest(parsed.issues);
@@ -37,6 +43,8 @@ export const answerDoctor = async (
       ok: true,
       report,
       configuration: configurationOf(doctor.fleet, doctor.deployment, names),
+      // This flag is not part of the configuration, where the CLI of an earlier version would report it as a difference.
+      isStartupGraceSet: doctor.fleet.policy.isStartupGraceSet === true,
     };
   } catch (error) {
     return storeRefusal(error);

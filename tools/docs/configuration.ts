@@ -67,7 +67,7 @@ fleets:                   # the clusters that it monitors
     ingress: { nodes: sg-0a1b2c3d, balancer: sg-0e4f5a6b }
     member: { service: api-server.service, version: 5.x, cluster: api }
     application: { port: 8080, path: /health }
-    policy: { restart: true, startupGrace: 5m }
+    policy: { restart: true }
 \`\`\`
 
 [fleets.example.yml](../fleets.example.yml) is a longer example with comments. Editors can complete the fields from [fleets.schema.json](fleets.schema.json).`;

@@ -8,7 +8,16 @@ import { type Check, failed, notApplicable, notChecked, passed } from '../../doc
 import { commandLine, type GlobalOptions, readAllFleets } from '../shared/options.ts';
 
 const ID = 'fleets-file';
-const DoctorConfigurationResponse = v.object({ configuration: Configuration });
+const DoctorConfigurationResponse = v.object({
+  configuration: Configuration,
+  isStartupGraceSet: v.optional(v.boolean()),
+});
+
+/** A default startup grace yields to the group's grace period, so it differs from the same value in the fleets file. */
+const withoutDefaultGrace = (configuration: Configuration, isSet: boolean): Configuration => {
+  const { 'policy.startupGrace': _, ...rest } = configuration;
+  return isSet ? configuration : rest;
+};
 
 /** @param reply the doctor function's response */
 export const checkFile = (options: GlobalOptions, fleet: string, reply: unknown): Check => {
@@ -25,12 +34,18 @@ export const checkFile = (options: GlobalOptions, fleet: string, reply: unknown)
     const all = readAllFleets(file);
     const localFleet = all.find(({ name }) => name === fleet);
     const names = all.map(({ name }) => name);
+    const isSetInFile = localFleet?.policy.isStartupGraceSet === true;
+    // An earlier version does not say whether its file sets the grace, so only the values can be compared.
+    const { configuration, isStartupGraceSet } = parsed.output;
     const differences =
       localFleet === undefined
         ? [`fleet ${fleet} is deployed, but not in the file`]
         : differencesOf(
-            parsed.output.configuration,
-            configurationOf(localFleet, readDeployment(file, { anyNumber: true }), names),
+            withoutDefaultGrace(configuration, isStartupGraceSet ?? true),
+            withoutDefaultGrace(
+              configurationOf(localFleet, readDeployment(file, { anyNumber: true }), names),
+              isSetInFile || isStartupGraceSet === undefined,
+            ),
           );
     if (differences.length === 0) return passed(ID, 'the deployment matches it');
     const fix = { fix: `deploy ${file}, or undo its changes`, commands: [deploy] };

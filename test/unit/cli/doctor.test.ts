@@ -1,5 +1,7 @@
 /** `quorate doctor`: its request to the deployed function, and its output. */
 import { expect, it } from 'vitest';
+import { checkFile } from '../../../src/cli/inspect/doctor-file.ts';
+import type { GlobalOptions } from '../../../src/cli/shared/options.ts';
 import { readFleetsFile } from '../../../src/config/read-fleets.ts';
 import { configurationOf } from '../../../src/doctor/drift.ts';
 import {
@@ -32,6 +34,29 @@ const replyWith = (evict: readonly Check[], configuration: object | null = DEPLO
 const HOSTS = passed('hosts', '3 hosts can kill and fence');
 const COMMAND = `aws ec2 create-tags --resources i-0a1b2c3d4e5f60001 --tags Key=quorate:fleet,Value=api`;
 const UNTAGGED = failed('instance-tags', 'no tag', { fix: 'tag it', commands: [COMMAND] });
+
+it.each([
+  { deployed: true, policy: '{}', drift: 'policy.startupGrace is not set in the file, but 5m as deployed' },
+  {
+    deployed: false,
+    policy: '{ startupGrace: 5m }',
+    drift: 'policy.startupGrace is 5m in the file, but not set as deployed',
+  },
+  { deployed: true, policy: '{ startupGrace: 5m }', drift: null },
+  // An earlier version does not say whether its file sets the grace.
+  { deployed: undefined, policy: '{ startupGrace: 5m }', drift: null },
+])('compares whether the startup grace is set: %j', ({ deployed, policy, drift }) => {
+  const fileWith = (text: string): string =>
+    newFile(
+      `fleets:\n  api: { mode: act, group: a, networks: [10.77.0.0/16], member: { service: a.service }, policy: ${text} }\n`,
+    );
+  const configuration = configurationOf(readFleetsFile(fileWith('{}'))[0]!, {}, ['api']);
+  const options = { fleets: fileWith(policy), isOfFile: true, given: {} } as GlobalOptions;
+
+  const { detail } = checkFile(options, 'api', { configuration, isStartupGraceSet: deployed });
+
+  expect(detail).toBe(drift ?? 'the deployment matches it');
+});
 
 it('prints a line for each capability, and each command in one piece', async () => {
   const asked = await startFunctions(() => replyWith([HOSTS, UNTAGGED]));

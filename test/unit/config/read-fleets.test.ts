@@ -81,9 +81,18 @@ describe('a valid fleets file', () => {
       ...PROFILES.eager,
       faultToleranceMs: 2_000,
       startupGraceMs: 900_000,
+      isStartupGraceSet: true,
       fleetKillsMax: 5,
       deregisterAfterMs: 3_000,
     });
+  });
+
+  it.each([
+    ['policy: { startupGrace: 5m }', true],
+    ['policy: { <<: { startupGrace: 5m }, fleetKillsMax: 5 }', true],
+    ['policy: { fleetKillsMax: 5 }', undefined],
+  ])('records whether %j sets the startup grace, even to its default', (lines, isSet) => {
+    expect(readFleets(withLine(lines), 'fleets.yml')[0]?.policy.isStartupGraceSet).toBe(isSet);
   });
 
   it('includes fleets.example.yml, which starts in shadow mode', () => {
