@@ -9,12 +9,13 @@ import { shell } from '../core/shell.ts';
 import { listed } from './audit/part.ts';
 import type { CheckContext } from './context.ts';
 import { aws } from './fixes.ts';
+import { newInstanceGraceMs } from './launch-grace.ts';
 import { type Check, type Fix, failed, notApplicable, notChecked } from './report.ts';
 
 export const instanceProblems = (context: CheckContext): readonly Check[] => {
   const { inventory, group, members, fleet, deps } = context;
   const isSettled = ({ launchedAtMs }: Instance): boolean =>
-    deps.clock.nowMs() - launchedAtMs > fleet.policy.startupGraceMs;
+    deps.clock.nowMs() - launchedAtMs > newInstanceGraceMs(fleet.policy, group);
   const report = (
     id: string,
     isMeant: (instance: Instance) => boolean,

@@ -15,6 +15,7 @@ import { listed } from './audit/part.ts';
 import { readProberPlacements } from './aws/subnets.ts';
 import { attemptAll, type CheckContext, count } from './context.ts';
 import { openMemberPort, REDEPLOY } from './fixes.ts';
+import { newInstanceGraceMs } from './launch-grace.ts';
 import { type Check, failed, notApplicable, notChecked, orPassed } from './report.ts';
 import { checkSelfTest } from './self-test.ts';
 
@@ -128,7 +129,10 @@ const probeMembers = async (
   return { lasting, rounds };
 };
 
-const observedProblemsIn = ({ active, members, deps }: CheckContext, round: Round): readonly ObservedProblem[] => {
+const observedProblemsIn = (
+  { active, group, members, deps }: CheckContext,
+  round: Round,
+): readonly ObservedProblem[] => {
   const prober = round.observer;
   const broken = (what: string): readonly ObservedProblem[] => {
     const fix = `read the log of ${prober}; without any log line, check that its subnet exists and has free addresses`;
@@ -136,7 +140,7 @@ const observedProblemsIn = ({ active, members, deps }: CheckContext, round: Roun
   };
   if ('failed' in round) return broken(round.failed);
   const isStarting = ({ launchedAtMs }: Instance): boolean =>
-    deps.clock.nowMs() - launchedAtMs < active.policy.startupGraceMs;
+    deps.clock.nowMs() - launchedAtMs < newInstanceGraceMs(active.policy, group);
   return members.flatMap((member) => {
     const { instanceId } = member;
     const finding = round.findings[instanceId];

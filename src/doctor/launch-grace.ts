@@ -3,6 +3,7 @@
  * whose target is unhealthy when the group's health check grace period ends.
  */
 import { oppositeGroup } from '../core/model/observed/identity.ts';
+import type { Policy } from '../core/policy.ts';
 import { seconds } from '../core/seconds.ts';
 import { shell } from '../core/shell.ts';
 import type { GroupSetup } from './aws/group-setup.ts';
@@ -16,6 +17,12 @@ import { type Check, failed, notApplicable } from './report.ts';
  * and the part of a boot that may pass before the instance is in service, which is when the grace period begins.
  */
 const SYSTEM_BOOT_MS = 60_000;
+
+/** Returns the startup grace of a new instance in a group, before Quorate adapts it to the measured boot times. */
+export const newInstanceGraceMs = (
+  { startupGraceMs, isStartupGraceSet }: Policy,
+  { graceS }: Pick<GroupSetup, 'graceS'>,
+): number => (isStartupGraceSet === true ? startupGraceMs : Math.max(startupGraceMs, graceS * 1_000));
 
 /** @throws CallFailed */
 export const checkGrace = async (context: CheckContext, group: GroupSetup): Promise<readonly Check[]> => {

@@ -10,6 +10,7 @@ import type { GroupSetup } from './aws/group-setup.ts';
 import { readLaunchHooks } from './aws/launch-history.ts';
 import type { CheckContext } from './context.ts';
 import { aws } from './fixes.ts';
+import { newInstanceGraceMs } from './launch-grace.ts';
 import { HOOK_CHECK, readRecord } from './record.ts';
 import { type Check, failed, notChecked, passed } from './report.ts';
 
@@ -25,7 +26,7 @@ export const PROVE_LAUNCH =
 export const checkHooks = async (context: CheckContext, group: GroupSetup): Promise<readonly Check[]> => {
   const { clients, deps, fleet, members, signal } = context;
   const hooks = (await readLaunchHooks(clients, group.name, signal)).filter(
-    ({ abandons, timeoutMs }) => abandons || timeoutMs > fleet.policy.startupGraceMs,
+    ({ abandons, timeoutMs }) => abandons || timeoutMs > newInstanceGraceMs(fleet.policy, group),
   );
   if (hooks.length === 0) return [];
   const seenAtMs = (await readRecord(deps.store, fleet.name))?.hooksSeenAtMs ?? {};
