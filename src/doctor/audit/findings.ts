@@ -4,6 +4,7 @@
  */
 
 import type { TargetHealthCheck } from '../../aws/inventory/target-group-settings.ts';
+import { formatDuration } from '../../config/duration.ts';
 import { DEFAULT_POLICY, PROFILES } from '../../core/policy.ts';
 import { awsCommand, groupTag, shell } from '../../core/shell.ts';
 import type { RemedyNames } from './part.ts';
@@ -340,6 +341,18 @@ export const RULES: readonly AuditRule[] = [
       scaling('update-auto-scaling-group', names, shell`--health-check-grace-period ${graceS}`),
     ],
     source: `${SCALING}/health-check-grace-period.html`,
+  },
+  {
+    name: 'short startup grace',
+    of: 'startupGraceMs',
+    right: ({ startupGraceMs, graceS }) => ({ startupGraceMs: Math.max(startupGraceMs, graceS * 1_000) }),
+    effect: {
+      effect: 'Quorate replaces an instance that Auto Scaling would still wait for',
+      when: 'a boot takes longer than the startup grace',
+    },
+    remedy: ({ startupGraceMs }) =>
+      `remove policy.startupGrace from the fleets file, or set it to at least ${formatDuration(startupGraceMs)}, and deploy. If no boot takes that long, shorten the group's HealthCheckGracePeriod instead`,
+    source: 'docs/how-it-works.md, "Restarting members"',
   },
   {
     name: 'suspended processes',

@@ -93,6 +93,8 @@ export interface RecoverySettings {
    */
   readonly believesBalancer: boolean;
   readonly graceS: number;
+  /** The startup grace that Quorate gives a new instance. Only the fleets file can make it shorter than `graceS`. */
+  readonly startupGraceMs: number;
   /** No process that replaces instances is suspended. */
   readonly replaces: boolean;
   /** How long a termination hook may hold an instance. */
@@ -143,6 +145,7 @@ export const ASSUMED_SETTINGS: RecoverySettings = {
   healthyLeast: 1,
   believesBalancer: false,
   graceS: 300,
+  startupGraceMs: DEFAULT_POLICY.startupGraceMs,
   replaces: true,
   hookS: 0,
   pooled: 0,

@@ -3,8 +3,10 @@
  * target group.
  */
 import { REQUIRED_PROCESSES } from '../../aws/inventory/group-settings.ts';
+import { formatDuration } from '../../config/duration.ts';
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { seconds } from '../../core/seconds.ts';
+import { newInstanceGraceMs } from '../launch-grace.ts';
 import type { AuditFacts, ControllerFacts, GroupFacts, HookFacts, TargetGroupFacts } from './facts.ts';
 import { hostSettings, unreadHosts } from './host-settings.ts';
 import {
@@ -37,7 +39,7 @@ export const settingsOf = (facts: AuditFacts): AuditedSettings => {
     // separately. Only the controller's status is read independently of the group.
     else if (group.ok || reading === controller) unread.push({ what, why: reading.error });
   };
-  if (group.ok) parts.push(groupSettings(group.value, fleet.name));
+  if (group.ok) parts.push(groupSettings(group.value, fleet));
   else unread.push({ what: 'the Auto Scaling group, and what is found through it', why: group.error });
   take('the tags of its instances', tags, (untaggedIds) => {
     if (untaggedIds.length === 0) return NOTHING;
@@ -124,7 +126,7 @@ const controllerSettings = ({ isDeployed, idleFor, isMute, bootsS }: ControllerF
 /** The 90th percentile of boot times, as for the startup grace period (core/diagnosis/timers.ts). */
 const SLOW_BOOT_QUANTILE = 0.9;
 
-const groupSettings = (group: GroupFacts, name: string): SettingsPart => {
+const groupSettings = (group: GroupFacts, { name, policy }: AuditFacts['fleet']): SettingsPart => {
   const { instances, tag, desired, min, checkTypes, graceS, suspended } = group;
   const zones = Map.groupBy(instances, ({ zone }) => zone);
   const sizes = [...zones.values()].map(({ length }) => length);
@@ -138,10 +140,12 @@ const groupSettings = (group: GroupFacts, name: string): SettingsPart => {
         surplus: isProtected ? 0 : Math.max(0, desired - min),
         believesBalancer: checkTypes.includes('ELB'),
         graceS,
+        startupGraceMs: newInstanceGraceMs(policy, group),
       },
       descriptions: {
         zoneMembers: `all members are in ${[...zones.keys()].join(', ')}`,
         graceS: `HealthCheckGracePeriod is ${graceS} s`,
+        startupGraceMs: `policy.startupGrace is ${formatDuration(policy.startupGraceMs)}, and the group's HealthCheckGracePeriod is ${graceS} s`,
       },
       names: { suspended: missing },
     },

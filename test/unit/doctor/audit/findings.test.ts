@@ -11,6 +11,10 @@ const namesIn = (facts: AuditFacts): readonly string[] => auditOf(facts).finding
 const { known } = goodFactsWith;
 const shared = 'eu-central-1a';
 
+const withStartupGrace = (startupGraceMs: number): Partial<AuditFacts> => ({
+  fleet: { ...GOOD_FACTS.fleet, policy: { ...GOOD_FACTS.fleet.policy, startupGraceMs, isStartupGraceSet: true } },
+});
+
 const PLANTED: Readonly<Record<string, Partial<AuditFacts>>> = {
   'not deployed': goodFactsWith.controller({ isDeployed: false }),
   'shadow mode': {
@@ -59,6 +63,7 @@ const PLANTED: Readonly<Record<string, Partial<AuditFacts>>> = {
   },
   'fails open early': goodFactsWith.targets({ healthyPercent: 70 }),
   'short grace period': goodFactsWith.group({ graceS: 60 }),
+  'short startup grace': { ...withStartupGrace(300_000), ...goodFactsWith.group({ graceS: 900 }) },
   'suspended processes': goodFactsWith.group({ suspended: ['Launch', 'AZRebalance'] }),
   'one zone': goodFactsWith.group({
     instances: IDS.map((instanceId) => ({ instanceId, zone: shared, lifecycle: 'InService', isProtected: false })),
@@ -80,6 +85,19 @@ describe('an audit', () => {
     expect(namesIn({ ...GOOD_FACTS, ...goodFactsWith.targets({ deregistrationS: 10 }) })).toEqual([]);
     const [short] = auditOf({ ...GOOD_FACTS, ...PLANTED['short deregistration delay'] }).findings;
     expect(short?.commands).toEqual([expect.stringContaining('timeout_seconds,Value=60 ')]);
+  });
+
+  it("reports a startup grace only if the fleets file sets it below the group's grace period", () => {
+    const slow = { ...GOOD_FACTS, ...goodFactsWith.group({ graceS: 900 }) };
+    expect(namesIn(slow)).toEqual([]);
+    expect(namesIn({ ...slow, ...withStartupGrace(900_000) })).toEqual([]);
+    expect(namesIn({ ...slow, ...withStartupGrace(60_000), group: { ok: false, error: 'denied' } })).toEqual([]);
+    expect(auditOf({ ...slow, ...withStartupGrace(300_000) }).findings).toMatchObject([
+      {
+        read: "policy.startupGrace is 5m, and the group's HealthCheckGracePeriod is 900 s",
+        remedy: expect.stringMatching(/^remove policy.startupGrace .* at least 15m/),
+      },
+    ]);
   });
 
   it('leaves a long termination hook alone, and counts it in the worst cases', () => {
