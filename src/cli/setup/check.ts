@@ -62,6 +62,9 @@ const fleetLines = (fleet: Fleet, terminal: Terminal): readonly string[] => {
       ? ['  warning      without a unit, only a container can be restarted: doctor checks that']
       : []),
     `  grace        ${formatDuration(policy.startupGraceMs)} for startup, until five boots have been measured`,
+    ...(policy.isStartupGraceSet === true
+      ? []
+      : ["               a new instance gets at least its group's health check grace period"]),
     `  prefer       ${PREFERENCES[policy.prefer]}`,
     `  quorum loss  ${recovery}, ${how} (failover: ${policy.failover})`,
     ...(routing === null ? [] : [`  routing      ${describeRouting(routing)}`]),

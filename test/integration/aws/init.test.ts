@@ -72,6 +72,25 @@ describe.skipIf(skipWithoutMoto)('quorate init', () => {
     expect(out).not.toContain('rehearsal');
   });
 
+  it.each([
+    [900, `new instances get a startup grace of 15m, the health check grace period of ${GROUP}`],
+    [
+      60,
+      `new instances get the default startup grace of 5m, which covers the health check grace period of ${GROUP} (60 s)`,
+    ],
+  ])('sets no startup grace for a grace period of %i s, and says which applies', async (graceS, note) => {
+    const folder = newFolder();
+    const group = bench.scaling.groups.get(GROUP)!;
+    const before = group.gracePeriodS;
+    group.gracePeriodS = graceS;
+
+    const { out } = await init(folder);
+    group.gracePeriodS = before;
+
+    expect(readFleetsFile(join(folder, 'fleets.yml'))[0]?.policy).not.toHaveProperty('isStartupGraceSet');
+    expect(out).toContain(`note    ${note}\n`);
+  });
+
   it('warns first that the concurrency quota of a new account is too low', async () => {
     const { error } = await init(newFolder());
 

@@ -1,13 +1,17 @@
 /** `quorate init [FOLDER]`: discovers a fleet, writes a team's repository with its fleets file, and offers to set the tags. */
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import type { GroupSettings } from '../../../aws/inventory/group-settings.ts';
 import { readingOf } from '../../../aws/sdk/call.ts';
 import { type AwsClients, createClients } from '../../../aws/sdk/clients.ts';
 import { forManualRetry } from '../../../aws/sdk/failure.ts';
+import { formatDuration } from '../../../config/duration.ts';
 import { readFleetsFile } from '../../../config/read-fleets.ts';
 import { ConfigInvalid, QuorateError } from '../../../controller/errors.ts';
+import { DEFAULT_POLICY } from '../../../core/policy.ts';
 import { HOME } from '../../../deploy/home.ts';
 import { ingressRules } from '../../../deploy/ingress.ts';
+import { newInstanceGraceMs } from '../../../doctor/launch-grace.ts';
 import { confirm } from '../../operate/send-command.ts';
 import { WrongUsage } from '../../shared/options.ts';
 import { withProgress } from '../../shared/progress.ts';
@@ -56,12 +60,22 @@ export const init = async (folder: string, options: InitOptions, terminal: Sessi
       );
       return EXIT.unhealthy;
     }
+    if (found.around !== null) dialogue.notes.push(startupGraceNote(found.around.group));
     const tagging = await tag(answers, found, dialogue);
     const todo = options.terraform === true ? [securityGroupTerraform(file, answers)] : [];
     return printOutcome({ written, tagging, todo, next: nextSteps(folder, options) }, dialogue);
   } finally {
     clients?.destroy();
   }
+};
+
+/** The new file sets no `startupGrace`, so that a later change of the group's grace period takes effect too. */
+const startupGraceNote = (group: GroupSettings): string => {
+  const graceMs = newInstanceGraceMs(DEFAULT_POLICY, group);
+  const period = `the health check grace period of ${group.name}`;
+  return graceMs > DEFAULT_POLICY.startupGraceMs
+    ? `new instances get a startup grace of ${formatDuration(graceMs)}, ${period}`
+    : `new instances get the default startup grace of ${formatDuration(graceMs)}, which covers ${period} (${group.graceS} s)`;
 };
 
 const isValid = (file: string): boolean => {
