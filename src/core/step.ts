@@ -23,6 +23,7 @@ import { departuresOf } from './data/departures.ts';
 import { diagnose } from './diagnosis/diagnose.ts';
 import { unprobedMembers } from './diagnosis/gone.ts';
 import { withHostReports } from './diagnosis/host-reports.ts';
+import { withOptionalReads } from './diagnosis/optional-reads.ts';
 import { withSilences } from './diagnosis/silences.ts';
 import { withSilenceExcused } from './failover/sessions.ts';
 import { withFollowedGroup } from './group-by-tag.ts';
@@ -70,9 +71,9 @@ export interface StepResult {
   readonly symptoms: readonly InstanceId[];
 }
 
-export const step = (policy: Policy, stored: State, observed: Observation): StepResult => {
+export const step = (policy: Policy, stored: State, given: Observation): StepResult => {
+  const { state: before, observation: observed } = withOptionalReads(withFollowedGroup(stored, given.inventory), given);
   const { inventory } = observed;
-  const before = withFollowedGroup(stored, inventory);
   const observation = inventory.ok
     ? {
         ...observed,

@@ -28,9 +28,8 @@ export const instanceProblems = (context: CheckContext): readonly Check[] => {
   const exitStandby = (ids: readonly string[]): readonly string[] => [
     aws(context, shell`autoscaling exit-standby --auto-scaling-group-name ${group.name} --instance-ids ${ids}`),
   ];
-  // `unknown` means "not registered" only if another member has a state. If a read fails, none has.
-  const isRead = members.some(({ target }) => target !== 'unknown');
-  const withoutTraffic = ['unhealthy', 'unused', ...(isRead ? ['unknown'] : [])];
+  // `unknown` means "not registered" only if there is a target group to be registered in.
+  const withoutTraffic = ['unhealthy', 'unused', ...(inventory.hasTargetGroup ? ['unknown'] : [])];
   const problems = [
     ...report('instance-standby', isInForeignStandby, 'in Standby, so neither serving nor replaced', (ids) => ({
       fix: 'if no deployment is at work there, put it back in service',

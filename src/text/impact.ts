@@ -4,13 +4,15 @@ import { MINUTE_MS } from '../core/alerting/balancer-counts.ts';
 import { type ImpactKind, impactOf, isOutage } from '../core/alerting/impact.ts';
 import { areRequestsFailing, GAP_MS, isEstablished } from '../core/alerting/outage.ts';
 import type { Reprieve } from '../core/alerting/suspects.ts';
+import type { IdleMember } from '../core/diagnosis/no-traffic.ts';
+import type { OptionalRead } from '../core/diagnosis/optional-reads.ts';
 import type { DataLoss, Impact, Incident, Summary, Suspect } from '../core/model/stored/history.ts';
 import { seconds } from '../core/seconds.ts';
 
 export const IMPACT_TEXTS: Readonly<Record<ImpactKind, string>> = {
   blind: 'Quorate cannot see the cluster',
   quorum: 'quorum lost',
-  unrouted: 'no listener forwards to the active group',
+  unrouted: 'the active group gets no traffic',
   member: 'an unhealthy member is affecting requests',
   network: 'the network between members is cut',
   requests: 'requests are failing',
@@ -27,10 +29,32 @@ export const describeImpact = (kind: string): string =>
 /** Describes a current impact. It says that requests fail only if the estimate of the last tick does. */
 export const describeImpactNow = (impact: Impact, summary: Summary | undefined): string => {
   const { kind, instanceIds, seenAtMs } = impact;
+  if (kind === 'unrouted') return describeUnrouted(impact);
   if (!isOutage(impact))
     return kind === 'requests' ? `the application fails on ${instanceIds.join(', ')}` : describeImpact(kind);
   if (kind === 'member' && !areRequestsFailing(summary)) return 'a member is unhealthy';
   return seenAtMs === summary?.atMs ? describeImpact(kind) : 'requests failed recently';
+};
+
+export const describeUnrouted = ({ cause }: Impact): string =>
+  cause === undefined ? 'no listener forwards to the active group' : 'no member is registered in the load balancer';
+
+/** Why a healthy member gets no traffic. */
+export const describeIdleMember = ({ instanceId, cause }: IdleMember): string => {
+  const texts: Readonly<Record<string, string>> = {
+    'Pending:Wait': 'its launch lifecycle hook has not been completed (Pending:Wait)',
+    initial: "it has not passed the load balancer's health check yet",
+    unhealthy: "it fails the load balancer's health check",
+    draining: 'it was deregistered',
+    unregistered: 'it is not registered in the target group',
+  };
+  return `${instanceId} gets no traffic: ${texts[cause] ?? `its state is ${cause}`}`;
+};
+
+export const READ_NAMES: Readonly<Record<OptionalRead, string>> = {
+  targets: 'target health',
+  impairments: 'instance status and Spot notices',
+  counts: "the load balancer's metrics",
 };
 
 export const lossHeadline = ({ extent }: DataLoss): string => {

@@ -32,7 +32,7 @@ import { seconds } from '../core/seconds.ts';
 import { quorateCommand } from '../core/shell.ts';
 import { clusterLabelOf } from './conditions.ts';
 import { progressSuffix, REPLICATING_PHASES } from './copy-progress.ts';
-import { describeDepartures, describeOutage, describeUnserved, IMPACT_TEXTS } from './impact.ts';
+import { describeDepartures, describeOutage, describeUnrouted, describeUnserved } from './impact.ts';
 import { describeOperation, FAILOVER_PHASES, failoverActivity } from './operations.ts';
 
 /** The last parameter holds the latest session replication report, if known, and the current time. */
@@ -102,7 +102,7 @@ export const describeTick = (facts: TickFacts): string => {
     suspendedProcesses.length === 0 ? [] : [`${suspendedProcesses.join(' and ')} of Auto Scaling are suspended`];
   const cause = `${clusterLabelOf(facts.state, facts)}: ${cluster.because}`;
   const outsiders = symptoms.length === 0 ? [] : describeOutsiders(facts.state);
-  const unrouted = impactOf(facts.state.summary, 'unrouted') === undefined ? [] : [IMPACT_TEXTS.unrouted];
+  const unrouted = [impactOf(facts.state.summary, 'unrouted') ?? []].flat().map(describeUnrouted);
   const { summary, incident } = facts.state;
   const departures = incident?.loss === undefined ? describeDepartures(summary) : null;
   const users = [describeOutage(summary), describeUnserved(summary), departures && `data ${departures}`];

@@ -5,6 +5,7 @@ import { confirmedImpacts, impactOf, isOutage } from '../core/alerting/impact.ts
 import { SHORT_MS } from '../core/alerting/notifications.ts';
 import { isEstablished } from '../core/alerting/outage.ts';
 import { repeatedlySilentMembers } from '../core/alerting/repeated-silences.ts';
+import { awaitedIdleMembers, idleMembers, TRAFFIC_DUE_MS } from '../core/diagnosis/no-traffic.ts';
 import { isPartlyServed, requestsFailingSince } from '../core/diagnosis/request-failures.ts';
 import { overrideCommand } from '../core/model/actions.ts';
 import { EVICTABLE } from '../core/model/diagnosis.ts';
@@ -19,7 +20,13 @@ import { isLeftToAutoScaling } from '../core/remediation/reversible/protection.t
 import { ruleName } from '../core/safety/names.ts';
 import { seconds } from '../core/seconds.ts';
 import { quorateCommand, shell, withComment } from '../core/shell.ts';
-import { describeImpactNow, describeReprieve, IMPACT_TEXTS, UNREACHED_TEXT } from '../text/impact.ts';
+import {
+  describeIdleMember,
+  describeImpactNow,
+  describeReprieve,
+  describeUnrouted,
+  UNREACHED_TEXT,
+} from '../text/impact.ts';
 import { describeOperation } from '../text/operations.ts';
 import { describeOutsiders } from '../text/tick.ts';
 import { type FleetStatus, isStale } from './status.ts';
@@ -150,13 +157,19 @@ const silencesOf = ({ state, nowMs }: WatchedStatus, found: Advisory): Advisory 
   return { now: `requests may have failed in repeated silences of ${members}; ${found.now}`, you: INVESTIGATE };
 };
 
-const unroutedOf = ({ summary, active }: State): Advisory | null =>
-  impactOf(summary, 'unrouted') === undefined
-    ? null
-    : {
-        now: IMPACT_TEXTS.unrouted,
-        you: { command: 'explain', why: `then point the listener at the ${active} group` },
-      };
+const unroutedOf = ({ summary, active }: State): Advisory | null => {
+  const impact = impactOf(summary, 'unrouted');
+  if (impact === undefined) return null;
+  const remedy = impact.cause === undefined ? `point the listener at the ${active} group` : 'check the target group';
+  return { now: describeUnrouted(impact), you: { command: 'explain', why: `then ${remedy}` } };
+};
+
+const idleOf = ({ state, nowMs }: WatchedStatus): Advisory | null => {
+  // A single tick may only show that the load balancer lags behind the probers.
+  const idle = idleMembers(state).find(({ sinceMs }) => sinceMs < activeGroupState(state).lastTickMs);
+  if (idle === undefined) return null;
+  return { now: describeIdleMember(idle), you: nowMs - idle.sinceMs >= TRAFFIC_DUE_MS ? INVESTIGATE : null };
+};
 
 const deploymentOf = ({ following }: State): Advisory | null =>
   (following?.doubt ?? null) === null
@@ -202,6 +215,7 @@ const replacingOf = (state: State): Advisory | null => {
     // Auto Scaling keeps draining the old instance for minutes after the recovery notification. The text therefore says
     // "has replaced" as soon as all expected members are healthy.
     const isFilled = seats.every((slot) => nodes[slot.instanceId ?? '']?.condition === 'Healthy');
+    if (isFilled && awaitedIdleMembers(state).length > 0) return null;
     const now = isFilled ? `has replaced ${instanceId}, which is shutting down` : `replacing ${instanceId}`;
     return { now, you: null };
   }
@@ -356,7 +370,8 @@ const remainingBlockMs = (holds: Summary['holds'] = [], nowMs: number): number |
   return left.length > 0 && left.every((ms) => ms > 0) ? Math.max(...left) : null;
 };
 
-const defaultAdvisoryOf = ({ state, nowMs }: WatchedStatus): Advisory => {
+const defaultAdvisoryOf = (status: WatchedStatus): Advisory => {
+  const { state, nowMs } = status;
   const { cluster, clusterSinceMs, nodes, seats } = activeGroupState(state);
   const [suspect] = state.summary?.suspects ?? [];
   if (suspect !== undefined) {
@@ -380,6 +395,8 @@ const defaultAdvisoryOf = ({ state, nowMs }: WatchedStatus): Advisory => {
   const isAwaited = seats.some(({ instanceId }) => instanceId === null) && nowMs - clusterSinceMs < SHORT_MS;
   if (isAwaited && Object.values(nodes).every(({ condition }) => condition === 'Healthy'))
     return { now: 'waiting for a new instance', you: null };
+  const idle = idleOf(status);
+  if (idle !== null) return idle;
   const isStarting = Object.values(nodes).some(({ condition }) => condition === 'Starting');
   return NORMAL_CONDITIONS.includes(cluster) || isStarting
     ? { now: isStarting ? 'waiting for members to start' : 'monitoring', you: null }

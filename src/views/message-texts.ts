@@ -22,7 +22,6 @@ import {
   IMPACT_TEXTS,
   lossHeadline,
   UNREACHED_TEXT,
-  UNROUTED_TEXT,
 } from '../text/impact.ts';
 import { describeOperation, FAILOVER_PHASES, refreshCommands } from '../text/operations.ts';
 import { describeCause, describeOutsiders } from '../text/tick.ts';
@@ -36,6 +35,7 @@ import {
 } from './advisory.ts';
 import { departureText, describeLaunchFailure, lossByStop } from './departure-text.ts';
 import type { MessageText } from './message-parts.ts';
+import { idleText, unreadText, unroutedText } from './traffic-texts.ts';
 
 export type MessageInput = Pick<
   TickReport,
@@ -105,21 +105,9 @@ export const MESSAGE_TEXTS: Readonly<
     users: 'unknown',
     quorate: 'takes no action until it can see the cluster again',
   }),
-  unrouted: (_, { state }) => {
-    const routedTo = impactOf(state.summary, 'unrouted')?.routedTo;
-    return {
-      title: IMPACT_TEXTS.unrouted,
-      section: 'no-listener',
-      why: [
-        routedTo === undefined
-          ? 'the load balancer reports every target of the group as unused: a deployment or Terraform may have changed the listener'
-          : `the listener forwards to the ${routedTo} group, but ${state.active} is active: Terraform may have reverted a failover`,
-      ],
-      users: UNROUTED_TEXT,
-      ...(routedTo !== undefined && { besides: 'how many lost their session there is unknown' }),
-      quorate: `does not change the listener, which should forward to the ${state.active} group`,
-    };
-  },
+  unrouted: (_, { state }) => unroutedText(state),
+  idle: (_, { state, victims }) => idleText(state, victims),
+  unread: ({ atMs }, { state }) => unreadText(state, atMs),
   network: (input) => {
     const severed = input.nodes.filter(({ condition }) => condition === 'Severed');
     return {

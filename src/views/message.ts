@@ -15,7 +15,7 @@ import { keptSuspended } from '../core/remediation/reversible/protection.ts';
 import { seconds } from '../core/seconds.ts';
 import { quorateCommand, shell } from '../core/shell.ts';
 import { isoSecond } from '../incidents/report/units.ts';
-import { describeData, describeLoss, describeOutage, lossHeadline } from '../text/impact.ts';
+import { describeData, describeLoss, describeOutage, lossHeadline, READ_NAMES } from '../text/impact.ts';
 import { printable } from '../text/printable.ts';
 import { advisoryOf, describeAdvice, INVESTIGATE, RETIRE } from './advisory.ts';
 import type { MessageText } from './message-parts.ts';
@@ -205,6 +205,9 @@ const recoveryLines = (input: MessageInput, message: Message, flags: string): re
     // Lists the members that are still not healthy, because the status stays `Degraded` until they are gone or have
     // recovered, which may take minutes.
     ...left.map(({ instanceId }) => `Still: ${describeMemberStatus(input, instanceId)}.`),
+    ...(activeGroupState(state).unreadSinceMs?.['targets'] === undefined
+      ? []
+      : [`Not checked: ${READ_NAMES.targets}.`]),
     ...suspensionLines(state),
     `You: ${toDo(you === null ? null : describeAdvice({ you }, flags), true)}`,
   ];

@@ -12,6 +12,10 @@ export const FIRST_STEPS = {
   'health-checks-resumed': 'suspend ReplaceUnhealthy if these members hold data that you need',
   'network-cut': 'check the health of the availability zones, route tables, network ACLs and security groups',
   'no-listener': 'point the listener at the active group, or name the group that serves in the fleets file',
+  'no-targets':
+    'attach the target group to the Auto Scaling group again, or register its instances. Do not replace members',
+  'member-gets-no-traffic': "complete the instance's launch lifecycle hook, or check its target's health",
+  'reads-fail': "check what else calls these AWS APIs in the account, then Quorate's IAM permissions",
   'backups-not-in-sync': "look for failed migrations in the members' logs. Do not deploy, restart or scale in",
   'missing-members': "check the group's scaling activities, the last release and the launch template",
   'dropped-members': "check the dropped members' hosts. If their processes hang, watch the remaining members' heap",

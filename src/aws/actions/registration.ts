@@ -2,6 +2,7 @@
 
 import { DeregisterTargetsCommand, RegisterTargetsCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
+import { getsTraffic } from '../../core/model/observed/traffic.ts';
 import { readGroup } from '../inventory/group.ts';
 import { isGoneTargetGroup } from '../inventory/target-groups.ts';
 import { readTargetHealth, type TargetEntry } from '../inventory/target-health.ts';
@@ -99,17 +100,12 @@ const ownEntries = (group: TargetGroup, instanceId: InstanceId): readonly Target
   );
 
 /**
- * Whether requests are still served without the instance. That is the case if:
- *
- * - another target is healthy; or
- * - no target is healthy, including this instance. The load balancer then fails open and sends requests to all targets.
- * This is typical when one unhealthy member makes every target's health check fail.
+ * Whether another target gets traffic. That includes unhealthy ones while the load balancer fails open, which is typical
+ * when one unhealthy member makes every target's health check fail.
  */
-const servesWithout = (group: TargetGroup, instanceId: InstanceId): boolean => {
-  const others = group.entries.filter((entry) => entry.instanceId !== instanceId);
-  if (others.some((entry) => entry.state === 'healthy')) return true;
-  const isInstanceHealthy = ownEntries(group, instanceId).some((entry) => entry.state === 'healthy');
-  return !isInstanceHealthy && others.some((entry) => entry.state === 'unhealthy');
+const servesWithout = ({ entries }: TargetGroup, instanceId: InstanceId): boolean => {
+  const targets = entries.map((entry) => ({ ...entry, target: entry.state }));
+  return targets.some((each) => each.instanceId !== instanceId && getsTraffic(each, targets) === 'yes');
 };
 
 /** `...:targetgroup/NAME/ID` to NAME. */

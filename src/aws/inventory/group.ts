@@ -50,6 +50,8 @@ export interface Group {
   /** Suspended processes, regardless of who suspended them. */
   readonly suspended: readonly string[];
   readonly isCheckedByBalancer: boolean;
+  /** The health check grace period, in seconds. */
+  readonly graceS: number;
   /** The instance warm-up, in seconds, that an instance refresh uses if the refresh does not specify its own. */
   readonly warmupS: number;
   /**
@@ -130,6 +132,7 @@ const groupOf = (found: AutoScalingGroup, fleet: Fleet): Group => {
     suspended: (found.SuspendedProcesses ?? []).map(({ ProcessName }) => ProcessName ?? ''),
     // `HealthCheckType` is a comma-separated list.
     isCheckedByBalancer: (found.HealthCheckType ?? '').split(',').includes('ELB'),
+    graceS: found.HealthCheckGracePeriod ?? 0,
     warmupS: warmupOf(found),
     suspendedBy: suspendedProcesses(found),
     tags,

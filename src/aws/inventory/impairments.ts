@@ -3,7 +3,7 @@
  * interruption notices.
  *
  * Quorate can work without this information, which only lets it act before a member fails. A call that fails or times
- * out is not evidence that an instance is unhealthy.
+ * out is no evidence, either that an instance is impaired or that it is not.
  */
 import {
   type EC2Client,
@@ -14,41 +14,56 @@ import {
   paginateDescribeSpotInstanceRequests,
 } from '@aws-sdk/client-ec2';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
-import type { Impairment } from '../../core/model/observed/inventory.ts';
+import type { Impairment, Instance as Observed } from '../../core/model/observed/inventory.ts';
 import { pagesOf, readingOf, slicesOf } from '../sdk/call.ts';
 
 /** Maximum IDs per DescribeInstanceStatus request. */
 const IDS_MAX = 100;
 
-export type Impairments = ReadonlyMap<InstanceId, readonly Impairment[]>;
+export type Impairments = ReadonlyMap<InstanceId, Pick<Observed, 'impairments' | 'areImpairmentsUnread'>>;
 
-type ImpairmentEntries = readonly (readonly [InstanceId, Impairment])[];
+type ImpairmentEntries = readonly (readonly [InstanceId, Impairment | 'unread'])[];
 
-/** Impairments by instance; healthy ones are absent. Never rejects because of an AWS error. */
+/** Impairments by instance; those that are known to be healthy are absent. Never rejects because of an AWS error. */
 export const readImpairments = async (
   client: EC2Client,
   instances: readonly Instance[],
   abortSignal: AbortSignal,
 ): Promise<Impairments> => {
-  const ids = instances.map((instance) => instance.InstanceId ?? '');
+  const spot = instances.filter(
+    ({ InstanceLifecycle, SpotInstanceRequestId }) => InstanceLifecycle === 'spot' && SpotInstanceRequestId,
+  );
   const found = await Promise.all([
-    ...slicesOf(ids, IDS_MAX).map((slice) => readStatus(client, slice, abortSignal)),
-    ...slicesOf(spotRequestsOf(instances), IDS_MAX).map((slice) => readSpotNotices(client, slice, abortSignal)),
+    ...slicesOf(instances, IDS_MAX).map(async (slice) => await orUnread(slice, readStatus(client, slice, abortSignal))),
+    ...slicesOf(spot, IDS_MAX).map(async (slice) => await orUnread(slice, readSpotNotices(client, slice, abortSignal))),
   ]);
-  const byInstance = new Map<InstanceId, readonly Impairment[]>();
-  for (const [id, impairment] of found.flat()) {
-    byInstance.set(id, [...(byInstance.get(id) ?? []), impairment]);
-  }
-  return byInstance;
+  return new Map(
+    [...Map.groupBy(found.flat(), ([id]) => id)].map(([id, entries]) => {
+      const impairments = entries.flatMap(([, each]) => (each === 'unread' ? [] : [each]));
+      return [id, { impairments, ...(impairments.length < entries.length && { areImpairmentsUnread: true }) }];
+    }),
+  );
+};
+
+const orUnread = async (
+  instances: readonly Instance[],
+  read: Promise<ImpairmentEntries>,
+): Promise<ImpairmentEntries> => {
+  const entries = await readingOf(read);
+  return entries.ok ? entries.value : instances.map(({ InstanceId = '' }) => [InstanceId, 'unread']);
 };
 
 const readStatus = async (
   client: EC2Client,
-  ids: readonly InstanceId[],
+  instances: readonly Instance[],
   abortSignal: AbortSignal,
 ): Promise<ImpairmentEntries> => {
-  const pages = paginateDescribeInstanceStatus({ client }, { InstanceIds: [...ids] }, { abortSignal });
-  const responses = await pagesOrNone('ec2:DescribeInstanceStatus', pages);
+  const pages = paginateDescribeInstanceStatus(
+    { client },
+    { InstanceIds: instances.map(({ InstanceId = '' }) => InstanceId) },
+    { abortSignal },
+  );
+  const responses = await pagesOf('ec2:DescribeInstanceStatus', pages);
   return responses
     .flatMap((response) => response.InstanceStatuses ?? [])
     .flatMap((status) => impairmentsOf(status).map((each) => [status.InstanceId ?? '', each] as const));
@@ -80,12 +95,6 @@ const check = (kind: 'systemStatus' | 'instanceStatus', checkStatus: string | un
 const isUpcoming = ({ Description = '' }: InstanceStatusEvent): boolean =>
   !/^\[(completed|cancell?ed)\]/i.test(Description.trim());
 
-const spotRequestsOf = (instances: readonly Instance[]): readonly string[] =>
-  instances
-    .filter((instance) => instance.InstanceLifecycle === 'spot')
-    .map((instance) => instance.SpotInstanceRequestId ?? '')
-    .filter((id) => id !== '');
-
 /**
  * Matches the Spot request statuses `marked-for-termination` and `marked-for-stop`, which EC2 sets at most two minutes
  * before it interrupts the instance.
@@ -95,12 +104,12 @@ const NOTICE_MS = 120_000;
 
 const readSpotNotices = async (
   client: EC2Client,
-  ids: readonly string[],
+  instances: readonly Instance[],
   abortSignal: AbortSignal,
 ): Promise<ImpairmentEntries> => {
-  const input = { SpotInstanceRequestIds: [...ids] };
+  const input = { SpotInstanceRequestIds: instances.map(({ SpotInstanceRequestId = '' }) => SpotInstanceRequestId) };
   const pages = paginateDescribeSpotInstanceRequests({ client }, input, { abortSignal });
-  const responses = await pagesOrNone('ec2:DescribeSpotInstanceRequests', pages);
+  const responses = await pagesOf('ec2:DescribeSpotInstanceRequests', pages);
   return responses
     .flatMap((response) => response.SpotInstanceRequests ?? [])
     .filter((request) => NOTICE.test(request.Status?.Code ?? ''))
@@ -110,10 +119,4 @@ const readSpotNotices = async (
       const atMs = noticedAt === undefined ? null : noticedAt.getTime() + NOTICE_MS;
       return [request.InstanceId ?? '', { kind: 'spotNotice', code, atMs }] as const;
     });
-};
-
-/** Returns all pages, or none if the call fails. */
-const pagesOrNone = async <T>(action: string, pages: AsyncIterable<T>): Promise<readonly T[]> => {
-  const all = await readingOf(pagesOf(action, pages));
-  return all.ok ? all.value : [];
 };

@@ -3,9 +3,9 @@
  * load balancer, EC2 and SSM. The read must be fast, because it is repeated before each action.
  *
  * If the group or its instances cannot be listed, the result is an error, never an empty or shorter list. Unusable data
- * about one instance affects only that instance: its ID is listed in `unread`, or its target state is `unknown`. SSM
+ * about one instance affects only that instance: its ID is listed in `unread`, or its target state is `unread`. SSM
  * agents, EC2 impairments, instance refreshes and load balancer addresses are optional: if they cannot be read in time,
- * the inventory is returned without them.
+ * the inventory is returned without them, and says so.
  */
 import type { Instance, InstanceStateName } from '@aws-sdk/client-ec2';
 import { BY_TAG, describeMissingGroup, type Fleet, fleetOn } from '../../config/fleet.ts';
@@ -28,7 +28,7 @@ import { describeInstances, instancesById } from './instances.ts';
 import { protectionFromTags } from './kept-tag.ts';
 import { activeRefresh, deployment, readRefreshes, refreshing } from './other-actors.ts';
 import { rehearsedBy } from './rehearsed-tag.ts';
-import { isSilentEverywhere, readTargets, type TargetEntry, worstStateOf } from './target-health.ts';
+import { isSilentEverywhere, readTargets, type Targets, worstStateOf } from './target-health.ts';
 import { readTrafficGroup } from './traffic-group.ts';
 
 /**
@@ -167,6 +167,8 @@ const readAll = async (
     min: group.min,
     suspended: group.suspended,
     ...(group.isCheckedByBalancer && { isCheckedByBalancer: true }),
+    ...(group.graceS > 0 && { healthCheckGraceMs: group.graceS * 1_000 }),
+    ...(targets.length > 0 && { hasTargetGroup: true }),
     otherActors: [...refreshing(refreshes), ...group.suspendedBy, ...deployment(group.tags, readAtMs)],
     ...activeRefresh(refreshes, { group: fleet.group, region, warmupS: group.warmupS, readAtMs }),
     ...draining,
@@ -217,7 +219,7 @@ const departedOf = (ids: readonly InstanceId[], described: ReadonlyMap<InstanceI
 
 interface InstanceLookups {
   readonly described: ReadonlyMap<InstanceId, Instance>;
-  readonly targets: readonly (readonly TargetEntry[])[];
+  readonly targets: readonly Targets[];
   readonly agents: ReadonlySet<InstanceId> | null;
   readonly impairments: Impairments;
   readonly readAtMs: number;
@@ -280,7 +282,8 @@ const instanceOf = (
     ...(isSilentEverywhere(instanceId, targets) && { isTargetSilent: true }),
     ...(isMarkedUnhealthy && { isMarkedUnhealthy }),
     agentOnline: agents?.has(instanceId) ?? null,
-    impairments: impairments.get(instanceId) ?? [],
+    impairments: [],
+    ...impairments.get(instanceId),
     ...protectionFromTags(instance.Tags ?? [], readAtMs),
     ...rehearsedBy(instance.Tags ?? [], readAtMs),
   };

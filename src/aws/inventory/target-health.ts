@@ -18,6 +18,9 @@ export interface TargetEntry {
   readonly isSilent?: true;
 }
 
+/** The targets of one target group. */
+export type Targets = readonly TargetEntry[] | 'unread';
+
 /**
  * Target states from worst to best. An instance that is registered in several target groups gets the worst of its
  * states.
@@ -27,6 +30,7 @@ const WORST_FIRST: readonly TargetState[] = [
   'draining',
   'unused',
   'unknown',
+  'unread',
   'initial',
   'unavailable',
   'healthy',
@@ -55,7 +59,7 @@ export const readTargetHealth = async (
 
 /**
  * Returns one list of targets for each target group. A target group that was deleted, but is still attached to the Auto
- * Scaling group, is left out. A target group that temporarily cannot be read gets an empty list.
+ * Scaling group, is left out. A target group that temporarily cannot be read is `unread`.
  *
  * @throws CallFailed when AWS refuses the call, which a retry would not fix
  */
@@ -63,16 +67,18 @@ export const readTargets = async (
   client: ElasticLoadBalancingV2Client,
   targetGroupArns: readonly string[],
   abortSignal: AbortSignal,
-): Promise<readonly (readonly TargetEntry[])[]> => {
-  const groups = targetGroupArns.map(async (arn): Promise<readonly (readonly TargetEntry[])[]> => {
-    const orUnknown = recover(readTargetHealth(client, arn, abortSignal), isTransient, []);
-    const entries = await recover(orUnknown, isGoneTargetGroup, null);
+): Promise<readonly Targets[]> => {
+  const groups = targetGroupArns.map(async (arn): Promise<readonly Targets[]> => {
+    const orUnread = recover(readTargetHealth(client, arn, abortSignal), isTransient, 'unread' as const);
+    const entries = await recover(orUnread, isGoneTargetGroup, null);
     return entries === null ? [] : [entries];
   });
   const all = (await Promise.all(groups)).flat();
   // Ignore target groups that no load balancer forwards to, unless that applies to all of them. For example, the target
   // group for an admin port is unused while a failover verifies the new Auto Scaling group.
-  const used = all.filter((entries) => entries.length === 0 || entries.some(({ isIdle }) => !isIdle));
+  const used = all.filter(
+    (entries) => entries === 'unread' || entries.length === 0 || entries.some(({ isIdle }) => !isIdle),
+  );
   return used.length > 0 ? used : all;
 };
 
@@ -80,8 +86,9 @@ export const readTargets = async (
  * Returns the instance's worst state in any target group, or `unknown` if there are no target groups.
  * @param groups one list of targets for each target group
  */
-export const worstStateOf = (instanceId: InstanceId, groups: readonly (readonly TargetEntry[])[]): TargetState => {
+export const worstStateOf = (instanceId: InstanceId, groups: readonly Targets[]): TargetState => {
   const states = groups.flatMap((entries): readonly TargetState[] => {
+    if (entries === 'unread') return ['unread'];
     const own = entries.filter((entry) => entry.instanceId === instanceId);
     return own.length === 0 ? ['unknown'] : own.map((entry) => entry.state);
   });
@@ -89,14 +96,15 @@ export const worstStateOf = (instanceId: InstanceId, groups: readonly (readonly 
 };
 
 /** Whether the instance's health checks time out in every target group. */
-export const isSilentEverywhere = (instanceId: InstanceId, groups: readonly (readonly TargetEntry[])[]): boolean =>
+export const isSilentEverywhere = (instanceId: InstanceId, groups: readonly Targets[]): boolean =>
   groups.length > 0 &&
   groups.every((entries) => {
+    if (entries === 'unread') return false;
     const own = entries.filter((entry) => entry.instanceId === instanceId);
     return own.length > 0 && own.every(({ isSilent }) => isSilent);
   });
 
 const stateOf = (awsState: string | undefined): TargetState => {
   if (awsState === 'unhealthy.draining') return 'draining';
-  return WORST_FIRST.find((state) => state === awsState) ?? 'unknown';
+  return WORST_FIRST.find((state) => state === awsState) ?? 'unread';
 };

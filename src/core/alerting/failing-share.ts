@@ -13,10 +13,12 @@ import type { Address, InstanceId } from '../model/observed/identity.ts';
 import type { Instance, Inventory } from '../model/observed/inventory.ts';
 import { isLeaving } from '../model/observed/lifecycle.ts';
 import { type ProbeResult, passedSelfTest, type UnservedData } from '../model/observed/probes.ts';
+import { getsTraffic, isDeregistered } from '../model/observed/traffic.ts';
 import { activeGroupState } from '../model/state.ts';
 import { hasRecentFailures } from '../model/stored/group.ts';
 import { type BriefSilences, linkName } from './brief-silences.ts';
 import { areRequestsFailing } from './outage.ts';
+import { lacksTargets } from './unrouted.ts';
 
 /**
  * The typical share of a member's requests that fail when it is partly stalled: one of four Hazelcast partition
@@ -111,7 +113,8 @@ export const failingShareOf = (situation: EstimateContext, inventory: Inventory)
  * target, because the load balancer then fails open. Where target health is unknown, clients are assumed to avoid
  * stopped members.
  */
-const routedTargets = (situation: EstimateContext, { instances }: Inventory): readonly Instance[] => {
+const routedTargets = (situation: EstimateContext, inventory: Inventory): readonly Instance[] => {
+  const { instances } = inventory;
   const { aside, evictions, summary } = situation.state;
   // A restarting member fails requests only as a target, so its outage is as long as the load balancer takes to avoid
   // it. If no request was failing, it was avoided already.
@@ -126,11 +129,13 @@ const routedTargets = (situation: EstimateContext, { instances }: Inventory): re
     aside.some((each) => each.instanceId === instanceId && each.isOut) ||
     evictions.some((each) => each.instanceId === instanceId && each.confirmedAtMs !== null);
   const present = instances.filter((each) => !isOut(each));
-  const inState = (state: Instance['target']): readonly Instance[] => present.filter(({ target }) => target === state);
-  if (inState('healthy').length > 0)
-    return [...inState('healthy'), ...instances.filter((each) => isOut(each) && isLagging(each))];
-  if (inState('unhealthy').length > 0) return inState('unhealthy');
-  return present.filter((each) => !isLeaving(each) && targetShare(situation, each.instanceId) < 1);
+  const routed = present.filter((each) => each.target !== 'unknown' && getsTraffic(each, present) === 'yes');
+  if (routed.some(({ target }) => target !== 'unhealthy'))
+    return [...routed, ...instances.filter((each) => isOut(each) && isLagging(each))];
+  if (routed.length > 0) return routed;
+  // The lack of targets beside healthy members is an impact of its own (unrouted.ts), and does not page as an outage too.
+  const registered = lacksTargets(situation, inventory) ? present : present.filter((each) => !isDeregistered(each));
+  return registered.filter((each) => !isLeaving(each) && targetShare(situation, each.instanceId) < 1);
 };
 
 /**

@@ -9,13 +9,12 @@ import { majorityPartitionOf } from '../diagnosis/membership.ts';
 import { peerVerdict } from '../diagnosis/peers.ts';
 import { applicationsFailingUsers } from '../diagnosis/request-failures.ts';
 import { findingsOf } from '../diagnosis/round.ts';
-import { hasTrafficLeft } from '../group-by-tag.ts';
 import type { Assessment } from '../model/actions.ts';
 import { type Diagnosis, isSlotFilledFrom, quorumOf } from '../model/diagnosis.ts';
 import { instanceIn, isScaledToZero } from '../model/observation.ts';
-import { type InstanceId, oppositeGroup } from '../model/observed/identity.ts';
-import type { Instance, Inventory } from '../model/observed/inventory.ts';
-import { isDraining, isLeaving } from '../model/observed/lifecycle.ts';
+import type { InstanceId } from '../model/observed/identity.ts';
+import type { Inventory } from '../model/observed/inventory.ts';
+import { inService, isDraining, isLeaving } from '../model/observed/lifecycle.ts';
 import { failingApplications } from '../model/observed/probes.ts';
 import { unfinishedRestarts } from '../model/restarts.ts';
 import { activeGroupState, type State } from '../model/state.ts';
@@ -27,6 +26,7 @@ import { briefSilencesOf } from './brief-silences.ts';
 import { type Assumptions, failingShareOf, unservedCauseOf, unservedIn } from './failing-share.ts';
 import { dueTimesOf, hasConfirmedCause, isOngoing, outageAfter } from './outage.ts';
 import { unreachedTargetsOf } from './unreached-targets.ts';
+import { routingDueAtMs, unroutedOf } from './unrouted.ts';
 
 /** The time in ms from the first observation of an impact until its notification and its page; `null`: no page. */
 interface Delays {
@@ -51,7 +51,7 @@ const DELAYS = {
    * by default, so that it can report that decision.
    */
   quorum: pageAfter(CONFIRM_MS + 2_000),
-  /** No listener forwards to the active group. The inventory that shows this may be 15 s old already. */
+  /** The load balancer sends the active group no traffic. The inventory that shows this may be 15 s old already. */
   unrouted: pageAfter(8_000),
   /**
    * The application fails on several members, but the load balancer routes around them. If it does not, the impact is
@@ -82,7 +82,7 @@ export type ImpactKind = keyof typeof DELAYS | (typeof OUTAGE_FORMS)[number];
 export const isOutage = ({ kind, pageAtMs }: Impact): boolean =>
   pageAtMs !== null && OUTAGE_FORMS.some((form) => form === kind);
 
-interface ImpactDetails extends Partial<Delays>, Pick<Impact, 'routedTo'> {
+interface ImpactDetails extends Partial<Delays>, Pick<Impact, 'routedTo' | 'cause'> {
   readonly kind: keyof typeof DELAYS;
   readonly instanceIds: readonly InstanceId[];
 }
@@ -254,7 +254,7 @@ const otherImpacts = (
   const slow = idsOf(situation.nodes.filter((node) => node.slow !== undefined));
   return [
     ...lostQuorum(situation),
-    ...unrouted(situation, inventory, known),
+    ...unroutedOf(situation, inventory, impactOf(before.summary, 'unrouted')),
     ...(outageForms.length > 0 ? [] : routedAround(situation)),
     ...countedErrors(before, outageForms),
     ...missingBackups(situation, known),
@@ -272,9 +272,6 @@ export const confirmedImpacts = (impacts: readonly Impact[], nowMs: number): rea
 
 const idsOf = (nodes: readonly { readonly instanceId: InstanceId }[]): readonly InstanceId[] =>
   nodes.map(({ instanceId }) => instanceId);
-
-const inService = ({ instances }: Inventory): readonly Instance[] =>
-  instances.filter((each) => each.ec2State === 'running' && !isLeaving(each));
 
 /**
  * Whether the probers cannot see a cluster that should be there. Reaching nothing is expected if no cluster has formed
@@ -453,42 +450,4 @@ const failedLaunches = (
   const delayMs = instanceIds.length > 0 ? 0 : graceOf(policy, side.boots) + LAUNCH_MS;
   const isServing = inService(inventory).some(({ target }) => target === 'healthy');
   return isServing ? [] : [{ kind: 'launch', instanceIds, ...pageAfter(delayMs) }];
-};
-
-/** ELB reports a target as `unused` when no listener forwards to its target group. */
-const areAllUnused = (inventory: Inventory): boolean => {
-  const targets = inService(inventory).filter(({ target }) => target !== 'unknown');
-  return targets.length > 0 && targets.every(({ target }) => target === 'unused');
-};
-
-const unrouted = (
-  { state, observation }: Assessment,
-  inventory: Inventory,
-  known: readonly Impact[],
-): readonly ImpactDetails[] => {
-  if (state.failover !== null || hasTrafficLeft(observation.inventory)) return [];
-  const routing = observation.move?.routing;
-  const routedTo = routing?.ok === true ? routing.value.side : known.find(({ kind }) => kind === 'unrouted')?.routedTo;
-  const standby = oppositeGroup(state.active);
-  const isOnStandby = routedTo === standby;
-  // The routing is checked as well as the target states. Targets behind a listener weight of 0 are not `unused`, and an
-  // empty group has no targets, so in those cases only the routing shows the outage.
-  return areAllUnused(inventory) || isOnStandby
-    ? [{ kind: 'unrouted', instanceIds: [], ...(isOnStandby && { routedTo: standby }) }]
-    : [];
-};
-
-/** The interval between reads of the load balancer's routing. It is long, because each read takes several AWS calls. */
-const ROUTING_EVERY_MS = 60_000;
-
-/** When the routing is to be read next; `undefined`: the fleet has no standby, and so no permission to read it. */
-const routingDueAtMs = (
-  { policy, observation: { inventory, move, nowMs } }: Assessment,
-  known: number | undefined,
-  isNewlyUnrouted: boolean,
-): number | undefined => {
-  if (!policy.standby || !inventory.ok) return undefined;
-  if (move !== null) return nowMs + ROUTING_EVERY_MS;
-  // If the targets have just become `unused`, the routing is read at once.
-  return isNewlyUnrouted ? nowMs : (known ?? nowMs);
 };

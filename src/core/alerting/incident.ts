@@ -1,5 +1,6 @@
 /** Updates the record of the current incident in each tick. The record is for reporting; no action depends on it. */
 
+import { awaitedIdleMembers } from '../diagnosis/no-traffic.ts';
 import { requestsFailingSince } from '../diagnosis/request-failures.ts';
 import type { Assessment, Diagnosed } from '../model/actions.ts';
 import { type ClusterDiagnosis, clusterHasQuorum, isEvictable, isSlotFilledFrom } from '../model/diagnosis.ts';
@@ -53,7 +54,8 @@ export const incidentAfter = (
   // unresponsive member (witnessed-kill.ts).
   const earlierMs = Math.max(0, (outage?.seenAtMs ?? 0) - sinceMs);
   // A draining instance keeps the cluster `Degraded` for minutes, and must not prolong the incident.
-  const isCalm = cluster.condition === 'Quorate' || isFullyRecovered(tick, tick.state) || isScaledToZero(observation);
+  const isQuorate = cluster.condition === 'Quorate' && awaitedIdleMembers(tick.state).length === 0;
+  const isCalm = isQuorate || isFullyRecovered(tick, tick.state) || isScaledToZero(observation);
   const isRecovered = !isTrouble && isCalm && !isFeltNow;
   const quietSinceMs = isRecovered ? (known?.quietSinceMs ?? nowMs) : null;
   const isOver = quietSinceMs !== null && nowMs - quietSinceMs >= QUIET_MS;
@@ -151,7 +153,7 @@ export const failureOf = (failover: Failover | null): string | null =>
 
 export const UNCERTAIN_CONDITIONS: readonly ClusterDiagnosis['condition'][] = ['Blind', 'Unknown', 'Forming'];
 
-/** Every member slot is filled by a healthy cluster member, and no remediation is in progress. Draining is ignored. */
+/** Every member slot is filled by a healthy cluster member that gets traffic, and no remediation is in progress. Draining is ignored. */
 export const isFullyRecovered = ({ cluster, nodes }: Pick<Diagnosed, 'cluster' | 'nodes'>, state: State): boolean => {
   const { seats } = activeGroupState(state);
   const isHealthy = (id: string | null): boolean =>
@@ -160,6 +162,7 @@ export const isFullyRecovered = ({ cluster, nodes }: Pick<Diagnosed, 'cluster' |
     !UNCERTAIN_CONDITIONS.includes(cluster.condition) &&
     seats.length > 0 &&
     seats.every((seat) => isSlotFilledFrom(cluster.core)(seat) && isHealthy(seat.instanceId)) &&
+    awaitedIdleMembers(state).length === 0 &&
     !isActing(state)
   );
 };

@@ -13,7 +13,8 @@ export interface Message {
   /**
    * `lost`: quorum is lost; `held`: a safety rule blocks an action; `short`: a member is missing and no replacement
    * arrives; `memory`: a member will run out of memory; `release`: most members will; `left`: requests fail, and
-   * remediation is left to Auto Scaling; `discovery`: a new member has formed a cluster of its own.
+   * remediation is left to Auto Scaling; `discovery`: a new member has formed a cluster of its own;
+   * `idle`: a healthy member gets no traffic; `unread`: a read that Quorate waits for keeps failing.
    * The topics from `member` to `slow` are kinds of impact (core/alerting/impact.ts);
    * `paused`, `retained`, `suspended` and `silences` are reminders (reminders.ts).
    */
@@ -40,6 +41,8 @@ export interface Message {
     | 'departure'
     | 'refresh'
     | 'discovery'
+    | 'idle'
+    | 'unread'
     | 'sessions'
     | 'rollback'
     | 'paused'

@@ -8,6 +8,7 @@
  */
 
 import { isStopUnclear } from '../diagnosis/host-reports.ts';
+import { awaitedIdleMembers } from '../diagnosis/no-traffic.ts';
 import { isPartlyServed, requestsFailingSince } from '../diagnosis/request-failures.ts';
 import { blocksOf, type PlanAndState, type SafetyBlock } from '../model/actions.ts';
 import { isScaledToZero, type Observation } from '../model/observation.ts';
@@ -24,6 +25,7 @@ import { impactOf } from './impact.ts';
 import { hasLoneMemberServed, isFullyRecovered, NO_QUORUM_CONDITIONS, UNCERTAIN_CONDITIONS } from './incident.ts';
 import type { Message } from './message.ts';
 import { GAP_MS } from './outage.ts';
+import { awaitedReads, idleConcern, unreadConcern } from './recovery.ts';
 import { remind } from './reminders.ts';
 
 /**
@@ -82,7 +84,10 @@ const tellOfIncident = (tick: NotificationContext, { told: before, ...state }: S
   const own = concernOf(tick, state, lasted) ?? (left === null ? partlyServed(state) : null);
   const lacksQuorum = urgent.some(({ topic }) => topic === 'lost');
   const spared = lacksQuorum ? sparedWithoutQuorum(blocksOf(tick.decision.plan)) : null;
-  const concerns = [...urgent, spared, left, runningAlone(tick, state), own, ...others].filter((each) => each !== null);
+  const waits = [unreadConcern(state, known, nowMs), idleConcern(state, known, nowMs, SHORT_MS)];
+  const concerns = [...urgent, spared, left, runningAlone(tick, state), ...waits, own, ...others].filter(
+    (each) => each !== null,
+  );
   const isWell = concerns.length === 0 && heldSinceMs === null && isRecovered(tick, state, known);
   const wellSinceMs = isWell ? (known.wellSinceMs ?? nowMs) : null;
   const isOver = isWell && nowMs - (wellSinceMs ?? nowMs) >= WELL_MS;
@@ -143,17 +148,18 @@ const afterClosing = (state: State): State => {
 
 const keyOf = ({ rail, instanceId }: SafetyBlock): string => `${rail} ${instanceId ?? ''}`;
 
-const isRecovered = (tick: NotificationContext, state: State, { topics }: NotificationState): boolean => {
+const isRecovered = (tick: NotificationContext, state: State, told: NotificationState): boolean => {
   const { observation, decision } = tick;
   if ((state.summary?.impacts ?? []).length > 0) return false;
   if (isScaledToZero(observation)) return true;
+  if (awaitedReads(state, told, observation.nowMs).length > 0) return false;
   const { usersFail, symptomsSinceMs } = activeGroupState(state);
   const isServed = usersFail === undefined || (usersFail ?? symptomsSinceMs) === null;
   // After a failed launch was reported, the fleet counts as recovered only when it has all its members. An instance
   // that is merely booting may fail as well.
   const { inventory } = observation;
   const isShort = inventory.ok && decision.cluster.core.length < inventory.value.desired;
-  return isServed && isMended(tick, state) && !(isShort && topics.includes('launch'));
+  return isServed && isMended(tick, state) && !(isShort && told.topics.includes('launch'));
 };
 
 const NOTHING: Omit<NotificationState, 'sinceMs'> = {
@@ -171,7 +177,17 @@ const added = (known: readonly string[], more: readonly string[]): readonly stri
  * The topics that describe an outage or its aftermath, and so share the outage's single page. A concern with any other
  * topic can send its own page once the outage is over.
  */
-const ABOUT_OUTAGES: readonly Message['topic'][] = ['lost', 'held', 'member', 'users', 'network', 'left', 'backups'];
+const ABOUT_OUTAGES: readonly Message['topic'][] = [
+  'lost',
+  'held',
+  'member',
+  'users',
+  'network',
+  'left',
+  'backups',
+  'idle',
+  'unread',
+];
 
 const momentOf = (
   { policy, observation: { nowMs } }: NotificationContext,
@@ -204,6 +220,8 @@ export const TOLD_ONCE: readonly Message['topic'][] = [
   'rollback',
   'departure',
   'discovery',
+  'idle',
+  'unread',
 ];
 
 /** The plan and state that messages describe. In shadow mode, that is what Quorate would have done in act mode. */
@@ -373,6 +391,7 @@ const unmended = (tick: NotificationContext, state: State, sinceMs: number): Con
   // time.
   const isShort =
     !isMended(tick, state) &&
+    awaitedIdleMembers(state).length === 0 &&
     tick.decision.cluster.condition !== 'Quorate' &&
     tick.observation.nowMs - Math.max(sinceMs, clusterSinceMs) >= SHORT_MS;
   return isShort ? { topic: 'short', key: 'short', needsPerson: true } : null;

@@ -2,7 +2,7 @@
 
 import type { Assessment, Member } from '../model/actions.ts';
 import { quorumOf } from '../model/diagnosis.ts';
-import { isSame } from '../model/observed/identity.ts';
+import { type InstanceId, isSame } from '../model/observed/identity.ts';
 import { INVENTORY_MAX_AGE_MS, type Instance, type Inventory } from '../model/observed/inventory.ts';
 import { departureOf, isDraining, isHeldByHook } from '../model/observed/lifecycle.ts';
 import { activeGroupState } from '../model/state.ts';
@@ -31,6 +31,16 @@ export const leaversOf = ({ nodes }: Assessment, inventory: Inventory, sinceMs: 
     })
     .toSorted((a, b) => a.atMs - b.atMs || a.node.instanceId.localeCompare(b.node.instanceId));
 
+/** Whether the read that announced the departure of one of these running members has failed since. */
+export const isAnyNoticeUnread = (inventory: Inventory, leavers: readonly InstanceId[]): boolean =>
+  inventory.instances.some(
+    (each) =>
+      each.areImpairmentsUnread === true &&
+      each.ec2State === 'running' &&
+      leavers.includes(each.instanceId) &&
+      departureOf(each, inventory, inventory.readAtMs) === null,
+  );
+
 /**
  * Whether the group's own lifecycle hook is in charge of all leavers. One in `Terminating:Wait` shows that there is
  * such a hook, and those that are still draining will reach it next.
@@ -46,7 +56,8 @@ export const areLeftToHook = (announced: readonly Leaver[]): boolean =>
 export const departuresOf = (situation: Assessment): Departures | null => {
   const { state, nodes, observation } = situation;
   const { inventory, nowMs } = observation;
-  if (!inventory.ok) return state.summary?.departures ?? null;
+  const known = state.summary?.departures ?? null;
+  if (!inventory.ok || isAnyNoticeUnread(inventory.value, known?.leavers ?? [])) return known;
   const { desired } = inventory.value;
   const announced = leaversOf(situation, inventory.value, nowMs);
   const leavers = announced.filter(({ instance }) => !isHeldByHook(instance));

@@ -29,6 +29,7 @@ import { isReplyDue, lateAfter } from './latency.ts';
 import { type ClusterContext, type Core, diagnoseNode, islandSince, type ProbedNode } from './member.ts';
 import { findMajorityPartition, isMemberListConfirmed, listsAfter, withEc2Addresses } from './membership.ts';
 import { neighbourAfter } from './neighbour.ts';
+import { membersFitForTraffic, noTrafficAfter } from './no-traffic.ts';
 import { cutsAfter, withoutLinksOf } from './peers.ts';
 import { answeredAfter, judgementFor, NO_ANSWERS, type Process, processIn } from './process.ts';
 import {
@@ -75,12 +76,14 @@ const diagnoseGroup = (
   const members = findMajorityPartition(withoutNewCluster(seen, operations), state, inventory, rounds);
   const { core, listed } = members;
   const unserved = onlyMemberFailingRequests(core, rounds);
+  const fit = membersFitForTraffic(state, core, rounds);
   const judged = seen.map((each) => ({
     ...each,
     memory: {
       ...withCore(policy, each, members, nowMs),
       ...applicationFailureAfter(each, unserved, { rounds, nowMs }),
       ...applicationResultAfter(each, rounds),
+      ...noTrafficAfter(each, fit.includes(each.instance.instanceId), inventory, nowMs),
       ...memoryUsageOf(state.nodes[each.instance.instanceId], each, operations, observation),
     },
   }));

@@ -8,11 +8,12 @@
  */
 
 import { type Diagnosis, quorumOf, type Suspicion } from '../model/diagnosis.ts';
-import { isDeregistered, type Observation } from '../model/observation.ts';
+import type { Observation } from '../model/observation.ts';
 import type { Address, InstanceId } from '../model/observed/identity.ts';
 import { type Impairment, type Instance, isDetached, isInForeignStandby } from '../model/observed/inventory.ts';
 import { isDraining, isLeaving } from '../model/observed/lifecycle.ts';
 import { failingApplications, type Round } from '../model/observed/probes.ts';
+import { isDeregistered, mayBeHealthyTarget } from '../model/observed/traffic.ts';
 import { isBeingStopped, type Stops } from '../model/own-stops.ts';
 import type { State } from '../model/state.ts';
 import type { BrokenLink, MemberState } from '../model/stored/group.ts';
@@ -501,11 +502,12 @@ const disagreementOf = (judged: ProbedNode, context: ClusterContext): string | n
   // a deregistered one. When both apply, the drop itself counts as the second source.
   const isDropped = memory.hasWorked && core.length > 0 && !listed.has(instance.address);
   // If the load balancer has no health status for the member, the drop counts only when the dropping members have
-  // quorum. Members that a minority has dropped may be the cluster that serves the traffic.
+  // quorum, or others get the traffic. Members that a minority has dropped may be the cluster that serves it.
   const isQuorum = inventory.ok && core.length >= quorumOf(inventory.value.desired);
-  const isBeyondBalancer =
-    isDeregistered(context.observation, instance.instanceId) ||
-    (isQuorum && ['unused', 'unknown'].includes(instance.target));
+  const isServedElsewhere = inventory.ok && inventory.value.instances.some(({ target }) => target === 'healthy');
+  const isBeyondBalancer = isDeregistered(instance)
+    ? isQuorum || isServedElsewhere || instance.target === 'draining'
+    : isQuorum && ['unused', 'unknown'].includes(instance.target);
   // The load balancer's health check can confirm the failure, but one unhealthy member can fail that check on all
   // members. So while another member is unhealthy, it counts only if two probers also report the failure.
   // Auto Scaling's own Unhealthy mark is accepted too, because Auto Scaling deregisters an unhealthy target at once.
@@ -560,14 +562,14 @@ const conditionOfUnread = (
  * closes every connection.
  */
 const isApplicationFailureLocal = (
-  { instanceId, target }: Instance,
+  instance: Instance,
   rounds: readonly Round[],
   core: readonly InstanceId[],
 ): boolean => {
   // The load balancer's check passes, so the path that Quorate probes may be wrong.
-  if (target === 'healthy') return false;
+  if (mayBeHealthyTarget(instance)) return false;
   const failing = failingApplications(rounds);
   if (core.some((id) => !failing.includes(id))) return true;
-  const answers = findingsOf(instanceId, rounds).map(({ application }) => application);
+  const answers = findingsOf(instance.instanceId, rounds).map(({ application }) => application);
   return answers.every((answer) => answer.answer === 'wrong' && ['refused', 'closed'].includes(answer.cause));
 };

@@ -10,6 +10,7 @@ import { instanceIn, type Observation } from '../model/observation.ts';
 import type { Address, InstanceId } from '../model/observed/identity.ts';
 import type { Instance, Inventory } from '../model/observed/inventory.ts';
 import { failingApplications, type ProbeResult, passedSelfTest } from '../model/observed/probes.ts';
+import { getsTraffic } from '../model/observed/traffic.ts';
 import type { GroupState, MemberState } from '../model/stored/group.ts';
 import type { Policy } from '../policy.ts';
 import { findingsOf, isSilent } from './round.ts';
@@ -125,9 +126,7 @@ export const isFailureUserVisible = (failing: readonly string[], { instances }: 
   const judged = instances.filter(({ target }) => target === 'healthy' || target === 'unhealthy');
   return (
     (judged.length > 0 && judged.every(({ target }) => target === 'unhealthy')) ||
-    instances.some(
-      ({ instanceId, target }) => failing.includes(instanceId) && (target === 'healthy' || target === 'unknown'),
-    )
+    instances.some((each) => failing.includes(each.instanceId) && getsTraffic(each, instances) !== 'no')
   );
 };
 

@@ -20,6 +20,7 @@ import { inventoryOf, type Observation } from '../model/observation.ts';
 import { isSame, oppositeGroup } from '../model/observed/identity.ts';
 import { type Instance, isInOwnStandby, type TargetState } from '../model/observed/inventory.ts';
 import { standingOf } from '../model/observed/lifecycle.ts';
+import { mayBeHealthyTarget } from '../model/observed/traffic.ts';
 import { isRestarting, unfinishedRestarts } from '../model/restarts.ts';
 import {
   activeGroupState,
@@ -140,9 +141,9 @@ const isConfirmedByAws = ({ nodes, state, cluster: { core }, observation }: Plan
   if (!inventory.ok) return false;
   const { seats } = activeGroupState(state);
   const { instances, unread = [] } = inventory.value;
-  const isAlive = ({ instanceId, target }: Instance): boolean =>
-    target === 'healthy' ||
-    nodes.some((node) => node.instanceId === instanceId && !NOT_SERVING_CONDITIONS.includes(node.condition));
+  const isAlive = (instance: Instance): boolean =>
+    mayBeHealthyTarget(instance) ||
+    nodes.some((node) => isSame(instance)(node) && !NOT_SERVING_CONDITIONS.includes(node.condition));
   const isReplaced = instances.some(
     (each) => !seats.some(isSame(each)) && standingOf(each) !== 'gone' && isAlive(each),
   );
@@ -171,7 +172,7 @@ const isEmptiedByQuorate = (state: State, seat: number): boolean => {
 
 const NOT_SERVING_CONDITIONS: readonly Diagnosis['condition'][] = ['Dead', 'Zombie', 'Stuck', 'Ghost', 'Starting'];
 
-/** `unknown` is left out: it means that the load balancer has no information about the target. */
+/** The states in which the load balancer has no information about the target are left out. */
 const UNHEALTHY_TARGET_STATES: readonly TargetState[] = ['unhealthy', 'draining', 'unused'];
 
 /**

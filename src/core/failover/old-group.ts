@@ -66,7 +66,7 @@ const unhealthyNewTargets = (tick: PlanContext, { to, size }: Failover): readonl
   const states = group.value.instances.filter((each) => !isLeaving(each)).map(({ target }) => target);
   // Behind a Classic Load Balancer or a DNS record, the group may have no target group that reports anything.
   const isFit = (state: TargetState): boolean =>
-    tick.policy.verifyBy === 'balancer' ? state === 'healthy' : state !== 'unhealthy' && state !== 'initial';
+    tick.policy.verifyBy === 'balancer' ? state === 'healthy' : !['unhealthy', 'initial', 'unread'].includes(state);
   // The group may have been scaled in since the switch.
   const needed = quorumOf(Math.min(size, group.value.desired));
   return states.filter(isFit).length >= needed ? null : states;

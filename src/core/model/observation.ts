@@ -67,18 +67,6 @@ export const instanceIn = (
 ): Instance | undefined =>
   inventory.ok ? inventory.value.instances.find((each) => each.instanceId === instanceId) : undefined;
 
-/**
- * Whether the instance is deregistered from the load balancer, or is being deregistered. A fully drained target has no
- * state of its own, and appears as `unknown`. That state is trusted only while another target is `healthy`, which shows
- * that target health could be read.
- */
-export const isDeregistered = (observation: Observation, instanceId: InstanceId): boolean => {
-  const { inventory } = observation;
-  const { target } = instanceIn(observation, instanceId) ?? {};
-  const isRead = inventory.ok && inventory.value.instances.some((each) => each.target === 'healthy');
-  return target === 'draining' || (target === 'unknown' && isRead);
-};
-
 interface ObservedState {
   readonly state: { readonly active: GroupColor };
   readonly observation: Observation;

@@ -10,7 +10,7 @@
  */
 
 import { dataAccountOf } from '../data/account.ts';
-import { areLeftToHook, type Leaver, leaversOf } from '../data/departures.ts';
+import { areLeftToHook, isAnyNoticeUnread, type Leaver, leaversOf } from '../data/departures.ts';
 import { backupsOf } from '../diagnosis/backups.ts';
 import { findingsOf } from '../diagnosis/round.ts';
 import {
@@ -60,6 +60,8 @@ export const planHandover = (tick: PlanContext): PlanAndState | null => {
   const known = state.handover;
   if (!inventory.ok) return known === undefined ? null : idlePlan(tick, state);
   if (known?.turn?.stop !== undefined) return followStop(tick, known, known.turn);
+  // A notice that cannot be read is not withdrawn. The handover waits, and stops nobody on the strength of its record.
+  if (known !== undefined && isAnyNoticeUnread(inventory.value, known.leavers)) return idlePlan(tick, state);
   const announced = leaversOf(tick, inventory.value, known?.sinceMs ?? nowMs);
   const leavers = announced.filter(({ instance }) => !isHeldByHook(instance));
   // A lifecycle hook may stop the member that it holds at any moment, without regard to Quorate's stops.

@@ -31,6 +31,7 @@ import { isLeaving } from '../model/observed/lifecycle.ts';
 import { STOP_MARGIN_MS } from '../model/own-stops.ts';
 import { activeGroupState, type State, withCommandResult, withGroupState } from '../model/state.ts';
 import type { GracefulReplacement } from '../model/stored/eviction.ts';
+import { blocksLastTarget } from '../safety/last-target.ts';
 import { blocksReplacement, blocksSharedInstance } from '../safety/operator-intent.ts';
 import { blocksFor, blocksRemoval } from '../safety/permit.ts';
 import { blocksQuorumLoss } from '../safety/quorum.ts';
@@ -105,6 +106,7 @@ export const blocksGracefulReplacement = (
   ...blocksRemoval(tick, instanceId, { isOrdered, hasSpare: true }),
   ...blocksReplacement(tick, instanceId),
   ...blocksSharedInstance(tick.state, instanceId),
+  ...blocksLastTarget(tick, instanceId),
 ];
 
 export const beginGracefulReplacement = (
@@ -180,10 +182,14 @@ const waitForSpare = (tick: PlanContext, retirement: GracefulReplacement, instan
     : planAction(tick, state, retirement, { kind: 'enterStandby', target: targetOf(retirement) });
 };
 
-/** Whether a new member has joined, and the cluster has quorum without the member that is being replaced. */
+/** Whether a new member has joined and gets traffic, and the cluster has quorum without the member that is being replaced. */
 const hasSpareJoined = (tick: PlanContext, { instanceId: leaving, veterans }: GracefulReplacement): boolean =>
   activeGroupState(tick.state).seats.some(
-    ({ instanceId }) => instanceId !== null && !veterans.includes(instanceId) && tick.cluster.core.includes(instanceId),
+    ({ instanceId }) =>
+      instanceId !== null &&
+      !veterans.includes(instanceId) &&
+      tick.cluster.core.includes(instanceId) &&
+      tick.facts.members.get(instanceId)?.getsTraffic === 'yes',
   ) && tick.nodes.some(({ instanceId, facts }) => instanceId === leaving && blocksQuorumLoss(tick, facts).length === 0);
 
 /** Enters the `safe` phase. The spare's backups must be in sync before the member is stopped. */

@@ -174,10 +174,10 @@ const awaitServing = (tick: PlanContext, restart: Restart): Progress => {
 };
 
 /**
- * The states in which a target is still to become healthy. In the others it is healthy, or no load balancer checks it.
+ * The states in which a target is still to become healthy, or may be. In the others it is healthy, or no load balancer checks it.
  * A target that has just been registered again can still be shown as `draining`.
  */
-const AWAITED_TARGETS: readonly TargetState[] = ['initial', 'unhealthy', 'draining'];
+const AWAITED_TARGETS: readonly TargetState[] = ['initial', 'unhealthy', 'draining', 'unread'];
 
 const isServing = ({ state, observation }: PlanContext, { instanceId }: Restart): boolean => {
   // A target that was never deregistered stays `healthy` for up to a minute after its process has ended, so the probers

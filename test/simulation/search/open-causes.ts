@@ -1,5 +1,3 @@
-/** The ground-truth conditions of the open classes, one for each cause. This file goes when open-classes.ts is empty. */
-import { INVENTORY_MAX_AGE_MS } from '../../../src/core/model/observed/inventory.ts';
 import { T0 } from '../../support/core/observations.ts';
 import type { Departure } from '../world/data.ts';
 import { NEVER, type Node } from '../world/node.ts';
@@ -61,19 +59,6 @@ export const slowBoot: Cause = ({ script, played }) =>
 /** The member has never run on its instance, so its grace is counted from the launch and not from its start. */
 export const graceFromLaunch: Cause = (_, { harm }) =>
   harm?.member !== undefined && harm.member.launchedAtMs > T0 && harm.member.spells.length === 0;
-
-/** The target health was not read when Quorate resumed Auto Scaling, or while it waited for a restarted member. */
-export const unreadTargetHealth: Cause = (judged, { atMs, harm }) => {
-  const replaced = judged.played.truth.aws.replacements.find(({ member }) => member === harm?.member);
-  return faultsDuring(judged, 'unread', atMs - INVENTORY_MAX_AGE_MS, replaced?.atMs).some(
-    ({ read }) => read === 'targetHealth',
-  );
-};
-
-/** The load balancer had no target: their group was detached, or all were deregistered. */
-export const noTargets: Cause = (judged, { atMs }) =>
-  faultsDuring(judged, 'targetGroupDetached', atMs).length > 0 ||
-  faultsDuring(judged, 'deregistered', atMs).some(({ nodes }) => nodes === undefined);
 
 /** A member other than the victim was cut from its peers, and still counted towards quorum. */
 export const cutLinks: Cause = (judged, { atMs, harm }) =>

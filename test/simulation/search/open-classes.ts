@@ -72,21 +72,6 @@ export const OPEN_CLASSES: readonly OpenClass[] = [
     ]),
   },
   {
-    rule: 'early-resume',
-    holds: cause.unreadTargetHealth,
-    issue: 78,
-    story: wideStory('unread-target-health', { healthCheck: DEFAULT_CHECK, hasElbChecks: true }, [
-      { at: at(20), what: 'application', seenBy: 'everyone', lastsMs: 90_000 },
-      { at: at(52), what: 'unread', read: 'targetHealth', as: 'throttled', lastsMs: 120_000 },
-    ]),
-  },
-  {
-    rule: 'no-page',
-    holds: cause.noTargets,
-    issue: 78,
-    story: ordinaryStory('no-targets', {}, [{ at: at(20), what: 'targetGroupDetached', lastsMs: 90_000 }]),
-  },
-  {
     rule: 'quorum',
     holds: cause.cutLinks,
     issue: 78,

@@ -21,9 +21,12 @@ const REFRESH_UNKNOWN = {
 
 /** For each optional read, the inventory without its answer. The cached reads are taken to have nothing cached. */
 const WITHOUT: Readonly<Partial<Record<AwsRead, (inventory: Inventory) => Inventory>>> = {
-  targetHealth: withInstances(({ isTargetSilent: _silent, ...instance }) => ({ ...instance, target: 'unknown' })),
+  targetHealth: (inventory) =>
+    inventory.hasTargetGroup
+      ? withInstances(({ isTargetSilent: _silent, ...instance }) => ({ ...instance, target: 'unread' }))(inventory)
+      : inventory,
   agents: withInstances((instance) => ({ ...instance, agentOnline: null })),
-  impairments: withInstances((instance) => ({ ...instance, impairments: [] })),
+  impairments: withInstances((instance) => ({ ...instance, impairments: [], areImpairmentsUnread: true })),
   refreshes: ({ refresh: _refresh, otherActors, ...inventory }) => ({
     ...inventory,
     otherActors: [REFRESH_UNKNOWN, ...otherActors.filter(({ kind }) => kind !== 'instanceRefresh')],

@@ -299,6 +299,8 @@ export class Aws {
       suspended: [...suspended, ...frozen],
       ...(this.#isDetached(side) && { balancerAddresses: [] }),
       ...(size.hasElbChecks === true && { isCheckedByBalancer: true }),
+      ...(size.graceMs !== undefined && { healthCheckGraceMs: size.graceMs }),
+      ...(!size.lacksTargetHealth && !this.#isDetached(side) && { hasTargetGroup: true }),
       otherActors: [
         ...(this.#refresh !== null && side === truth.active ? [refresh] : []),
         ...frozen.map((name) => ({ kind: 'suspendedProcess', detail: `${name} is suspended` }) as const),

@@ -9,7 +9,11 @@ import { FLEET } from '../../support/aws/wire-fleet.ts';
 import { instance, T0 } from '../../support/core/observations.ts';
 
 const contextOf = (change: Partial<Instance>, graceS = 0, policy: Partial<Policy> = {}): CheckContext => {
-  const inventory = { desired: 2, instances: [instance(1), instance(2, { launchedAtMs: 0, ...change })] };
+  const inventory = {
+    desired: 2,
+    hasTargetGroup: true,
+    instances: [instance(1), instance(2, { launchedAtMs: 0, ...change })],
+  };
   return {
     fleet: { ...FLEET, policy: { ...FLEET.policy, ...policy } },
     own: { region: 'eu-central-1' },
@@ -29,6 +33,7 @@ it.each<[Partial<Instance>, readonly string[]]>([
   [{ ec2State: 'stopped' }, ['failed instance-stopped']],
   [{ target: 'unhealthy' }, ['failed instance-target']],
   [{ target: 'unknown' }, ['failed instance-target']],
+  [{ target: 'unread' }, []],
   [{ target: 'unhealthy', launchedAtMs: T0 }, []],
 ])('an instance with %j', (change, expected) => {
   expect(instanceProblems(contextOf(change)).map(({ status, id }) => `${status} ${id}`)).toEqual(expected);

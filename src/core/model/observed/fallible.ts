@@ -7,3 +7,6 @@ export type Fallible<T> =
       /** The call succeeded, but the resource does not exist. */
       readonly isGone?: true;
     };
+
+/** The answer to a question that depends on an optional read. `unread` is no evidence for either of the others. */
+export type ReadResult = 'yes' | 'no' | 'unread';

@@ -16,7 +16,11 @@ export type TargetState =
   | 'draining'
   | 'unused'
   | 'unavailable'
-  /** Not registered in the target group, or a state that AWS added later. */
+  /** The read was throttled or late, or returned a state that AWS added later. */
+  | 'unread'
+  /** A target group lacks the instance. Only diagnosis/optional-reads.ts gives this state, in place of `unknown`. */
+  | 'unregistered'
+  /** AWS reports nothing for the instance. In a decision, this means that the fleet has no target health to go by. */
   | 'unknown';
 
 /** One instance of the fleet's group, as reported by AWS. */
@@ -45,8 +49,10 @@ export interface Instance {
   readonly isMarkedUnhealthy?: true;
   /** The SSM agent reported recently; `null` when AWS did not say. */
   readonly agentOnline: boolean | null;
-  /** The problems that AWS reports for the instance. Also empty if they could not be read. */
+  /** The problems that AWS reports for the instance. */
   readonly impairments: readonly Impairment[];
+  /** The instance's status or its Spot request could not be read, so `impairments` may be incomplete. */
+  readonly areImpairmentsUnread?: true;
   /** The instance is protected from Quorate by the tag `quorate:keep-until`. */
   readonly kept?: KeepProtection;
   /** `quorate rehearse` has marked the instance. Only reports read this: a rehearsal is remediated like any fault. */
@@ -125,6 +131,10 @@ export interface Inventory {
   readonly suspended: readonly string[];
   /** Auto Scaling marks instances that the load balancer finds unhealthy (health check type ELB). */
   readonly isCheckedByBalancer?: true;
+  /** The group's health check grace period. Absent: it is 0. */
+  readonly healthCheckGraceMs?: number;
+  /** A target group is attached to the group, and exists. */
+  readonly hasTargetGroup?: true;
   /**
    * One of the group's target groups is used by a Network Load Balancer, which takes minutes to register a target. The
    * field is also set if the type of load balancer is unknown.

@@ -104,3 +104,7 @@ export const departureOf = (
   ];
   return { atMs: times.length === 0 ? null : Math.min(...times) };
 };
+
+/** The running instances that stay in the group. */
+export const inService = ({ instances }: Inventory): readonly Instance[] =>
+  instances.filter((each) => each.ec2State === 'running' && !isLeaving(each));

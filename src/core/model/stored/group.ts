@@ -253,6 +253,11 @@ const MemberState = v.looseObject({
   unservedSinceMs: v.exactOptional(MsOrNull),
   /** The last application check that got a connection, or was refused one, failed. Absent: none has failed yet. */
   hasApplicationFailed: v.exactOptional(v.boolean()),
+  /**
+   * Set while the member is healthy, but the load balancer sends it no requests (diagnosis/no-traffic.ts). `cause` is
+   * the instance's lifecycle state if that is not `InService`, and otherwise its target state.
+   */
+  noTraffic: v.exactOptional(v.nullable(v.looseObject({ sinceMs: Ms, cause: v.string() }))),
   /** A run of late canary replies (diagnosis/latency.ts). */
   late: v.exactOptional(
     v.looseObject({
@@ -314,6 +319,10 @@ export const GroupState = v.looseObject({
   muteSinceMs: v.optional(MsOrNull, null),
   /** Boot times in ms, from launch until the cluster listed the member, newest last. They set the startup grace. */
   boots: v.optional(v.array(v.number()), []),
+  /** Present once the group has had targets in service (diagnosis/optional-reads.ts). */
+  targets: v.exactOptional(v.looseObject({ detachedSinceMs: v.exactOptional(Ms) })),
+  /** By `OptionalRead`, since when it has failed. Absent: all succeed. */
+  unreadSinceMs: v.exactOptional(v.record(v.string(), Ms)),
 });
 export type GroupState = DataOf<typeof GroupState>;
 

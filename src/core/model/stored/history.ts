@@ -94,6 +94,8 @@ const Impact = v.looseObject({
   pageAtMs: MsOrNull,
   /** The group that receives the traffic instead of the active one, if that is known. */
   routedTo: v.exactOptional(v.string()),
+  /** A `NoTargetsCause`. */
+  cause: v.exactOptional(v.string()),
 });
 export type Impact = DataOf<typeof Impact>;
 

@@ -20,9 +20,10 @@ import type {
   PlanContext,
 } from '../../model/actions.ts';
 import { clusterHasQuorum, type Diagnosis } from '../../model/diagnosis.ts';
-import { instanceIn, inventoryOf, isDeregistered } from '../../model/observation.ts';
+import { instanceIn, inventoryOf } from '../../model/observation.ts';
 import { type InstanceId, type InstanceRef, isSame, targetOf } from '../../model/observed/identity.ts';
 import { isLeaving } from '../../model/observed/lifecycle.ts';
+import { isDeregistered } from '../../model/observed/traffic.ts';
 import { isRestarting } from '../../model/restarts.ts';
 import { activeGroupState, evictionsOf, type State } from '../../model/state.ts';
 import { type Failover, PREPARING_PHASES } from '../../model/stored/failover.ts';
@@ -78,7 +79,9 @@ const isBack = (tick: PlanContext, node: Member): boolean => {
     nowMs >= (suspicion?.ripeAtMs ?? 0) &&
     (findingsOf(instanceId, rounds).some(({ judgement }) => judgement.says === 'works') ||
       peerVerdict(instanceId, rounds, tick.cluster.core) === 'reached');
-  return (suspicion === null || isOnlyUnreachable) && condition !== 'Starting' && !isUnlisted(tick, node);
+  // A member that no prober has seen in this round is not suspected either.
+  const isProbed = findingsOf(instanceId, rounds).length > 0;
+  return isProbed && (suspicion === null || isOnlyUnreachable) && condition !== 'Starting' && !isUnlisted(tick, node);
 };
 
 /**
@@ -178,7 +181,8 @@ const EC2_RETENTION_MS = 3_600_000;
 export const isDeregisteredByOthers = ({ state, observation }: PlanContext, instanceId: InstanceId): boolean => {
   const record = state.aside.find(isSame({ instanceId }));
   if (record?.deregistrations !== undefined) return record.wasOut === true;
-  return isDeregistered(observation, instanceId);
+  const instance = instanceIn(observation, instanceId);
+  return instance !== undefined && isDeregistered(instance);
 };
 
 /** Records the members that a failover kills. */

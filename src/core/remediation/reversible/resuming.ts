@@ -1,14 +1,16 @@
 /** Auto Scaling's processes are resumed only once they would replace no healthy member. */
+
 import type { GroupAction, PlanContext } from '../../model/actions.ts';
 import { inventoryOf } from '../../model/observation.ts';
 import { targetOf } from '../../model/observed/identity.ts';
 import type { Instance } from '../../model/observed/inventory.ts';
 import { isLeaving } from '../../model/observed/lifecycle.ts';
+import { isDeregistered, mayBeHealthyTarget } from '../../model/observed/traffic.ts';
 import type { Suspension } from './suspension-records.ts';
 
 type Processes = Pick<Suspension, 'side' | 'processes'>;
 
-/** The healthy members that Auto Scaling would replace if its processes were resumed now. */
+/** The healthy members that Auto Scaling would or might replace if its processes were resumed now. */
 export const membersAtRiskOnResume = (
   tick: PlanContext,
   { side, processes }: Processes,
@@ -18,17 +20,17 @@ export const membersAtRiskOnResume = (
   const { instances, isCheckedByBalancer = false } = inventory.value;
   const { nodes } = tick.state.sides[side];
   const working = instances.filter((each) => {
-    const { worksSinceMs = null, failingSinceMs = null } = nodes[each.instanceId] ?? {};
-    // If a member's probe responses are unreadable, only the load balancer shows that it is healthy.
-    const isServing = failingSinceMs === null && each.target === 'healthy';
+    const { hasWorked = false, failingSinceMs = null } = nodes[each.instanceId] ?? {};
+    // A member that was not probed may be healthy. If its responses are unreadable, only the load balancer shows that.
+    const mayBeHealthy = failingSinceMs === null && (hasWorked || mayBeHealthyTarget(each));
     // An instance that AWS reports as impaired is left out. Its unhealthy status is real, and not the result of a slow
     // boot.
     const isUnimpaired = each.impairments.length === 0 && !isLeaving(each);
-    return isUnimpaired && (worksSinceMs !== null || isServing);
+    return isUnimpaired && mayBeHealthy;
   });
   // An `initial` target has passed no check yet. Auto Scaling's grace period does not protect one that was registered again.
-  const isFailing = ({ target }: Instance): boolean =>
-    isCheckedByBalancer && (target === 'unhealthy' || target === 'initial');
+  const isFailing = (each: Instance): boolean =>
+    isCheckedByBalancer && (isDeregistered(each) || ['unhealthy', 'initial', 'unread'].includes(each.target));
   return {
     marked: working.filter((each) => each.isMarkedUnhealthy === true && !isFailing(each)),
     failing: working.filter(isFailing),
@@ -54,7 +56,9 @@ export const actionsToResume = (tick: PlanContext, entry: Processes, sinceMs: nu
   // Wait for a newer inventory, because Auto Scaling may have marked an instance unhealthy since this one was read.
   if (inventory.ok && inventory.value.readAtMs <= sinceMs) return [];
   const { marked, failing } = membersAtRiskOnResume(tick, entry);
-  if (failing.length > 0 && tick.observation.nowMs - sinceMs < RECHECK_MS) return [];
+  // An instance that EC2 did not describe may be at risk too.
+  const isUnread = inventory.ok && inventory.value.unread !== undefined && processes.includes('ReplaceUnhealthy');
+  if ((failing.length > 0 || isUnread) && tick.observation.nowMs - sinceMs < RECHECK_MS) return [];
   return marked.length === 0
     ? [{ kind: 'unsuspend', side, processes }]
     : marked.map((each) => ({ kind: 'markHealthy', side, node: targetOf(each) }));

@@ -9,6 +9,7 @@ import type { Diagnosis } from '../../model/diagnosis.ts';
 import { instanceIn } from '../../model/observation.ts';
 import type { InstanceId } from '../../model/observed/identity.ts';
 import { isLeaving } from '../../model/observed/lifecycle.ts';
+import { getsTraffic } from '../../model/observed/traffic.ts';
 import { isEmptyAfterCrashes } from '../../model/restarts.ts';
 import { activeGroupState, hostOf } from '../../model/state.ts';
 import type { MemberState } from '../../model/stored/group.ts';
@@ -57,7 +58,7 @@ const memberFacts = (
   node: Diagnosis | undefined,
 ): MemberFacts => {
   const { policy, state, cluster, observation } = diagnosed;
-  const { nowMs, rounds } = observation;
+  const { nowMs, rounds, inventory } = observation;
   const { condition, worksSinceMs } = memory;
   const isInMajority = cluster.core.includes(instanceId);
   const failingProbers = Object.keys(memory.streaks).length;
@@ -90,6 +91,7 @@ const memberFacts = (
     isCutOff: isCutOff(diagnosed, instanceId),
     isConfirmed: node !== undefined && isIndependentlyConfirmed(diagnosed, node),
     slot: slot?.seat ?? null,
+    getsTraffic: instance !== undefined && inventory.ok ? getsTraffic(instance, inventory.value.instances) : 'unread',
     isListed: memory.listedSinceMs !== null,
     hasJoined: hasJoined(memory),
     isFailedLaunch: slot === undefined && isFailedLaunch(diagnosed, instanceId, memory),

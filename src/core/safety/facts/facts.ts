@@ -4,6 +4,7 @@
  */
 
 import type { ClusterDiagnosis, Diagnosis } from '../../model/diagnosis.ts';
+import type { ReadResult } from '../../model/observed/fallible.ts';
 import type { InstanceId } from '../../model/observed/identity.ts';
 
 export interface MemberFacts extends Pick<Diagnosis, 'instanceId' | 'address' | 'condition' | 'suspicion'> {
@@ -55,6 +56,8 @@ export interface MemberFacts extends Pick<Diagnosis, 'instanceId' | 'address' | 
   /** The next fields describe the member's place in the cluster. */
   /** The number of the member's slot among the expected members. It is `null` for a member that is new or leaving. */
   readonly slot: number | null;
+  /** The load balancer sends requests to the member's instance. */
+  readonly getsTraffic: ReadResult;
   /** The majority partition lists the member, and so waits for it. */
   readonly isListed: boolean;
   /** Some process on this instance has been in the cluster, or may have been. */

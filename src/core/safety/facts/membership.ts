@@ -6,6 +6,7 @@ import type { Diagnosed } from '../../model/actions.ts';
 import { type ClusterDiagnosis, quorumOf } from '../../model/diagnosis.ts';
 import { instanceIn } from '../../model/observation.ts';
 import { type InstanceId, isSame } from '../../model/observed/identity.ts';
+import { mayBeHealthyTarget } from '../../model/observed/traffic.ts';
 import { activeGroupState, hostOf } from '../../model/state.ts';
 import type { MemberState } from '../../model/stored/group.ts';
 
@@ -39,7 +40,7 @@ const failsInEmptyGroup = ({ state, observation }: Diagnosed, instanceId: Instan
   const instance = instanceIn(observation, instanceId);
   const { inventory } = observation;
   if (side.seats.length > 0 || hasJoined(memory) || memory.hasWorked) return false;
-  if (!inventory.ok || inventory.value.instances.some(({ target }) => target === 'healthy')) return false;
+  if (!inventory.ok || inventory.value.instances.some(mayBeHealthyTarget)) return false;
   const isWatched = (instance?.launchedAtMs ?? 0) > backupsOf(side).watchedSinceMs;
   return hostOf(state, instanceId)?.report?.service === 'failed' || (isWatched && instance?.target === 'unhealthy');
 };

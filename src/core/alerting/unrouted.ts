@@ -1,0 +1,71 @@
+/**
+ * Detects that the load balancer sends the active group no traffic, although its members are healthy. Requests then
+ * fail, or reach instances that Quorate does not know.
+ */
+
+import { hasTrafficLeft } from '../group-by-tag.ts';
+import type { Assessment } from '../model/actions.ts';
+import { isSame, oppositeGroup } from '../model/observed/identity.ts';
+import type { Inventory } from '../model/observed/inventory.ts';
+import { inService } from '../model/observed/lifecycle.ts';
+import { isDeregistered } from '../model/observed/traffic.ts';
+import { activeGroupState } from '../model/state.ts';
+import type { Impact } from '../model/stored/history.ts';
+
+/** Why the group has no registered target. An impact without a cause means that no listener forwards to the group. */
+export type NoTargetsCause = 'detached' | 'deregistered';
+
+/** @param known the impact of the previous tick */
+export const unroutedOf = (
+  situation: Assessment,
+  inventory: Inventory,
+  known: Impact | undefined,
+): readonly (Pick<Impact, 'instanceIds' | 'routedTo' | 'cause'> & { readonly kind: 'unrouted' })[] => {
+  const { state, observation } = situation;
+  if (state.failover !== null || hasTrafficLeft(observation.inventory)) return [];
+  const impact = { kind: 'unrouted', instanceIds: [] } as const;
+  const routing = observation.move?.routing;
+  const routedTo = routing?.ok === true ? routing.value.side : known?.routedTo;
+  // The routing is checked as well as the target states. Targets behind a listener weight of 0 are not `unused`, and an
+  // empty group has no targets, so in those cases only the routing shows the outage.
+  if (routedTo === oppositeGroup(state.active)) return [{ ...impact, routedTo }];
+  if (inventory.instances.some(({ target }) => target === 'unread'))
+    return known === undefined ? [] : [{ ...impact, ...(known.cause !== undefined && { cause: known.cause }) }];
+  if (areAllUnused(inventory)) return [impact];
+  if (!lacksTargets(situation, inventory)) return [];
+  const cause: NoTargetsCause =
+    activeGroupState(state).targets?.detachedSinceMs === undefined ? 'deregistered' : 'detached';
+  return [{ ...impact, cause }];
+};
+
+/** ELB reports a target as `unused` when no listener forwards to its target group. */
+const areAllUnused = (inventory: Inventory): boolean => {
+  const targets = inService(inventory).filter(({ target }) => target !== 'unknown' && target !== 'unregistered');
+  return targets.length > 0 && targets.every(({ target }) => target === 'unused');
+};
+
+/** Whether no instance is registered, although a healthy member is in service that Quorate has not deregistered. */
+export const lacksTargets = ({ state, cluster }: Assessment, { instances }: Inventory): boolean => {
+  const own = [...state.aside, ...state.evictions];
+  return (
+    instances.every((each) => isDeregistered(each) || each.ec2State !== 'running') &&
+    instances.some(
+      (each) => each.lifecycle === 'InService' && cluster.core.includes(each.instanceId) && !own.some(isSame(each)),
+    )
+  );
+};
+
+/** The interval between reads of the load balancer's routing. It is long, because each read takes several AWS calls. */
+const ROUTING_EVERY_MS = 60_000;
+
+/** When the routing is to be read next; `undefined`: the fleet has no standby, and so no permission to read it. */
+export const routingDueAtMs = (
+  { policy, observation: { inventory, move, nowMs } }: Assessment,
+  known: number | undefined,
+  isNewlyUnrouted: boolean,
+): number | undefined => {
+  if (!policy.standby || !inventory.ok) return undefined;
+  if (move !== null) return nowMs + ROUTING_EVERY_MS;
+  // If the targets have just become `unused`, the routing is read at once.
+  return isNewlyUnrouted ? nowMs : (known ?? nowMs);
+};

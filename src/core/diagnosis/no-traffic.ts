@@ -1,0 +1,55 @@
+/** Tracks the members that are healthy, but get no requests. Such a member holds data and counts towards quorum, but does not serve. */
+
+import type { Observation } from '../model/observation.ts';
+import type { InstanceId } from '../model/observed/identity.ts';
+import { type Inventory, isInOwnStandby } from '../model/observed/inventory.ts';
+import { isLeaving } from '../model/observed/lifecycle.ts';
+import { failingApplications } from '../model/observed/probes.ts';
+import { getsTraffic } from '../model/observed/traffic.ts';
+import { activeGroupState, type State } from '../model/state.ts';
+import type { GroupState, MemberState } from '../model/stored/group.ts';
+import type { ProbedNode } from './member.ts';
+
+/** A failing application is a finding of its own (request-failures.ts), unless its check has never passed. */
+export const membersFitForTraffic = (
+  { usersFail }: GroupState,
+  core: readonly InstanceId[],
+  rounds: Observation['rounds'],
+): readonly InstanceId[] => {
+  const failing = usersFail === undefined ? [] : failingApplications(rounds);
+  return core.filter((id) => !failing.includes(id));
+};
+
+/** A read that fails changes nothing. */
+export const noTrafficAfter = (
+  { instance, memory: { noTraffic } }: ProbedNode,
+  isFit: boolean,
+  { instances }: Inventory,
+  nowMs: number,
+): Pick<MemberState, 'noTraffic'> => {
+  const isExpected = isFit && !isLeaving(instance) && !isInOwnStandby(instance) && instance.kept === undefined;
+  const traffic = isExpected ? getsTraffic(instance, instances) : 'yes';
+  if (traffic === 'unread') return {};
+  if (traffic === 'yes') return noTraffic === undefined ? {} : { noTraffic: null };
+  const cause = instance.lifecycle === 'InService' ? instance.target : instance.lifecycle;
+  return { noTraffic: { sinceMs: noTraffic?.sinceMs ?? nowMs, cause } };
+};
+
+export interface IdleMember extends NonNullable<MemberState['noTraffic']> {
+  readonly instanceId: InstanceId;
+}
+
+/** The healthy members that get no traffic, the one that has waited longest first. */
+export const idleMembers = (state: State): readonly IdleMember[] =>
+  Object.entries(activeGroupState(state).nodes)
+    .flatMap(([instanceId, { noTraffic, missingSinceMs }]) =>
+      noTraffic == null || missingSinceMs !== null ? [] : [{ ...noTraffic, instanceId }],
+    )
+    .toSorted((a, b) => a.sinceMs - b.sinceMs);
+
+/** The idle members that keep the incident open. One that was idle before it began may be kept out on purpose. */
+export const awaitedIdleMembers = (state: State): readonly IdleMember[] =>
+  idleMembers(state).filter(({ sinceMs }) => sinceMs >= (state.incident?.sinceMs ?? Infinity));
+
+/** How long a healthy member may need to get traffic: by default five health checks 30 s apart, plus one slow check. */
+export const TRAFFIC_DUE_MS = 180_000;
