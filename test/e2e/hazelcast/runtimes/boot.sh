@@ -3,7 +3,7 @@
 # group. The host's root is a tmpfs with the machine's /usr, read-only, so nothing that runs in it can change the machine.
 set -eu
 root=$1/root
-mkdir "$root"
+mkdir -p "$root"
 mount -t tmpfs -o mode=755 host "$root"
 cd "$root"
 mkdir -p usr etc/systemd/system etc/containers proc sys dev run tmp root var/{lib,log,tmp} opt/test
@@ -19,7 +19,7 @@ for name in passwd group nsswitch.conf os-release alternatives ld.so.cache proto
 cp -a /etc/java* etc/
 echo '127.0.0.1 localhost' >etc/hosts
 touch etc/resolv.conf etc/machine-id
-cp -r "$1/files/." .
+cp -dr "$1/files/." .
 if [ -d "$1/docker" ]; then cp -L "$1"/docker/* usr/local/bin/; fi
 
 # Only these units exist, so systemd mounts nothing and changes no setting of the kernel.
@@ -43,6 +43,9 @@ tar -cf opt/image.tar -C opt/image .
 
 mount -t proc proc proc
 bind_read_only proc/sys proc/sys
+# The journal tells boots apart by this id, which the kernel changes only when the machine boots.
+cat proc/sys/kernel/random/uuid >.boot-id
+mount --bind .boot-id proc/sys/kernel/random/boot_id
 # Only the settings of this network namespace are writable.
 mount --bind proc/sys/net proc/sys/net
 mount -o remount,bind,rw proc/sys/net

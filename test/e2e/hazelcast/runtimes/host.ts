@@ -1,5 +1,5 @@
 /** A host with real systemd and real container engines, in namespaces and a control group subtree of its own (boot.sh). */
-import { spawn, spawnSync } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import {
   cpSync,
@@ -13,7 +13,7 @@ import {
   symlinkSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { delimiter, join } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import type { ScriptResult } from '../../../../lab/run/interfaces.ts';
 import { run } from '../../../../lab/sandbox/command.ts';
 import { hasTool } from '../../../support/host/has-tool.ts';
@@ -22,11 +22,15 @@ import { eventually } from '../cluster.ts';
 export interface RealHost {
   /** Runs a script as root, as the SSM agent does. */
   run(script: string, variables?: Readonly<Record<string, string>>): Promise<ScriptResult>;
+  /** Cuts the power and boots again. The host keeps its units, their enablement, and a journal in /var/log/journal. */
+  reboot(): Promise<void>;
   stop(): Promise<void>;
 }
 
 const SCRIPT_DEADLINE_MS = 90_000;
 const BOOT_DEADLINE_MS = 30_000;
+/** The paths that survive a reboot. */
+const DISK = ['etc/systemd/system', 'etc/machine-id', 'var/log/journal'];
 const PATH = '/usr/local/bin:/usr/sbin:/usr/bin';
 
 const pathOf = (program: string): string | undefined =>
@@ -34,10 +38,10 @@ const pathOf = (program: string): string | undefined =>
     .map((folder) => join(folder, program))
     .find((file) => existsSync(file));
 
-const DOCKER = ['docker', 'dockerd', 'docker-proxy', 'containerd', 'containerd-shim-runc-v2'];
+const DOCKER = ['docker', 'dockerd', 'docker-proxy', 'containerd', 'containerd-shim-runc-v2', 'runc'];
 
 /** The host starts its own daemon from these programs. An engine that runs on the machine is never used. */
-export const hasDocker = hasTool('runc') && DOCKER.every((name) => pathOf(name) !== undefined);
+export const hasDocker = DOCKER.every((name) => pathOf(name) !== undefined);
 export const hasPodman = hasTool('runc') && hasTool('podman');
 
 const ownControlGroup = (): string | undefined => {
@@ -65,25 +69,55 @@ export const bootRealHost = async (folders: Readonly<Record<string, string>>): P
     mkdirSync(join(folder, 'docker'));
     for (const name of DOCKER) symlinkSync(pathOf(name) ?? '', join(folder, 'docker', name));
   }
+  const remove = (): void => rmSync(folder, { recursive: true });
+  let boot = await powerOn(folder).catch((error: unknown) => {
+    remove();
+    throw error;
+  });
+  return {
+    run: async (script, variables) => await boot.run(script, variables),
+    reboot: async () => {
+      for (const path of DISK) {
+        const [source, kept] = [join(boot.root(), path), join(folder, 'files', path)];
+        rmSync(kept, { recursive: true, force: true });
+        mkdirSync(dirname(kept), { recursive: true });
+        if (existsSync(source)) execFileSync('cp', ['-a', source, kept]);
+      }
+      await boot.powerOff();
+      boot = await powerOn(folder);
+    },
+    stop: async () => {
+      await boot.powerOff();
+      remove();
+    },
+  };
+};
+
+interface Boot extends Pick<RealHost, 'run'> {
+  /** The host's root folder, as the machine sees it. */
+  root(): string;
+  powerOff(): Promise<void>;
+}
+
+const powerOn = async (folder: string): Promise<Boot> => {
   const group = join(ownControlGroup() ?? '', `quorate-test-${process.pid}`);
   mkdirSync(group);
-  const boot = ['bash', join(import.meta.dirname, 'boot.sh'), folder];
+  const script = ['bash', join(import.meta.dirname, 'boot.sh'), folder];
   const namespaces = ['setpriv', '--pdeathsig', 'KILL', 'unshare', '-mnpiuCf', '--kill-child'];
-  const child = spawn('bash', [...inGroup(group), ...namespaces, ...boot], {
+  const child = spawn('bash', [...inGroup(group), ...namespaces, ...script], {
     stdio: ['ignore', 'ignore', 'inherit'],
   });
   const ended = once(child, 'exit');
-  const stop = async (): Promise<void> => {
-    child.kill('SIGKILL');
-    await ended;
-    await removeGroup(group);
-    rmSync(folder, { recursive: true });
-  };
   const initOf = (): string => readFileSync(`/proc/${child.pid}/task/${child.pid}/children`, 'utf8').trim();
-  const host: RealHost = {
-    stop,
-    run: async (script, variables = {}) => {
-      const inside = ['nsenter', '--all', '--target', initOf(), 'bash', '-c', script];
+  const boot: Boot = {
+    root: () => `/proc/${initOf()}/root`,
+    powerOff: async () => {
+      child.kill('SIGKILL');
+      await ended;
+      if (existsSync(group)) await removeGroup(group);
+    },
+    run: async (command, variables = {}) => {
+      const inside = ['nsenter', '--all', '--target', initOf(), 'bash', '-c', command];
       return await run('bash', [...inGroup(join(group, 'init.scope')), ...inside], {
         environment: { PATH, HOME: '/root', ...variables },
         signal: AbortSignal.timeout(SCRIPT_DEADLINE_MS),
@@ -93,12 +127,12 @@ export const bootRealHost = async (folders: Readonly<Record<string, string>>): P
   // Wait for init.scope, which only systemd creates, so that no script runs before the test host has switched away from
   // the real machine's root file system.
   const isUp = async (): Promise<boolean> =>
-    existsSync(join(group, 'init.scope')) && (await host.run('systemctl is-active test.target')).exitCode === 0;
+    existsSync(join(group, 'init.scope')) && (await boot.run('systemctl is-active test.target')).exitCode === 0;
   await eventually(BOOT_DEADLINE_MS, 'systemd has booted', isUp).catch(async (error: unknown) => {
-    await stop();
+    await boot.powerOff();
     throw error;
   });
-  return host;
+  return boot;
 };
 
 const removeGroup = async (group: string): Promise<void> => {
