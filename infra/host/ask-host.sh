@@ -1,14 +1,19 @@
 # Reports the state of the member, and records its owner. Run by the SSM agent as root, after the scripts that ask-host.yml lists.
 # Older controllers read only the first word.
 #
-#   running          it runs or is stopping; followed by its JVM's memory usage, its age in seconds, and "stopping"
-#   exhausted        it runs, and its JVM has no memory left
-#   starting         it starts, or its owner will start it again
-#   failed           it has ended without a requested stop, and its owner does not start it again
-#   inactive         a stop was requested, however the process then ended, or it has ended gracefully
-#   inactive own     Quorate's kill or stop took it down, and nothing has started it since
-#   inactive unsure  it has ended, and its owner cannot tell a stop from a crash
-#   unknown          it has no owner that knows its state, or the owner does not respond
+#   running             it runs or is stopping; followed by its JVM's memory usage, its age in seconds, restarts, and "stopping"
+#   exhausted           it runs, and its JVM has no memory left
+#   starting            it starts, its owner will start it again, or the host still boots and has not run it; followed by restarts
+#   failed              it has ended without a requested stop, and its owner does not start it again
+#   inactive            a stop was requested, however the process then ended, or nothing proves one of the next four
+#   inactive own        Quorate's kill or stop took it down, and nothing has started it since
+#   inactive unsure     it has ended, and its owner cannot tell a stop from a crash
+#   inactive exited     its unit has ended with success, and no stop was requested
+#   inactive unstarted  the host has finished its boot, and its unit has not run in this boot
+#   unknown             no owner knows its state or responds, its unit is active without a process, or the host shuts down
+#
+# restarts=N says how often the owner has restarted the member by itself since the last requested start. A pending restart is
+# included. The word is omitted if the owner has no exact count.
 
 # SSM agents before 3.3.2746 substitute parameters into the text instead of the environment.
 if [ -z "${SSM_InstanceId+x}" ]; then export SSM_InstanceId="{{InstanceId}}"; fi
@@ -25,7 +30,10 @@ find_member
 [ -n "$owner" ] || finish 0 unknown
 record_owner
 state=$(member_state)
-case $state in running*) ;; *) finish 0 "$state" ;; esac
+case $state in running* | starting) ;; *) finish 0 "$state" ;; esac
+restarts=$(owner restarts)
+if is_number "$restarts"; then restarts=" restarts=$restarts"; else restarts=; fi
+[ "$state" != starting ] || finish 0 "starting$restarts"
 
 # A JVM that has no port yet, or no longer, may be the child of a wrapper script.
 [ -n "$listeners" ] || pids="$pids $(for pid in $pids; do children_of "$pid"; done)"
@@ -36,4 +44,4 @@ for pid in $(printf '%s\n' $pids | sort -un); do
 done
 set -- $listeners $pids $unit_main
 if [ $# -gt 0 ] && age=$(age_ms "$1"); then memory="$memory age=$((age / 1000))"; fi
-finish 0 "running$memory${state#running}"
+finish 0 "running$memory$restarts${state#running}"

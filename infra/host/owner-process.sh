@@ -5,7 +5,11 @@ process_name() { echo "the process of port $SSM_Port"; }
 # Only a process's parent learns how it ended, so a crash looks the same as a stop.
 process_state() { if [ -n "$pids" ]; then echo running; else echo unknown; fi; }
 
+process_restarts() { :; }
+
 process_last_start() { :; }
+
+process_down_since() { return 1; }
 
 process_kill() { kill_pids; }
 

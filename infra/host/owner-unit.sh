@@ -3,6 +3,8 @@
 # On a host that is short of memory systemd may not answer, and systemctl would wait 25 s: longer than a command is valid.
 ask_systemd() { timeout 2 systemctl "$@" "$SSM_Service" >/dev/null 2>&1 9>&-; }
 
+system_state() { timeout 2 systemctl is-system-running 2>/dev/null 9>&-; }
+
 unit_property() { # name
   local rest=$'\n'$unit_facts
   case $rest in *$'\n'"$1="*) rest=${rest#*$'\n'"$1="} && echo "${rest%%$'\n'*}" ;; esac
@@ -25,7 +27,8 @@ read_unit() {
   unit_problem=
   unit_facts=$(timeout 3 systemctl show "$SSM_Service" 2>/dev/null 9>&- \
     -p LoadState,ActiveState,Result,ExecMainStatus,MainPID,ControlGroup,ExecStart,TimeoutStopUSec,RefuseManualStart,RefuseManualStop \
-    -p Id,Job,InvocationID --property={InactiveExit,ActiveEnter,ActiveExit,ExecMainExit}TimestampMonotonic) ||
+    -p Id,Job,InvocationID,SubState,NRestarts,LogLevelMax \
+    --property={InactiveExit,ActiveEnter,ActiveExit,ExecMainExit}TimestampMonotonic) ||
     unit_problem='cannot be read from systemd'
   unit_main=$(unit_property MainPID)
   # Older versions of systemd let a service name any process as its main one (sd_notify).
@@ -36,11 +39,15 @@ read_unit() {
 }
 
 # Only the last part of the control group is compared, because systemctl may escape the slices before it.
+unit_group() {
+  local group
+  group=$(unit_property ControlGroup)
+  if [ -n "$group" ]; then echo "${group##*/}"; else echo "$SSM_Service"; fi
+}
+
 is_in_unit() { # pid
   local line group
-  group=$(unit_property ControlGroup)
-  group=${group##*/}
-  [ -n "$group" ] || group=$SSM_Service
+  group=$(unit_group)
   while read -r line; do
     case $line/ in */"$group"/*) return 0 ;; esac
   done 2>/dev/null <"/proc/$1/cgroup"
@@ -89,18 +96,40 @@ actual_unit() (
 
 unit_name() { echo "$SSM_Service"; }
 
+# A unit that only starts a detached container stays active, whatever becomes of the container.
+is_container_detached() { [ -n "$container" ] && [ -z "$unit_main" ] && [[ $(unit_property ActiveState) =~ ^(active|reloading)$ ]]; }
+
+# RemainAfterExit keeps a unit active after its last process has ended.
+is_unit_empty() {
+  [ "$(unit_property SubState)" = exited ] && [ -z "$pids" ] &&
+    ! cat /proc/[0-9]*/cgroup 2>/dev/null | sed 's|$|/|' | grep -qF "/$(unit_group)/"
+}
+
 unit_state() {
+  if is_container_detached; then container_state; return; fi
   case $(unit_property ActiveState):$(unit_property Job) in
-    active:* | reloading:*)
-      # A unit that only starts a detached container stays active, whatever becomes of the container.
-      if [ -n "$container" ] && [ -z "$unit_main" ]; then container_state; else echo running; fi
-      ;;
+    active:* | reloading:*) if is_unit_empty; then echo empty; else echo running; fi ;;
     deactivating:*) echo running stopping ;;
     # A unit keeps its state while its start job waits for other units.
     activating:* | inactive:[1-9]* | failed:[1-9]*) echo starting ;;
-    inactive:*) echo inactive ;;
+    inactive:*) unit_inactivity ;;
     failed:*) unit_ending ;;
     *) echo unknown ;;
+  esac
+}
+
+# systemd counts a restart when it queues the job, after RestartSec, and resets the count only when a requested start begins.
+# While a job waits, it is not known which of the two has queued it.
+unit_restarts() {
+  if is_container_detached; then container_restarts; return; fi
+  local count
+  count=$(unit_property NRestarts)
+  is_number "$count" || return 0
+  case $(unit_property SubState):$(unit_property Job) in
+    auto-restart:[1-9]*) ;;
+    auto-restart:*) echo $((count + 1)) ;;
+    dead:* | failed:*) [ "$count" != 0 ] || echo 0 ;;
+    *) echo "$count" ;;
   esac
 }
 
@@ -114,6 +143,53 @@ unit_time() { # event
 # Prints the fields of the latest journal entry in which systemd reports a job of the unit.
 unit_last_job() { # further matches
   timeout -s KILL 2 journalctl -qb -n 1 -o export _PID=1 "UNIT=$(unit_property Id)" JOB_TYPE={start,stop} "$@" 2>/dev/null 9>&-
+}
+
+# Prints what systemd has logged about a unit in this boot, as one word for each event. Fails if the journal cannot be read.
+# The ids are those of `journalctl --list-catalog`. A start job without an invocation was skipped, or has lost a dependency.
+journal_events() ( # unit, options of journalctl
+  set -o pipefail
+  unit=$1
+  shift
+  timeout -s KILL 2 journalctl -qb -o export _PID=1 "UNIT=$unit" "$@" 9>&- | awk -v RS= '
+    /\nMESSAGE_ID=(de5b426a|9d1aaa27)| on client request/ { printf " stop"; next }
+    /\nJOB_TYPE=start/ && !/\nINVOCATION_ID=[0-9a-f]/ { next }
+    /\nMESSAGE_ID=(7d4958e8|39f53479)/ { printf " start" }
+    /\nMESSAGE_ID=7ad2d189/ { printf " success" }
+    /\nMESSAGE_ID=(be02cf68|d9b373ed)/ { printf " failure" }'
+) 2>/dev/null
+
+# A missing event proves something only if the journal would hold it. Every ordinary unit starts after sysinit.target, and that
+# target's entry has the same priority as the unit's, so rotation and log levels remove it first.
+is_journal_complete() { [[ $(unit_property LogLevelMax) != [0-5] && $(journal_events sysinit.target) == *start ]]; }
+
+# A mask in /run does not show in LoadState if the unit file is in /etc.
+is_unit_masked() {
+  [ "$(unit_property LoadState)" = masked ] || [ "$(readlink "$root/run/systemd/system/$(unit_property Id)")" = /dev/null ]
+}
+
+# Says why a unit is inactive. systemd forgets an inactive unit that is not enabled, so only the journal can tell.
+unit_inactivity() {
+  local system events
+  system=$(system_state)
+  if is_unit_masked || ! events=$(journal_events "$(unit_property Id)"); then echo inactive && return; fi
+  case $events in
+    '')
+      if [ "$(unit_time InactiveExit)" = 0 ] && ! read_record 2>/dev/null && is_journal_complete; then
+        case $system in
+          initializing | starting) echo starting && return ;;
+          running | degraded) echo inactive unstarted && return ;;
+        esac
+      fi
+      ;;
+    *'start success')
+      # SIGTERM is a success to systemd, but it shows in the status for as long as systemd remembers the unit.
+      if [ "$(unit_property ExecMainStatus)" = 0 ] && ! was_unit_container_stopped; then echo inactive exited && return; fi
+      ;;
+    # The unit may have been started since it was read.
+    *start) if [[ $(read_unit; unit_property ActiveState) == activ* ]]; then echo starting && return; fi ;;
+  esac
+  echo inactive
 }
 
 # systemd also marks a unit as failed when a requested stop ends badly, so the order of events decides: a stop takes the unit out
@@ -155,6 +231,21 @@ unit_last_start() {
     echo "$(unit_time InactiveExit)/$(unit_property InvocationID)"
   else
     unit_last_job | sed -n 's/^INVOCATION_ID=//p'
+  fi
+}
+
+unit_down_since() {
+  if is_container_detached; then container_down_since "$1"; return; fi
+  [ -z "$unit_problem" ] || return 1
+  local up boot_ms events id=$(unit_property Id) from=@$(($1 / 1000)) to=@$((($1 + takedown_within_ms) / 1000))
+  if [ "$(unit_time InactiveExit)" -gt 0 ]; then
+    read -r up _ </proc/uptime
+    boot_ms=$(($(now_ms) - 10#${up/./} * 10))
+    ((boot_ms + $(unit_time InactiveExit) / 1000 < $1 && boot_ms + $(unit_time ActiveExit) / 1000 < $1 + takedown_within_ms))
+  else
+    # A journal that still holds the stop would also hold a later start.
+    events=$(journal_events "$id" --since "$from") && [[ $events != *start* ]] &&
+      [[ $(journal_events "$id" --since "$from" --until "$to") == *stop* ]]
   fi
 }
 

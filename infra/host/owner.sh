@@ -2,8 +2,10 @@
 # Each owner-*.sh implements the same functions, which `owner FUNCTION` calls:
 #
 #   name        prints the owner for a message
-#   state       prints running, "running stopping", starting, failed, inactive, "inactive unsure" or unknown (see ask-host.sh)
+#   state       prints a state of ask-host.sh, or "empty" if the owner is active but has lost the member's process
+#   restarts    prints how often the owner has restarted the member by itself, or nothing if it has no exact count
 #   last_start  prints what identifies the member's latest start, or nothing if it is forgotten; fails without a response
+#   down_since  succeeds only if the member went down at a time (milliseconds since the epoch), and has not been started since
 #   kill        kills the member, so that no restart policy revives it
 #   stop        begins a graceful stop, and does not wait for it
 #   keep_down   runs after the member has ended; fails if something may still start it
@@ -142,10 +144,13 @@ keep_down() {
 # ----------------------------------------------------------------------------------------------- the takedown
 
 # An owner knows that a stop was requested, but not by whom, so Quorate records its own. A member that is already stopped, or
-# stopping, is not recorded.
+# stopping, is not recorded. Nobody has stopped an unstarted unit, but its mask would look like an operator's without the record.
 take_down() { # kill or stop
   local start
-  case $(echo $pids):$(owner state) in *:inactive* | *stopping | :unknown) owner "$1"; return ;; esac
+  case $(echo $pids):$(owner state) in
+    *unstarted) ;;
+    *:inactive* | *stopping | :unknown) owner "$1"; return ;;
+  esac
   # The record comes first, so that no query sees the stop without it. The owner is asked afterwards, so as not to delay a kill.
   record_takedown any
   owner "$1" || { forget_takedown; return 1; }
@@ -172,10 +177,30 @@ is_taken_down() {
     [ "$process" = "$(recorded_process)" ] && latest=$(owner last_start) && [[ $start == any || $start == *"$latest" ]]
 } 2>/dev/null
 
-# The owner's state, or "inactive own" for a member that is down because of Quorate's kill or stop.
+# Version 0.3 keeps its record even if it then gives the kill up, so a stop that comes later than this is an operator's.
+takedown_within_ms=15000
+
+# Version 0.3 writes only `down`, so a `down.process` is missing or was left by an earlier takedown. The time of the file then shows
+# whether the member is still down because of that takedown.
+is_taken_down_by_old_version() {
+  local record=$record_folder/down at_ms
+  [ -O "$record" ] && at_ms=$(date_ms -r "$record") || return 1
+  [ ! -e "$record.process" ] || ((at_ms > $(date_ms -r "$record.process") + 1000)) || return 1
+  owner down_since "$at_ms"
+} 2>/dev/null
+
+# The owner's state, corrected by what the owner cannot know: whether Quorate or the host's shutdown has requested a stop.
 member_state() {
   local state
   state=$(owner state)
-  case $state in running* | starting) ;; *) if is_taken_down; then state='inactive own'; fi ;; esac
+  case $state in running | starting) echo "$state" && return ;; esac
+  # The host is asked after the owner, so that it reports every shutdown whose effect the owner has seen.
+  if [ "$(system_state)" = stopping ]; then
+    state=unknown
+  elif [ "$state" != 'running stopping' ] && { is_taken_down || is_taken_down_by_old_version; }; then
+    state='inactive own'
+  elif [ "$state" = empty ]; then
+    state=unknown
+  fi
   echo "$state"
 }

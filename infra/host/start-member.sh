@@ -1,5 +1,6 @@
 # Asks the member's owner to restart it, and does not wait until it listens. Run by the SSM agent as root, after the scripts that
-# start-member.yml lists. It starts only a member that has failed, or that Quorate's own kill or stop took down.
+# start-member.yml lists. It starts only a member that has failed, that Quorate's own kill or stop took down, or whose unit has
+# not run in this boot.
 #
 # Its own exit codes:
 #
@@ -26,9 +27,10 @@ require_member
 case $owner:$(member_state) in
   *:running | *:starting) finish 0 "already running: $(owner name), fence $fence" ;;
   process:*) finish 25 'refused: the member has neither a unit nor a container that could start it' ;;
-  *:failed) ;;
+  *:failed | *:'inactive unstarted') ;;
   *:'inactive own') [ -z "$pids" ] || finish 22 "failed: pid $(echo $pids) of $(owner name) has not ended" ;;
   *:'inactive unsure') finish 26 "refused: cannot tell whether $(owner name) has failed or was stopped" ;;
+  *:'inactive exited') finish 26 "refused: $(owner name) has ended with success, which counts as a stop" ;;
   *:unknown) finish 22 "failed: the state of $(owner name) is unknown" ;;
   *) finish 26 "refused: $(owner name) was stopped, and not by this eviction" ;;
 esac

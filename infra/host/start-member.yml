@@ -1,8 +1,9 @@
 # SSM command document. Parameters are data and never text of the script: environment variables, patterns besides.
 schemaVersion: '2.2'
 description: >-
-  Quorate: starts the cluster member on this instance again, after it has failed or Quorate has killed or stopped it. Refuses what is
-  late, meant for another instance, or older than an earlier command, and a member that an operator has stopped.
+  Quorate: starts the cluster member on this instance again, after it has failed, Quorate has killed or stopped it, or a reboot has left
+  it down. Refuses what is late, meant for another instance, or older than an earlier command, and a member that an operator
+  has stopped.
 parameters:
   InstanceId:
     type: String

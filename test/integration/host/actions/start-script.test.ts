@@ -63,7 +63,7 @@ describe.skipIf(!canRun)('the start script (needs Linux, ss and flock)', () => {
       lastLine: 'started member.service, fence 7',
       stderr: '',
     });
-    expect((await host.systemctlCalls()).slice(1)).toEqual([
+    expect((await host.systemctlCalls()).filter((call) => !/^(show|is-)/.test(call))).toEqual([
       'unmask --runtime member.service',
       'reset-failed member.service',
       'restart --no-block member.service',

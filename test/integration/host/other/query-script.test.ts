@@ -63,6 +63,31 @@ describe('the host query', () => {
     expect(await host.run()).toMatchObject({ exitCode: 0, lastLine: expected, stderr: '' });
   });
 
+  it.each([
+    ['active', 'running', 'NRestarts=2', 'running restarts=2'],
+    ['deactivating', 'stop-sigterm', 'NRestarts=2', 'running restarts=2 stopping'],
+    ['activating', 'auto-restart', 'NRestarts=2', 'starting restarts=3'],
+    ['activating', 'auto-restart', 'NRestarts=2 Job=9', 'starting'],
+    ['activating', 'auto-restart-queued', 'NRestarts=3 Job=9', 'starting restarts=3'],
+    ['failed', 'failed', 'NRestarts=2 Job=9', 'starting'],
+    ['active', 'running', '', 'running'],
+  ])('counts the restarts of a unit that is %s (%s) with "%s"', async (active, sub, more, expected) => {
+    await systemctl(`printf '%s\\n' ActiveState=${active} SubState=${sub} ${more}`);
+    expect(await host.run()).toMatchObject({ exitCode: 0, lastLine: expected, stderr: '' });
+  });
+
+  it.each([
+    ['is complete', 'exit 0', 'inactive unstarted'],
+    ['fails', 'exit 1', 'inactive'],
+    ['does not respond', 'exec sleep 60', 'inactive'],
+  ])('trusts the lack of entries only if the journal can be read: it %s', async (_, aboutUnit, expected) => {
+    await systemctl('if [ $1 = show ]; then echo ActiveState=inactive; else echo running; fi');
+    const reached = String.raw`printf '_PID=1\nMESSAGE_ID=39f53479d3a045ac8e11786248231fbf\n\n'`;
+    const journalctl = `#!/bin/bash\ncase $* in *sysinit.target*) ${reached} ;; *) ${aboutUnit} ;; esac\n`;
+    await writeFile(join(host.root, 'bin/journalctl'), journalctl);
+    expect(await host.run()).toMatchObject({ exitCode: 0, lastLine: expected, stderr: '' });
+  });
+
   it('reports "unknown" without systemd', async () => {
     await systemctl('echo "System has not been booted with systemd" >&2; exit 1');
     expect(await host.run()).toMatchObject({ exitCode: 0, lastLine: 'unknown', stderr: '' });
@@ -71,7 +96,7 @@ describe('the host query', () => {
   it('changes nothing', async () => {
     await systemctl('echo ActiveState=failed');
     await host.run();
-    expect(await host.systemctlCalls()).toEqual([expect.stringMatching(/^show member.service /)]);
+    expect(await host.systemctlCalls()).toEqual([expect.stringMatching(/^show member.service /), 'is-system-running']);
     expect(await readdir(host.root)).toEqual(['bin', 'script.sh', 'systemctl.log']);
   });
 
