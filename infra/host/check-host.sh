@@ -3,7 +3,8 @@
 # check-host.yml lists.
 #
 # It prints the host's time as now=MS, then one line for each precondition: NAME=ok, NAME=unknown or NAME=reason.
-# `owner` names the member's owner, and `restart` reports whether that owner could restart it.
+# `owner` names the member's owner, and `restart` reports whether that owner could restart it. For a unit, `boot` reports
+# whether a boot starts it, and `tracked` whether systemd notices a crash of the member.
 
 # SSM agents before 3.3.2746 substitute parameters into the text instead of the environment.
 if [ -z "${SSM_Hosts+x}" ]; then export SSM_Hosts="{{Hosts}}"; fi
@@ -96,6 +97,26 @@ can_restart() {
   esac
 }
 
+# A unit that is not enabled itself may be pulled in by another one. A static unit cannot be enabled as it is.
+boot_setting() {
+  local setting
+  setting=$(timeout 2 systemctl is-enabled "$SSM_Service" 2>/dev/null)
+  case $setting in
+    enabled | generated | alias) echo enabled ;;
+    enabled-runtime | linked* | transient) echo disabled ;;
+    disabled | static | indirect)
+      if timeout 2 systemctl show "$SSM_Service" -p WantedBy,RequiredBy,TriggeredBy 2>/dev/null | grep -q 'By=.'; then
+        echo enabled
+      elif [ "$setting" = static ]; then
+        echo static
+      else
+        echo disabled
+      fi
+      ;;
+    *) echo unknown ;;
+  esac
+}
+
 check_fence() {
   case $(can_refuse) in
     yes) ;;
@@ -114,3 +135,7 @@ find_member
 for precondition in unit control; do report "$precondition"; done
 if [ "$owner" = container ]; then echo "owner=$engine"; else echo "owner=$owner"; fi
 if can_restart; then echo restart=yes; else echo restart=no; fi
+if [ "$owner" = unit ]; then
+  echo "boot=$(boot_setting)"
+  if [ "$(unit_property SubState)" = exited ] && ! is_container_detached; then echo tracked=no; else echo tracked=yes; fi
+fi

@@ -53,19 +53,26 @@ const checkAllHosts = async (context: CheckContext): Promise<readonly Check[]> =
     ...offline.map(({ instanceId }) => ({ instanceId, problem: noAgent })),
     ...[...results].flatMap(([instanceId, result]) => result.problems.map((problem) => ({ instanceId, problem }))),
   ];
-  const merged = [...Map.groupBy(problems, ({ problem }) => problem.id).values()].flatMap((same) =>
-    same.slice(0, 1).map(({ problem }) => ({
-      ...problem,
-      detail: `${listed(same.map(({ instanceId }) => instanceId))}: ${problem.detail}`,
-    })),
+  const merged = mergedByCheck(problems);
+  const warnings = [...results].flatMap(([instanceId, result]) =>
+    result.warnings.map((problem) => ({ instanceId, problem })),
   );
   if (results.size === 0) return merged;
   const delayMs = Math.max(0, ...[...results.values()].map((each) => each.delayMs ?? 0));
   const detail = `${count(results.size, 'host')} can kill and fence; SSM delivered in ${seconds(delayMs)} (deadline ${seconds(fleet.policy.killDeadlineMs)})`;
   const owners = new Set([...results.values()].flatMap(({ owner }) => owner ?? []));
   const owned = [...owners].map((owner) => `; the member runs as ${owner}`).join('');
-  return orPassed(merged, 'hosts', `${detail}${owned}`);
+  return [...orPassed(merged, 'hosts', `${detail}${owned}`), ...mergedByCheck(warnings)];
 };
+
+/** Reports each check once, with all the hosts that it concerns. */
+const mergedByCheck = (found: readonly { instanceId: InstanceId; problem: Check }[]): readonly Check[] =>
+  [...Map.groupBy(found, ({ problem }) => problem.id).values()].flatMap((same) =>
+    same.slice(0, 1).map(({ problem }) => ({
+      ...problem,
+      detail: `${listed(same.map(({ instanceId }) => instanceId))}: ${problem.detail}`,
+    })),
+  );
 
 /**
  * Runs the host check, and repeats it once for the hosts to which SSM delivered it too slowly. One slow delivery does

@@ -2,10 +2,11 @@
 
 import type { Fleet } from '../config/fleet.ts';
 import { seconds } from '../core/seconds.ts';
+import { shell } from '../core/shell.ts';
 import { readHostText } from './audit/host-text.ts';
 import type { HostReply } from './aws/host-check.ts';
 import { REDEPLOY } from './fixes.ts';
-import { type Check, failed, notChecked } from './report.ts';
+import { type Check, failed, notApplicable, notChecked } from './report.ts';
 
 /**
  * How far a host's clock may be off before it is reported as wrong. Synchronized clocks differ by only milliseconds.
@@ -30,6 +31,8 @@ const PRECONDITIONS = {
 export interface HostResult {
   /** The problems' details do not name the host. */
   readonly problems: readonly Check[];
+  /** Findings that do not keep Quorate from acting, and so do not change the verdict. */
+  readonly warnings: readonly Check[];
   /** From sending the command until the script ran, by the host's clock; `null`: the host did not report it. */
   readonly delayMs: number | null;
   /**
@@ -49,7 +52,7 @@ export const evaluateHost = (fleet: Fleet, reply: HostReply): HostResult => {
       output === ''
         ? failed('agent', `did not run the SSM command in time (${status})`, AGENT_FIX)
         : failed('script', failure ?? 'cannot run the script', PRECONDITIONS.tools);
-    return { problems: [problem], delayMs: null, owner: null };
+    return { problems: [problem], warnings: [], delayMs: null, owner: null };
   }
   const problems = Object.entries(PRECONDITIONS).flatMap(([id, fix]) => {
     const reported = settings[id] ?? 'unknown';
@@ -61,6 +64,7 @@ export const evaluateHost = (fleet: Fleet, reply: HostReply): HostResult => {
   const hostNowMs = Number(settings['now']);
   return {
     problems: [...timingProblems(fleet, reply, hostNowMs), ...problems, ...restartProblems(fleet, settings)],
+    warnings: unitWarnings(fleet, settings),
     delayMs: hostNowMs - sentAtMs,
     owner: describeOwner(fleet, settings),
   };
@@ -84,6 +88,28 @@ const restartProblems = (
   const off = policy.witnessedToleranceMs === undefined ? 'set policy.restart: false' : 'choose profile balanced';
   const detail = 'cannot start the member again, so each restart fails and delays the replacement';
   return [failed('restart', detail, `${restartFix}; or ${off}, ${REDEPLOY}`)];
+};
+
+/** Older documents report neither setting, and get no warning. */
+const unitWarnings = (
+  { member: { service } }: Fleet,
+  { boot, tracked }: Readonly<Record<string, string>>,
+): readonly Check[] => {
+  const unit = service ?? '';
+  const install = boot === 'static' ? 'add WantedBy=multi-user.target to its [Install] section, then ' : '';
+  const notEnabled = `unit ${unit} is not enabled, so it stays down after a reboot until Quorate starts it`;
+  const notTracked = `unit ${unit} stays active when its JVM has ended, so a member that crashes is replaced after the grace period, and not restarted`;
+  return [
+    (boot === 'disabled' || boot === 'static') && {
+      ...notApplicable('unit-enabled', notEnabled),
+      fix: `${install}enable the unit on each host, and in the image or the user data`,
+      commands: [shell`systemctl enable ${unit}`],
+    },
+    tracked === 'no' && {
+      ...notApplicable('unit-tracked', notTracked),
+      fix: 'run the JVM as the main process of the unit: Type=simple, without RemainAfterExit',
+    },
+  ].filter((check) => check !== false);
 };
 
 const describeOwner = ({ member }: Fleet, { owner = '', restart }: Readonly<Record<string, string>>): string | null => {

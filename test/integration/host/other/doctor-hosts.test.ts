@@ -45,7 +45,7 @@ describe('the script', () => {
   it('passes on a healthy host, and leaves no file', async () => {
     expect(await check()).toEqual([]);
     expect(await readdir(join(host.root, 'run'))).toEqual([]);
-    expect((await host.systemctlCalls()).filter((call) => !call.startsWith('show'))).toEqual([]);
+    expect((await host.systemctlCalls()).filter((call) => !/^(show|is-enabled) /.test(call))).toEqual([]);
     expect(member.process.signalCode).toBeNull();
   });
 
@@ -108,6 +108,23 @@ it.each([
   );
 
   expect(problems.filter(({ id }) => id === 'restart')).toMatchObject(expected);
+});
+
+it.each([
+  ['', []],
+  ['boot=enabled\ntracked=yes', []],
+  ['boot=unknown', []],
+  ['boot=disabled', [{ id: 'unit-enabled', commands: ['systemctl enable shop.service'], isNotApplicable: true }]],
+  ['boot=static', [{ id: 'unit-enabled', fix: expect.stringContaining('[Install]') }]],
+  ['tracked=no', [{ id: 'unit-tracked', isNotApplicable: true }]],
+])('warns of a unit that would stay down after a reboot or a crash (%j)', (hostOutput, expected) => {
+  const reply = { instanceId: INSTANCE, status: '', sentAtMs: SENT_MS, repliedAtMs: SENT_MS };
+  const { warnings } = evaluateHost(
+    { ...fleet, member: { ...fleet.member, service: 'shop.service' } },
+    { ...reply, output: `now=${SENT_MS}\nowner=unit\n${hostOutput}` },
+  );
+
+  expect(warnings).toMatchObject(expected);
 });
 
 describe('the timing', () => {
