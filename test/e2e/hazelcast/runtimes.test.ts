@@ -170,7 +170,7 @@ describe.skipIf(!isThorough || isMissing || !canBoot)('the host scripts on real 
     it('with Restart=always is killed, started and stopped', async () => {
       await startUnit('api', `Restart=always\nExecStart=${member()}`);
       await untilServing();
-      expect(await doctor(unit)).toEqual(['owner=unit', 'restart=yes']);
+      expect(await doctor(unit)).toEqual(['owner=unit', 'restart=yes', 'boot=static', 'tracked=yes']);
       expect(await doctor()).toContain('unit=port 5703 belongs to api.service, which member.service does not name');
       expect(parseHostReport(await discover())).toMatchObject({
         service: 'api.service',
@@ -391,7 +391,12 @@ describe.skipIf(!isThorough || isMissing || !canBoot)('the host scripts on real 
       );
       await untilServing();
       expect(parseHostReport(await discover()).service).toBe('api.service');
-      expect(await doctor({ Service: 'api.service' })).toEqual(['owner=unit', 'restart=yes']);
+      expect(await doctor({ Service: 'api.service' })).toEqual([
+        'owner=unit',
+        'restart=yes',
+        'boot=static',
+        'tracked=yes',
+      ]);
       await expectFullControl({ Service: 'api.service' });
     });
 
@@ -415,6 +420,15 @@ describe.skipIf(!isThorough || isMissing || !canBoot)('the host scripts on real 
       await untilServing();
       await sh(`${engine} stop api`);
       expect(await state()).toBe('inactive');
+    });
+
+    it('reports the restarts of its policy, until a restart is requested', async () => {
+      await start('--restart always --network host');
+      await sendToMember('!');
+      await expect.poll(async () => await send('ask-host'), POLL).toMatch(/^0 running .*restarts=1$/);
+      await sh(`${engine} restart api`);
+      await untilServing();
+      expect(await send('ask-host')).toMatch(/^0 running .*restarts=0$/);
     });
 
     it('is not reported as failed after a stop that timed out', async () => {

@@ -1,5 +1,5 @@
 /** The SSM documents as deployed, with each script's file name replaced by its content. */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { resolve } from 'node:path';
 import * as v from 'valibot';
@@ -67,3 +67,12 @@ export const scriptOf = (name: DocumentName): string =>
   readDocument(name)
     .mainSteps.flatMap(({ inputs }) => inputs.runCommand)
     .join('\n');
+
+/** The script of a document in a checkout of an earlier version. Version 0.3 keeps its documents in another folder. */
+export const scriptIn = (checkout: string, name: DocumentName): string => {
+  const read = (file: string): string => readFileSync(resolve(checkout, file), 'utf8');
+  const folder = existsSync(resolve(checkout, 'infra/host')) ? 'infra/host' : 'infra/documents';
+  return [...read(`${folder}/${name}.yml`).matchAll(/\$\{file\((.+\.sh)\)\}/g)]
+    .map(([, file = '']) => read(file))
+    .join('\n');
+};
