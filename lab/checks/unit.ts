@@ -1,11 +1,12 @@
 /**
  * Checks the hosts' emulation of systemd: unit.ts LOGS RESULT. For each unit configuration, one script runs on a host,
- * and its output goes into RESULT as JSON.
+ * and its output goes into RESULT as JSON. LOGS holds the scripts of the documents that one more host runs.
  */
-import { mkdir, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { UnitSettings } from '../hosts/host.ts';
 import { createHypervisor, type LabHypervisor } from '../hosts/hypervisor.ts';
+import { NO_DELAYS } from '../hosts/start-delays.ts';
 import { createNetwork } from '../sandbox/network.ts';
 
 /** Prints one line per case, with the unit's state afterwards as `show` reports it. */
@@ -49,21 +50,61 @@ const tryOut = async (hypervisor: LabHypervisor, instanceId: string, index: numb
   return stdout.trim().split('\n');
 };
 
+/** Disables the unit, reboots, and returns what Quorate's own documents answer along the way. */
+const tryDocuments = async (hypervisor: LabHypervisor, instanceId: string): Promise<string[]> => {
+  const spec = { instanceId, address: '10.77.1.20', zone: 'a' } as const;
+  const answers: string[] = [];
+  const after = async (steps: string, document = 'ask-host', line = /.+(?=\n$)/): Promise<void> => {
+    const signal = AbortSignal.timeout(60_000);
+    await hypervisor.exec(instanceId, steps, signal);
+    const script = await readFile(join(logs, `${document}.sh`), 'utf8');
+    const parameters = {
+      SSM_InstanceId: instanceId,
+      SSM_Hosts: instanceId,
+      SSM_Service: 'api-server.service',
+      SSM_Port: '5701',
+      SSM_Reached: 'no',
+      SSM_Fence: '1',
+      SSM_NotAfter: `${Date.now() + 60_000}`,
+    };
+    const { stdout } = await hypervisor.run(instanceId, script, parameters, signal);
+    answers.push((line.exec(stdout)?.[0] ?? '').replace(/ age=\d+/, ''));
+  };
+  await hypervisor.powerOn(spec);
+  await after(':');
+  await after('until systemctl is-system-running; do sleep 0.1; done; systemctl kill -s KILL api-server; sleep 1');
+  await after('systemctl restart api-server');
+  await after('systemctl disable api-server', 'check-host', /boot=.*/);
+  await hypervisor.powerOff(instanceId, 'graceful');
+  await hypervisor.powerOn(spec);
+  await after('until systemctl is-system-running; do sleep 0.1; done');
+  await after(':', 'start-member');
+  await after('systemctl stop api-server');
+  await hypervisor.powerOff(instanceId, 'graceful');
+  return answers;
+};
+
 const [logs = '', resultFile = ''] = process.argv.slice(2);
 // A stub replaces the JVM, which takes seconds of CPU time to start. systemd treats all processes alike.
 await mkdir(join(logs, 'bin'));
 await writeFile(join(logs, 'bin/java'), '#!/bin/sh\nexec sleep infinity\n', { mode: 0o755 });
 const idOf = (index: number): string => `i-0000000000000000${index}`;
 const units = new Map(Object.values(HOSTS).map((unit, index) => [idOf(index), { stopTimeoutMs: 1_000, ...unit }]));
+const REBOOTED = idOf(9);
+units.set(REBOOTED, { stopTimeoutMs: 1_000, restart: 'always' });
 const hypervisor = createHypervisor({
   network: await createNetwork(),
   javaHome: logs,
   logs,
   unit: ({ instanceId }) => units.get(instanceId) ?? {},
+  delays: (instanceId) => ({ ...NO_DELAYS, unitMs: instanceId === REBOOTED ? 5_000 : 0 }),
 });
 const tried = Object.keys(HOSTS).map(
   async (name, index) => [name, await tryOut(hypervisor, idOf(index), index)] as const,
 );
-const result: UnitResult = Object.fromEntries(await Promise.all(tried));
+const result: UnitResult = {
+  ...Object.fromEntries(await Promise.all(tried)),
+  documents: await tryDocuments(hypervisor, REBOOTED),
+};
 await writeFile(resultFile, JSON.stringify(result));
 process.exit(0);

@@ -11,6 +11,8 @@ import type { StartDelays } from './start-delays.ts';
 
 /** The parent of every host's folder. The lab has its own private /run. */
 const HOSTS = '/run/lab/hosts';
+/** The parent of the folders that survive a reboot, one for each instance. */
+const DISKS = '/run/lab/disks';
 const BIN = join(PATHS.lab, 'hosts/bin');
 /** A boot consists of a few mounts, so exceeding this timeout indicates a defect even on a busy machine. */
 const BOOT_DEADLINE_MS = 20_000;
@@ -89,8 +91,9 @@ export const bootHost = async (spec: HostSpec, options: BootOptions): Promise<Ho
 
 const makeFolder = async (folder: string, spec: HostSpec, options: BootOptions): Promise<void> => {
   const own = ['tmp', 'log', 'quorate', 'cloud/data', 'run/init/requests', 'run/systemd/system', 'run/lock'];
-  const mounted = ['bin', 'member', 'discovery', 'scripts'].map((name) => `run/lab/${name}`);
+  const mounted = ['bin', 'member', 'discovery', 'disk', 'scripts'].map((name) => `run/lab/${name}`);
   for (const name of [...own, ...mounted]) await mkdir(join(folder, name), { recursive: true });
+  await mkdir(join(DISKS, spec.instanceId), { recursive: true });
   // cloud-init writes the instance id to this path on EC2.
   await writeFile(join(folder, 'cloud/data/instance-id'), `${spec.instanceId}\n`);
   const { DISCOVER_GROUP, ...told } = options.environment;
@@ -120,6 +123,7 @@ const spawnInit = async (
     env: {
       PATH: path,
       HOST_DIR: folder,
+      DISK_DIR: join(DISKS, spec.instanceId),
       HOST_KIND: options.kind,
       MEMBER_DIR: options.application,
       BIN_DIR: BIN,

@@ -10,7 +10,7 @@ import { enter } from '../../../lab/sandbox/enter.ts';
 import { PATHS } from '../../../lab/setup/paths.ts';
 import { prepare } from '../../../lab/setup/prepare.ts';
 import { describeMissing, missingTools } from '../../../lab/setup/tools.ts';
-import { scriptOf } from '../../support/host/documents.ts';
+import { DOCUMENTS, scriptOf } from '../../support/host/documents.ts';
 import { isThorough } from '../hazelcast/selection.ts';
 
 const missing = missingTools();
@@ -22,7 +22,7 @@ const check = async <T>(name: string): Promise<T> => {
   await mkdir(PATHS.logs, { recursive: true });
   const logs = await mkdtemp(join(PATHS.logs, `check-${name}-`));
   const [result, script] = [join(logs, 'result.json'), join(logs, 'fence-peer.sh')];
-  await writeFile(script, scriptOf('fence-peer'));
+  for (const document of DOCUMENTS) await writeFile(join(logs, `${document}.sh`), scriptOf(document));
   expect(await enter(join(PATHS.lab, 'checks', `${name}.ts`), [logs, result, script])).toBe(0);
   return JSON.parse(await readFile(result, 'utf8')) as T;
 };
@@ -147,8 +147,17 @@ describe.skipIf(missing.length > 0)('lab', () => {
       'restart always, unit in /usr/lib': always(
         'killed-masked: inactive 2',
         ['Failed to start api-server.service: Unit api-server.service is masked.'],
-        2,
+        0,
       ),
+      documents: [
+        'starting restarts=0',
+        'running restarts=1',
+        'running restarts=0',
+        'boot=disabled',
+        'inactive unstarted',
+        'started api-server.service, fence 1',
+        'inactive',
+      ],
     });
   });
 });
