@@ -30,6 +30,7 @@ import { activeGroupState, type State, withGroupState } from '../model/state.ts'
 import type { Handover } from '../model/stored/departures.ts';
 import { blocksFor } from '../safety/permit.ts';
 import { restartRecordOf } from './deregistered.ts';
+import { beginEvictionAfterStop } from './eviction.ts';
 import { COMMAND_EXPIRY_MS, commandResult, stopAction } from './host-commands.ts';
 
 /**
@@ -164,6 +165,11 @@ const followStop = (tick: PlanContext, known: Handover, turn: Turn): PlanAndStat
   const { fence = 0, atMs = 0, commandId = null } = turn.stop ?? {};
   const node = nodes.find(isSame(turn));
   const hasEnded = node === undefined || (!node.facts.isListed && !node.facts.isResponsive);
+  if (hasEnded && node !== undefined && state.retirement?.instanceId === node.instanceId) {
+    // The stop is the one that the member's graceful replacement was heading for, so that goes on from here.
+    const how = { begunBy: 'retirement', orderId: state.retirement.orderId } as const;
+    return beginEvictionAfterStop({ ...tick, state: { ...state, handover } }, node, how);
+  }
   if (hasEnded) {
     // A Spot instance with an interruption notice is still `InService`. It is replaced now, so that its successor
     // starts at once.
