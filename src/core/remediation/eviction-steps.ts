@@ -34,7 +34,9 @@ import {
 import {
   beginFence,
   commandBatchesOf,
+  FENCE_EFFECT_DUE_MS,
   fenceAct,
+  isOnItsWay,
   isPartialMasterFence,
   type Peers,
   refusalForFence,
@@ -358,10 +360,10 @@ const advanceFence = (eviction: Eviction, context: EvictionContext): FenceDecisi
   // action stopped it from being sent.
   const isBegun = rung !== undefined && (!hasNoAnswer(rung) || context.fence !== null);
   if (isBegun) {
-    return {
-      eviction,
-      step: isFailedOrSkipped(rung) ? null : followFence(eviction, rung, context),
-    };
+    // A replacement does not wait for a late fence, which stays on its way. A restart has nothing else to wait for.
+    if (isFenceLate(rung, context) && !context.endsInRestart)
+      return { eviction: withStep(eviction, 'fence', { detail: 'no answer yet' }), step: null };
+    return { eviction, step: isFailedOrSkipped(rung) ? null : followFence(eviction, rung, context) };
   }
   if (!isFenceDue(eviction, context) || !context.listedLast) return { eviction, step: null };
   const lastLook = needsFinalCheck(eviction, context);
@@ -400,6 +402,8 @@ const withFence = (step: EvictionProgress, context: EvictionContext): EvictionPr
 const followFence = (eviction: Eviction, rung: EvictionStep, context: EvictionContext): EvictionProgress => {
   const { fence, nowMs } = context;
   const state = fence === null ? 'failed' : stateOfFence(fence);
+  if (isFenceLate(rung, context))
+    return wait(withStep(eviction, 'fence', { deadlineMs: rung.startedAtMs + FENCE_EFFECT_DUE_MS }), context);
   if (fence !== null && state !== 'failed' && nowMs < rung.deadlineMs) {
     const isHolding = state === 'holds';
     return wait(isHolding ? withStepOutcome(eviction, 'fence', 'done', 'holds') : eviction, context);
@@ -410,6 +414,14 @@ const followFence = (eviction: Eviction, rung: EvictionStep, context: EvictionCo
     fence: fence === null || isStaying ? fence : rollBackFence(fence),
   });
 };
+
+/** The fence has passed its deadline without an answer. That is no failure for as long as a host would still carry it out. */
+const isFenceLate = (rung: EvictionStep, { fence, nowMs }: EvictionContext): boolean =>
+  rung.outcome === 'pending' &&
+  fence !== null &&
+  isOnItsWay(fence) &&
+  nowMs >= rung.deadlineMs &&
+  nowMs < rung.startedAtMs + FENCE_EFFECT_DUE_MS;
 
 const FENCE_STAYS = 'existing fences stay, and the other hosts are asked again';
 

@@ -172,6 +172,11 @@ export const stateOfFence = ({ hosts, isMaster }: Fence): 'open' | 'holds' | 'ha
   return needed.some(({ status }) => status === 'done') ? 'half' : 'failed';
 };
 
+/** Whether SSM has accepted the commands of all hosts that have not answered yet, and the fence depends on one of them. */
+export const isOnItsWay = (fence: Fence): boolean =>
+  stateOfFence(fence) === 'open' &&
+  fence.hosts.every(({ status, commandId }) => status !== 'asked' || commandId !== null);
+
 /**
  * Whether only some peers have fenced the master. Such a peer has dropped the master and claims mastership. Lifting the
  * fence would not stop that claim, so the other peers must follow.
@@ -205,6 +210,8 @@ const RETRY_LOST_CALL_MS = 1_000;
 const RENEW_FRACTION = 0.5;
 /** A fence or lift command expires this long after it is planned. */
 const COMMAND_EXPIRY_MS = 10_000;
+/** By then, a fence that reached its host at the last moment shows in two rounds of member lists. */
+export const FENCE_EFFECT_DUE_MS = COMMAND_EXPIRY_MS + 3_000;
 /**
  * The retry interval for a host that has not answered. Only the latest command's result is read, so an earlier retry
  * would discard the answer of a slow host every time.

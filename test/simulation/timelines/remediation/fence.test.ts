@@ -76,12 +76,19 @@ describe('the fence by peers', () => {
 
   it.each([
     ['every peer refuses it', refusing(['i-2', 'i-3']), [agentsDown([2, 3]), hostGone(1)], ['lift i-2', 'lift i-3']],
-    ['the hosts are silent', {}, [agentsDown([2, 3]), hostGone(1)], ['lift i-2', 'lift i-3']],
+
     ['it does not help', {}, [failingAction('fence', 'useless'), hostGone(3)], ['lift i-1', 'lift i-2']],
   ])('is undone everywhere when %s', async (_, fleet, faults, lifts) => {
     const played = await play(0.4, fleet, faults);
     expect(commandsOf(played)).toEqual(expect.arrayContaining(lifts));
     expect(actionsOf(played, 'replace')).toHaveLength(1);
+  });
+
+  it('stays on its way while the hosts are silent, and is lifted when the instance is gone', async () => {
+    const played = await play(1, {}, [agentsDown([2, 3]), hostGone(1)]);
+    expect(secondOf(played, 'replace')).toBeLessThan(20);
+    expect(secondOf(played, 'lift')).toBeGreaterThan(secondOf(played, 'replace')! + 8);
+    expect(commandsOf(played)).toEqual(expect.arrayContaining(['lift i-2', 'lift i-3']));
   });
 
   it('is not begun when it could only be half applied', async () => {
