@@ -32,6 +32,7 @@ import {
 } from '../model/state.ts';
 import type { Failover, FailoverChange } from '../model/stored/failover.ts';
 import { mayFormOwnCluster } from '../remediation/restart-begin.ts';
+import { blocksFrozenGroup } from '../safety/operator-intent.ts';
 import { untagged } from '../safety/ownership.ts';
 import { failedRemedy } from '../safety/remedy.ts';
 import { blocksDuringRestart } from '../safety/restart-grace.ts';
@@ -65,6 +66,7 @@ export const planQuorumLoss = (tick: PlanContext): PlanAndState | null => {
   const holds = [
     ...tick.holds,
     ...blocksDuringBackoff(state, observation),
+    ...blocksFrozenGroup(observation),
     ...blocksWhileRestarting(tick),
     ...(policy.failover === 'act' ? [] : [approvalRequiredBlock(way)]),
   ];

@@ -6,7 +6,7 @@
 
 import { operatorClusterState } from '../diagnosis/cluster.ts';
 import { ONE_MEMBER_PER_INSTANCE } from '../diagnosis/neighbour.ts';
-import { type Assessment, blockedBy, type SafetyBlock } from '../model/actions.ts';
+import { type Assessment, blockedBy, type SafetyBlock, withOverride } from '../model/actions.ts';
 import { instanceIn, type Observation } from '../model/observation.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
 import { activeGroupState, type State } from '../model/state.ts';
@@ -28,6 +28,20 @@ const describeChosenState = (state: string): string =>
 
 export const isPaused = ({ pause, nowMs }: Observation): boolean =>
   pause !== null && (pause.untilMs === null || nowMs < pause.untilMs);
+
+/** Whether a deployment or an instance refresh is running, or may be. It stops and starts members as it needs to. */
+export const isDeploying = ({ inventory }: Observation): boolean =>
+  !inventory.ok || inventory.value.otherActors.some(({ kind }) => kind !== 'suspendedProcess');
+
+/**
+ * Blocks an automatic failover while somebody has suspended `Launch` or `Terminate`. That is how operators keep a group
+ * as it is, for example to stop its instances.
+ */
+export const blocksFrozenGroup = ({ inventory }: Observation): readonly SafetyBlock[] =>
+  (inventory.ok ? inventory.value.otherActors : [])
+    .filter(({ kind }) => kind === 'suspendedProcess')
+    .slice(0, 1)
+    .map(({ detail }) => withOverride(blockedBy('I5', `${detail}, so the members may be down on purpose`), 'failover'));
 
 /**
  * Blocks the replacement of an instance while others are changing the group, for example in an instance refresh. The
