@@ -41,8 +41,10 @@ export const blocksQuorumLoss = (
   }
   const needed = quorumOf(expected.length);
   const countsAtMs = expected
-    .filter((id) => id !== instanceId)
-    .flatMap((id) => facts.members.get(id ?? '')?.countsForQuorumAtMs ?? [])
+    .flatMap((id) => (id === instanceId ? [] : (facts.members.get(id ?? '') ?? [])))
+    // Members that cannot reach each other are no quorum. That matters only while the victim is still one of them.
+    .filter(({ reachesNoPeer }) => !reachesNoPeer || !member.isListed)
+    .flatMap(({ countsForQuorumAtMs }) => countsForQuorumAtMs ?? [])
     .sort((a, b) => a - b);
   const left = countsAtMs.filter((atMs) => observation.nowMs >= atMs).length;
   const isSmall = expected.length < MIN_MEMBERS_FOR_QUORUM;

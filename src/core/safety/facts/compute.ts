@@ -18,7 +18,7 @@ import { backupCoverOf, syncedMembers } from './backup-cover.ts';
 import { isCutOff, isIndependentlyConfirmed } from './confirmation.ts';
 import { hangsOutsideCluster, quorumThatDropped, runsOutsideCluster } from './dropped-member.ts';
 import type { MemberFacts } from './facts.ts';
-import { hasJoined, holdsUpSplit, isFailedLaunch, isGone, isOneOfTwo } from './membership.ts';
+import { hasJoined, holdsUpSplit, isFailedLaunch, isGone, isOneOfTwo, reachesNoPeer } from './membership.ts';
 
 export const withFacts = (diagnosed: Diagnosed): Assessment => {
   const { state, nodes, cluster, observation } = diagnosed;
@@ -97,6 +97,7 @@ const memberFacts = (
     isFailedLaunch: slot === undefined && isFailedLaunch(diagnosed, instanceId, memory),
     isGone: isGone(diagnosed, instanceId, memory),
     isLeaving: instance !== undefined && isLeaving(instance),
+    reachesNoPeer: reachesNoPeer(diagnosed, instanceId),
     isOneOfTwo: isOneOfTwo(diagnosed, instanceId),
     holdsUpSplit: holdsUpSplit(diagnosed, instanceId),
     hangsOutsideCluster: node !== undefined && hangsOutsideCluster(diagnosed, node),

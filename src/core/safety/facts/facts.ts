@@ -68,6 +68,8 @@ export interface MemberFacts extends Pick<Diagnosis, 'instanceId' | 'address' | 
   readonly isGone: boolean;
   /** Auto Scaling or an operator is removing the instance. */
   readonly isLeaving: boolean;
+  /** The member passes its probes, but its links to all other healthy members are cut. */
+  readonly reachesNoPeer: boolean;
   /** The cluster consists of this member and one healthy other. */
   readonly isOneOfTwo: boolean;
   /**

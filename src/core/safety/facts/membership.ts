@@ -1,6 +1,7 @@
 /** A member's place in the cluster. */
 
 import { backupsOf } from '../../diagnosis/backups.ts';
+import { disconnectedPeers } from '../../diagnosis/peers.ts';
 import { onlyZoneSeen } from '../../diagnosis/quorum-loss.ts';
 import type { Diagnosed } from '../../model/actions.ts';
 import { type ClusterDiagnosis, quorumOf } from '../../model/diagnosis.ts';
@@ -8,7 +9,7 @@ import { instanceIn } from '../../model/observation.ts';
 import { type InstanceId, isSame } from '../../model/observed/identity.ts';
 import { mayBeHealthyTarget } from '../../model/observed/traffic.ts';
 import { activeGroupState, hostOf } from '../../model/state.ts';
-import type { MemberState } from '../../model/stored/group.ts';
+import { hasRecentFailures, type MemberState } from '../../model/stored/group.ts';
 
 /**
  * Whether a process on this instance has been in the cluster, or may have been. A member without a UUID leaves no
@@ -108,4 +109,12 @@ export const holdsUpSplit = (
         view?.includes(victim.address) === true,
     )
   );
+};
+
+/** A cut counts once it has lasted a fault tolerance, and not for a member that fails now and then: that misses peer checks too. */
+export const reachesNoPeer = ({ policy, state, cluster, observation }: Diagnosed, instanceId: InstanceId): boolean => {
+  const { cuts, nodes } = activeGroupState(state);
+  const cut = disconnectedPeers(instanceId, cuts, observation.nowMs - policy.faultToleranceMs);
+  if (cut.length === 0 || [instanceId, ...cut].some((id) => hasRecentFailures(nodes[id] ?? { owed: {} }))) return false;
+  return cluster.core.every((id) => id === instanceId || cut.includes(id));
 };
