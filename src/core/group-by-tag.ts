@@ -111,7 +111,14 @@ const withoutRegistrations = (state: State): State => {
  * Actions in progress are dropped; there can be any only if the previous group was deleted.
  */
 const forNewGroup = (state: State): State => {
-  const { asked: _asked, failedLaunches: _failedLaunches, restarts: _restarts, summary: _summary, ...kept } = state;
+  const {
+    asked: _asked,
+    failedLaunches: _failedLaunches,
+    restarts: _restarts,
+    exits: _exits,
+    summary: _summary,
+    ...kept
+  } = state;
   const blue = { ...EMPTY_GROUP_STATE, boots: state.sides.blue.boots };
   return {
     ...kept,

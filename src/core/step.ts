@@ -16,11 +16,13 @@ import { countsSummaryOf } from './alerting/balancer-counts.ts';
 import { dataOutcomeOf } from './alerting/data-loss.ts';
 import { impactSummaryOf } from './alerting/impact.ts';
 import { incidentAfter } from './alerting/incident.ts';
+import { membersLeftDown } from './alerting/left-down.ts';
 import { suspectsOf } from './alerting/suspects.ts';
 import { acceptedCommands } from './commands.ts';
 import { storedAccount, withDataAccount } from './data/account.ts';
 import { departuresOf } from './data/departures.ts';
 import { diagnose } from './diagnosis/diagnose.ts';
+import { withExits } from './diagnosis/exits.ts';
 import { unprobedMembers } from './diagnosis/gone.ts';
 import { withHostReports } from './diagnosis/host-reports.ts';
 import { withOptionalReads } from './diagnosis/optional-reads.ts';
@@ -44,6 +46,7 @@ import { activeGroupState, type State } from './model/state.ts';
 import type { Summary } from './model/stored/history.ts';
 import { planNext, tickOf } from './plan.ts';
 import type { Policy } from './policy.ts';
+import { crashLoopsOf } from './remediation/crash-loop.ts';
 import { planHostQueries } from './remediation/host-queries.ts';
 import { endsInRestart } from './remediation/restart-begin.ts';
 import { withWitnessedTolerance } from './remediation/witnessed-kill.ts';
@@ -88,7 +91,7 @@ export const step = (policy: Policy, stored: State, given: Observation): StepRes
       observation,
     ),
   );
-  const situation = withFacts(withDataAccount(before, withRemedy(withHostReports(diagnosed))));
+  const situation = withFacts(withDataAccount(before, withRemedy(withExits(before, withHostReports(diagnosed)))));
   const planned = planNext(situation);
   const { plan } = planned;
   const { state: queried, questions } = planHostQueries(situation, planned);
@@ -166,6 +169,8 @@ const summaryOf = (situation: Assessment, plan: Plan): Summary => {
     .filter((each) => endsInRestart(situation, each))
     .map(({ instanceId }) => instanceId);
   const departures = departuresOf(situation);
+  const crashLoops = crashLoopsOf(situation);
+  const leftDown = membersLeftDown(situation, holds);
   const scaling = inventory.ok ? inventory.value.scaling : undefined;
   const isRepairable = activeGroupState(state).loss !== null && situation.facts.cluster.isRepairable;
   const hasUnprobed =
@@ -176,6 +181,8 @@ const summaryOf = (situation: Assessment, plan: Plan): Summary => {
     atMs: activeGroupState(state).lastTickMs,
     ...(hasUnprobed && { hasUnprobed }),
     ...(departures && { departures }),
+    ...(crashLoops.length > 0 && { crashLoops }),
+    ...(leftDown.length > 0 && { leftDown }),
     ...(scaling && { scaling }),
     ...(isRepairable && { isRepairable }),
     ...(restarting.length > 0 && { restarting }),

@@ -2,6 +2,7 @@
  * Checks that Auto Scaling would let the next instance start. With health check type `ELB`, it replaces an instance
  * whose target is unhealthy when the group's health check grace period ends.
  */
+import { graceOf } from '../core/diagnosis/grace.ts';
 import { oppositeGroup } from '../core/model/observed/identity.ts';
 import type { Policy } from '../core/policy.ts';
 import { seconds } from '../core/seconds.ts';
@@ -19,10 +20,8 @@ import { type Check, failed, notApplicable } from './report.ts';
 const SYSTEM_BOOT_MS = 60_000;
 
 /** Returns the startup grace of a new instance in a group, before Quorate adapts it to the measured boot times. */
-export const newInstanceGraceMs = (
-  { startupGraceMs, isStartupGraceSet }: Policy,
-  { graceS }: Pick<GroupSetup, 'graceS'>,
-): number => (isStartupGraceSet === true ? startupGraceMs : Math.max(startupGraceMs, graceS * 1_000));
+export const newInstanceGraceMs = (policy: Policy, { graceS }: Pick<GroupSetup, 'graceS'>): number =>
+  graceOf(policy, { boots: [], healthCheckGraceMs: graceS * 1_000 });
 
 /** @throws CallFailed */
 export const checkGrace = async (context: CheckContext, group: GroupSetup): Promise<readonly Check[]> => {

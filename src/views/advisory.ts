@@ -72,6 +72,7 @@ export const advisoryOf = (status: FleetStatus): Advisory => {
     departingOf(state) ??
     unevaluatedOf(state) ??
     blockedOf(known) ??
+    crashLoopOf(state) ??
     failingRequestsOf(state) ??
     resumedHealthChecksOf(state) ??
     deploymentOf(state) ??
@@ -169,6 +170,11 @@ const idleOf = ({ state, nowMs }: WatchedStatus): Advisory | null => {
   const idle = idleMembers(state).find(({ sinceMs }) => sinceMs < activeGroupState(state).lastTickMs);
   if (idle === undefined) return null;
   return { now: describeIdleMember(idle), you: nowMs - idle.sinceMs >= TRAFFIC_DUE_MS ? INVESTIGATE : null };
+};
+
+const crashLoopOf = ({ summary }: State): Advisory | null => {
+  const ids = (summary?.crashLoops ?? []).map(({ instanceId }) => instanceId);
+  return ids.length === 0 ? null : { now: `crash loop on ${ids.join(', ')}`, you: INVESTIGATE };
 };
 
 const deploymentOf = ({ following }: State): Advisory | null =>
@@ -379,7 +385,8 @@ const defaultAdvisoryOf = (status: WatchedStatus): Advisory => {
     return { now: describeReprieve(suspect) ?? `giving ${suspect.instanceId} ${left} to recover`, you: null };
   }
   const [returning] = state.aside;
-  if (returning?.isEarly === true && nodes[returning.instanceId]?.failingSinceMs === null)
+  const { failingSinceMs, condition } = nodes[returning?.instanceId ?? ''] ?? {};
+  if (returning !== undefined && failingSinceMs === null && (returning.isEarly === true || condition === 'Healthy'))
     return { now: `registering ${returning.instanceId} again once it is stable`, you: null };
   if (returning !== undefined) {
     const left = seconds(Math.max(0, returning.untilMs - nowMs));

@@ -34,6 +34,7 @@ import {
   SEE_TARGETS,
 } from './advisory.ts';
 import { departureText, describeLaunchFailure, lossByStop } from './departure-text.ts';
+import { crashLoopText, leftDownText, slowStartText } from './member-texts.ts';
 import type { MessageText } from './message-parts.ts';
 import { idleText, unreadText, unroutedText } from './traffic-texts.ts';
 
@@ -108,6 +109,9 @@ export const MESSAGE_TEXTS: Readonly<
   unrouted: (_, { state }) => unroutedText(state),
   idle: (_, { state, victims }) => idleText(state, victims),
   unread: ({ atMs }, { state }) => unreadText(state, atMs),
+  down: (input, message) => leftDownText(message, (id) => describeMemberStatus(input, id)),
+  crashes: (_, { state, victims }) => crashLoopText(state, victims),
+  grace: ({ cluster }, { state }) => slowStartText(state, cluster.core.length > 0),
   network: (input) => {
     const severed = input.nodes.filter(({ condition }) => condition === 'Severed');
     return {
@@ -314,11 +318,13 @@ export const MESSAGE_TEXTS: Readonly<
   restart: (input, { planned, victims }) => ({
     title: `${verb(input, 'restarting', 'would restart')} ${victims.join(', ')}`,
     section: 'progress-messages',
-    why: unfinishedRestarts(planned).map(({ instanceId, cause }) =>
-      cause === 'commanded'
+    why: unfinishedRestarts(planned).map(({ instanceId, cause }) => {
+      if (cause === 'rebooted')
+        return `the host of ${instanceId} rebooted and did not start its service: enable the unit`;
+      return cause === 'commanded'
         ? `an operator requested the restart of ${instanceId}`
-        : describeMemberStatus(input, instanceId),
-    ),
+        : describeMemberStatus(input, instanceId);
+    }),
     users: describeUserImpact(input, [], planned),
     quorate: 'starts the service again on the same host, and replaces the instance if that fails',
   }),

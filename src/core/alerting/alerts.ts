@@ -1,6 +1,7 @@
 /** Turns impact (core/alerting/impact.ts) into notifications and pages. Nothing here looks at the mode or the plan. */
 
 import { expectedLossOf, extentOfForecast, isForecast } from '../failover/forecast.ts';
+import type { SafetyBlock } from '../model/actions.ts';
 import { activeGroupState, evictionsOf, type State } from '../model/state.ts';
 import type { Impact, NotificationState, StoredBlock } from '../model/stored/history.ts';
 import { isHolding } from '../remediation/refresh-hold.ts';
@@ -24,6 +25,9 @@ export interface Concern extends Pick<Message, 'topic'>, Partial<Pick<Message, '
    */
   readonly news?: string;
 }
+
+/** The key of the concern about a block. */
+export const keyOfBlock = ({ rail, instanceId }: SafetyBlock): string => `${rail} ${instanceId ?? ''}`;
 
 /** The key that records that an incident has paged. */
 export const PAGED = 'paged';

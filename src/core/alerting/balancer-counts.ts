@@ -30,7 +30,9 @@ export const countsSummaryOf = (
     read === null
       ? before?.countsRead
       : { atMs: nowMs, ...(!read.ok && { error: read.error.slice(0, ERROR_CHARS_MAX) }) };
-  const outageAtMs = before?.outage?.notifyAtMs === undefined ? before?.reportedOutageAtMs : before.outage.seenAtMs;
+  const unrouted = before?.impacts?.find(({ kind, notifyAtMs }) => kind === 'unrouted' && notifyAtMs <= before.atMs);
+  const reported = unrouted ?? (before?.outage?.notifyAtMs === undefined ? undefined : before.outage);
+  const outageAtMs = reported?.seenAtMs ?? before?.reportedOutageAtMs;
   const isRecent = outageAtMs !== undefined && nowMs - outageAtMs < STALE_AFTER_MS + IDLE_TIMEOUT_MS;
   return { counts, ...(countsRead && { countsRead }), ...(isRecent && { reportedOutageAtMs: outageAtMs }) };
 };

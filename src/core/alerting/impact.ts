@@ -447,7 +447,7 @@ const failedLaunches = (
   if (!isStartingFromZero) return instanceIds.length > 0 ? [{ kind: 'launch', instanceIds }] : [];
   // A group that starts from zero pages after a delay even if no instance has been diagnosed as failed. Auto Scaling
   // may launch nothing at all, or replace each instance before its startup grace period ends.
-  const delayMs = instanceIds.length > 0 ? 0 : graceOf(policy, side.boots) + LAUNCH_MS;
+  const delayMs = instanceIds.length > 0 ? 0 : graceOf(policy, side) + LAUNCH_MS;
   const isServing = inService(inventory).some(({ target }) => target === 'healthy');
   return isServing ? [] : [{ kind: 'launch', instanceIds, ...pageAfter(delayMs) }];
 };

@@ -13,6 +13,7 @@ import { type Failover, reasonToUndo } from '../model/stored/failover.ts';
 import type { Affected, Incident, Summary } from '../model/stored/history.ts';
 import { awaitsTermination, remediationsOf } from '../operations.ts';
 import { planNext } from '../plan.ts';
+import { crashLoopsOf } from '../remediation/crash-loop.ts';
 import type { DataOutcome, Estimate } from './data-loss.ts';
 import { confirmedImpacts } from './impact.ts';
 
@@ -189,6 +190,7 @@ const isTroubled = (tick: IncidentContext, affected: readonly Affected[]): boole
     affected.some(({ fate }) => fate === 'sick') ||
     isActing(state) ||
     tick.nodes.some(({ isAlone }) => isAlone) ||
+    crashLoopsOf(tick).length > 0 ||
     isLost(tick) ||
     requestsFailingSince(activeGroupState(state)) !== null
   );

@@ -14,7 +14,8 @@ export interface Message {
    * `lost`: quorum is lost; `held`: a safety rule blocks an action; `short`: a member is missing and no replacement
    * arrives; `memory`: a member will run out of memory; `release`: most members will; `left`: requests fail, and
    * remediation is left to Auto Scaling; `discovery`: a new member has formed a cluster of its own;
-   * `idle`: a healthy member gets no traffic; `unread`: a read that Quorate waits for keeps failing.
+   * `idle`: a healthy member gets no traffic; `unread`: a read that Quorate waits for keeps failing;
+   * `down`: a member stays down beyond its grace; `crashes`: a crash loop; `grace`: new instances outlast the startup grace.
    * The topics from `member` to `slow` are kinds of impact (core/alerting/impact.ts);
    * `paused`, `retained`, `suspended` and `silences` are reminders (reminders.ts).
    */
@@ -43,6 +44,9 @@ export interface Message {
     | 'discovery'
     | 'idle'
     | 'unread'
+    | 'down'
+    | 'crashes'
+    | 'grace'
     | 'sessions'
     | 'rollback'
     | 'paused'

@@ -20,9 +20,19 @@ import type { Policy } from '../policy.ts';
 import { followsGracefulStop } from '../remediation/eviction.ts';
 import { isLeftToAutoScaling } from '../remediation/reversible/protection.ts';
 import type { StepResult } from '../step.ts';
-import { alertsOf, type Concern, hasOutagePaged, lostQuorum, mainBlock, PAGED, protectsData } from './alerts.ts';
+import {
+  alertsOf,
+  type Concern,
+  hasOutagePaged,
+  keyOfBlock,
+  lostQuorum,
+  mainBlock,
+  PAGED,
+  protectsData,
+} from './alerts.ts';
 import { impactOf } from './impact.ts';
 import { hasLoneMemberServed, isFullyRecovered, NO_QUORUM_CONDITIONS, UNCERTAIN_CONDITIONS } from './incident.ts';
+import { crashLoopConcern, leftDownConcern, slowStartConcern } from './left-down.ts';
 import type { Message } from './message.ts';
 import { GAP_MS } from './outage.ts';
 import { awaitedReads, idleConcern, unreadConcern } from './recovery.ts';
@@ -84,7 +94,7 @@ const tellOfIncident = (tick: NotificationContext, { told: before, ...state }: S
   const own = concernOf(tick, state, lasted) ?? (left === null ? partlyServed(state) : null);
   const lacksQuorum = urgent.some(({ topic }) => topic === 'lost');
   const spared = lacksQuorum ? sparedWithoutQuorum(blocksOf(tick.decision.plan)) : null;
-  const waits = [unreadConcern(state, known, nowMs), idleConcern(state, known, nowMs, SHORT_MS)];
+  const waits = unresolvedOf(tick, state, known);
   const concerns = [...urgent, spared, left, runningAlone(tick, state), ...waits, own, ...others].filter(
     (each) => each !== null,
   );
@@ -120,12 +130,31 @@ const tellOfIncident = (tick: NotificationContext, { told: before, ...state }: S
   // If a page already names a safety rule block, that block is recorded as reported, so that it causes no message of
   // its own later.
   const block = NAMING_A_BLOCK.includes(topic) ? mainBlock(blocks, state) : undefined;
-  const named = block === undefined ? [] : [keyOf(block)];
+  const named = block === undefined ? [] : [keyOfBlock(block)];
   const paged = [PAGED, ...named, ...(concern?.pageCovers ?? []), ...[concern?.news ?? []].flat()];
   const topics = added(known.topics, [key, ...covers, ...(moment === 'person' ? paged : [])]);
   const sent = { sinceMs, atMs: nowMs, ...(moment === 'person' && { pagedAtMs: nowMs }) };
   return { state: { ...state, told: { ...told, ...sent, topics, victims } }, message };
 };
+
+/** The concerns about problems that do not end by themselves, although requests may be served. */
+const unresolvedOf = (
+  tick: NotificationContext,
+  state: State,
+  told: NotificationState,
+): readonly (Concern | null)[] => {
+  const { nowMs } = tick.observation;
+  return [
+    crashLoopConcern(state, nowMs),
+    leftDownConcern(state, blocksOf(tick.decision.plan)),
+    slowStartConcern(state, lacksMembers(tick)),
+    unreadConcern(state, told, nowMs),
+    idleConcern(state, told, nowMs, SHORT_MS),
+  ];
+};
+
+const lacksMembers = ({ observation: { inventory }, decision }: NotificationContext): boolean =>
+  inventory.ok && decision.cluster.core.length < inventory.value.desired;
 
 const NAMING_A_BLOCK: readonly Message['topic'][] = ['lost', 'member', 'users', 'launch', 'held'];
 
@@ -146,10 +175,8 @@ const afterClosing = (state: State): State => {
   };
 };
 
-const keyOf = ({ rail, instanceId }: SafetyBlock): string => `${rail} ${instanceId ?? ''}`;
-
 const isRecovered = (tick: NotificationContext, state: State, told: NotificationState): boolean => {
-  const { observation, decision } = tick;
+  const { observation } = tick;
   if ((state.summary?.impacts ?? []).length > 0) return false;
   if (isScaledToZero(observation)) return true;
   if (awaitedReads(state, told, observation.nowMs).length > 0) return false;
@@ -157,9 +184,7 @@ const isRecovered = (tick: NotificationContext, state: State, told: Notification
   const isServed = usersFail === undefined || (usersFail ?? symptomsSinceMs) === null;
   // After a failed launch was reported, the fleet counts as recovered only when it has all its members. An instance
   // that is merely booting may fail as well.
-  const { inventory } = observation;
-  const isShort = inventory.ok && decision.cluster.core.length < inventory.value.desired;
-  return isServed && isMended(tick, state) && !(isShort && told.topics.includes('launch'));
+  return isServed && isMended(tick, state) && !(lacksMembers(tick) && told.topics.includes('launch'));
 };
 
 const NOTHING: Omit<NotificationState, 'sinceMs'> = {
@@ -187,6 +212,9 @@ const ABOUT_OUTAGES: readonly Message['topic'][] = [
   'backups',
   'idle',
   'unread',
+  'down',
+  'crashes',
+  'grace',
 ];
 
 const momentOf = (
@@ -222,6 +250,8 @@ export const TOLD_ONCE: readonly Message['topic'][] = [
   'discovery',
   'idle',
   'unread',
+  'down',
+  'grace',
 ];
 
 /** The plan and state that messages describe. In shadow mode, that is what Quorate would have done in act mode. */
@@ -315,7 +345,7 @@ const heldBy = (
   const isSure = isLost ? policy.failover === 'tell' && ofFleet.length > 0 : needsPerson;
   if (heldForMs < (isSure ? HELD_MS : SOON_MS)) return null;
   if (isLost) return { ...lostQuorum(state), holds };
-  return { topic: 'held', key: keyOf(first), needsPerson, holds };
+  return { topic: 'held', key: keyOfBlock(first), needsPerson, holds };
 };
 
 /**

@@ -2,6 +2,7 @@
 
 import { awaitedIdleMembers, TRAFFIC_DUE_MS } from '../diagnosis/no-traffic.ts';
 import { type OptionalRead, UNREAD_PAGE_MS, unreadForMs } from '../diagnosis/optional-reads.ts';
+import { isSame } from '../model/observed/identity.ts';
 import { activeGroupState, type State } from '../model/state.ts';
 import type { NotificationState } from '../model/stored/history.ts';
 import type { Concern } from './alerts.ts';
@@ -41,7 +42,10 @@ export const idleConcern = (
   nowMs: number,
   pageAfterMs: number,
 ): Concern | null => {
-  const overdue = awaitedIdleMembers(state).filter(({ sinceMs }) => nowMs - sinceMs >= TRAFFIC_DUE_MS);
+  // Quorate's own deregistrations end by themselves.
+  const overdue = awaitedIdleMembers(state).filter(
+    (each) => nowMs - each.sinceMs >= TRAFFIC_DUE_MS && !state.aside.some(isSame(each)),
+  );
   const [first] = overdue;
   if (first === undefined || told.atMs === null || impactOf(state.summary, 'unrouted') !== undefined) return null;
   const needsPerson = nowMs - first.sinceMs >= pageAfterMs;

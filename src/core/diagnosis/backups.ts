@@ -9,16 +9,10 @@
 
 import type { Observation } from '../model/observation.ts';
 import type { Address, InstanceId } from '../model/observed/identity.ts';
-import type { Round } from '../model/observed/probes.ts';
 import type { Backups, GroupState, MemberState, Resync } from '../model/stored/group.ts';
 import type { Policy } from '../policy.ts';
-import { findingsOf } from './round.ts';
+import { answersAfter, answersSince, type BackupAnswers, reportsOf, SAFE_ANSWERS } from './backup-answers.ts';
 
-/**
- * How many consecutive probe rounds must report backups in sync. One is not enough, because it may fall between two
- * partition migrations.
- */
-const SAFE_ROUNDS = 2;
 /**
  * Where members cannot report on backups (2.x, metrics off), backups are assumed in sync after this long without a
  * failed probe.
@@ -42,6 +36,10 @@ interface Membership {
   readonly listed: ReadonlySet<Address>;
 }
 
+interface AnsweringMembers extends Membership {
+  readonly answers: BackupAnswers;
+}
+
 export const backupsAfter = (
   policy: Policy,
   before: GroupState,
@@ -50,14 +48,17 @@ export const backupsAfter = (
 ): Pick<GroupState, 'backups' | 'resync'> => {
   const { nowMs, startedAtMs } = observation;
   const isGap = before.cluster === 'Blind' || Math.abs(startedAtMs - before.lastTickMs) > policy.blindGapMs;
-  const known = { ...backupsOf(before), ...(isGap && { watchedSinceMs: nowMs }) };
-  const resync = resyncAfter(before, now, observation);
+  const { answers: earlier = {}, ...kept } = backupsOf(before);
+  const known = { ...kept, ...(isGap && { watchedSinceMs: nowMs }) };
+  const answers = answersAfter(earlier, now.core, observation);
+  const resync = resyncAfter(before, { ...now, answers }, nowMs);
   // Without a healthy member there is no trustworthy member list, so the recorded members stay as they are.
   if (now.core.length === 0) return { backups: known, resync };
   const listed = listedMembers(now);
   const changed = withoutReturned(withChanges(known, listed, nowMs, before.nodes), now.nodes);
-  const backups = withAnswers(changed, { ...now, resync }, observation);
-  if (backups.safeRounds < SAFE_ROUNDS) return { backups, resync };
+  const backups = withAnswers(changed, { ...now, answers, resync }, observation);
+  const isAwaited = (backups.askingSinceMs !== null || resync !== null) && Object.keys(answers).length > 0;
+  if (backups.safeRounds < SAFE_ANSWERS) return { backups: isAwaited ? { ...backups, answers } : backups, resync };
   const hasLost = missingFrom(listed, backups.members).length > 0;
   const measured = hasLost && before.resync !== null ? { resyncMs: nowMs - workingSince(before.resync, now) } : {};
   return { backups: { ...confirmed(backups, listed, now.nodes), ...measured }, resync: null };
@@ -152,7 +153,7 @@ const withoutReturned = (backups: Backups, nodes: GroupState['nodes']): Backups 
 
 const withAnswers = (
   backups: Backups,
-  { nodes, core, listed, resync }: Membership & Pick<GroupState, 'resync'>,
+  { nodes, core, listed, answers, resync }: AnsweringMembers & Pick<GroupState, 'resync'>,
   { rounds, nowMs }: Observation,
 ): Backups => {
   if (backups.askingSinceMs === null) return backups;
@@ -164,13 +165,11 @@ const withAnswers = (
     resync?.sinceMs ?? 0,
     ...members.map(([, node]) => Math.max(node.listedSinceMs ?? 0, node.uuidSinceMs)),
   );
-  const answers = core.flatMap((id) => findingsOf(id, rounds)).flatMap(({ copies }) => copies ?? []);
-  if (answers.some(({ areMade, isUntold }) => !areMade && isUntold !== true))
+  if (core.some((id) => reportsOf(id, rounds).some(({ areMade }) => !areMade)))
     return { ...backups, askingSinceMs: nowMs, safeRounds: 0 };
   const stableSinceMs = Math.max(changedAtMs, ...members.map(([, node]) => node.worksSinceMs ?? nowMs));
-  if (nowMs - stableSinceMs >= ASSUMED_IN_SYNC_MS) return { ...backups, safeRounds: SAFE_ROUNDS };
-  const isSafe = areBackupsInSync(core, rounds, nowMs - changedAtMs) === true;
-  return { ...backups, safeRounds: isSafe ? backups.safeRounds + 1 : 0 };
+  if (nowMs - stableSinceMs >= ASSUMED_IN_SYNC_MS) return { ...backups, safeRounds: SAFE_ANSWERS };
+  return { ...backups, safeRounds: answersSince(answers, core, stableSinceMs, nowMs) };
 };
 
 /**
@@ -188,33 +187,21 @@ const confirmed = (backups: Backups, listed: readonly MemberBackups[], nodes: Gr
 
 /** After a member has left the cluster, its partitions have one copy less until the others have re-replicated them. */
 const resyncAfter = (
-  { resync, nodes }: GroupState,
-  { core, listed }: Membership,
-  { rounds, nowMs }: Observation,
+  { resync, nodes, seats, backups = UNKNOWN }: GroupState,
+  { core, listed, answers }: AnsweringMembers,
+  nowMs: number,
 ): Resync | null => {
   const hasLeft = ({ coreUuid, listedSinceMs, address }: MemberState): boolean =>
     coreUuid !== null && listedSinceMs !== null && !listed.has(address);
-  if (core.length > 0 && Object.values(nodes).some(hasLeft)) return { sinceMs: nowMs, safeRounds: 0 };
+  // A member that leaves while no other is healthy is not seen leaving. It only goes missing from the record.
+  const isFoundMissing = backups.askingSinceMs === null && backups.members.some(({ address }) => !listed.has(address));
+  if (core.length > 0 && (isFoundMissing || Object.values(nodes).some(hasLeft)))
+    return { sinceMs: nowMs, safeRounds: 0 };
   if (resync === null) return null;
-  const safe = areBackupsInSync(core, rounds, nowMs - resync.sinceMs);
-  if (safe === null) return resync;
-  const safeRounds = safe ? resync.safeRounds + 1 : 0;
-  return safeRounds >= SAFE_ROUNDS ? null : { ...resync, safeRounds };
-};
-
-/**
- * Whether every healthy member reports its backups in sync. Returns `null` if no member was asked.
- * @param maxAgeMs the time since the last membership change. An older measurement predates that change and does not
- * count as in sync.
- */
-const areBackupsInSync = (core: readonly InstanceId[], rounds: readonly Round[], maxAgeMs: number): boolean | null => {
-  const answers = core.map((id) => {
-    const reports = findingsOf(id, rounds).flatMap(({ copies }) => copies ?? []);
-    if (reports.length === 0) return null;
-    return reports.every(({ areMade, ageMs }) => areMade && ageMs <= maxAgeMs);
-  });
-  if (answers.every((answer) => answer === null)) return null;
-  return answers.every((answer) => answer === true);
+  // The last member of a larger cluster reports "in sync" although it has no backup at all.
+  if (listed.size < Math.min(2, seats.length)) return resync;
+  const safeRounds = answersSince(answers, core, resync.sinceMs, nowMs);
+  return safeRounds >= SAFE_ANSWERS ? null : { ...resync, safeRounds };
 };
 
 /**

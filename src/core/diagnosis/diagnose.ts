@@ -23,7 +23,7 @@ import {
   memoryLevelsFromMetrics,
 } from './forecast/memory.ts';
 import { diagnoseGhost, ghostsOf, missingNodes } from './gone.ts';
-import { bootsAfter, graceOf } from './grace.ts';
+import { bootsAfter, graceOf, healthCheckGraceIn, inServiceAfter } from './grace.ts';
 import { rechecksAfter } from './late-responses.ts';
 import { isReplyDue, lateAfter } from './latency.ts';
 import { type ClusterContext, type Core, diagnoseNode, islandSince, type ProbedNode } from './member.ts';
@@ -66,7 +66,8 @@ const diagnoseGroup = (
   observed: Observation,
 ): GroupDiagnosis => {
   // Each group learns its own grace period, because the groups may use different images and instance types.
-  const policy = { ...given, startupGraceMs: graceOf(given, state.boots) };
+  const grace = healthCheckGraceIn(state, observed);
+  const policy = { ...given, startupGraceMs: graceOf(given, { boots: state.boots, ...grace }) };
   const rounds = withEc2Addresses(observed.rounds, memberIdentities(state, observed));
   const observation = { ...observed, rounds };
   if (!observation.inventory.ok) return withoutInventory(policy, state, observation);
@@ -125,6 +126,7 @@ const diagnoseGroup = (
       ...requestFailuresAfter(policy, state, observation, { nodes, cluster, listed }),
       muteSinceMs: canaryRejectedSince(state.muteSinceMs, rounds, nowMs),
       ...quorumLossAfter({ ...operations, ...state }, { cluster, seats, nodes: memory, nowMs }),
+      ...grace,
       boots: bootsAfter(given, { ...operations, ...state }, memory, inventory.instances),
       cluster: cluster.condition,
       clusterSinceMs: cluster.condition === state.cluster ? state.clusterSinceMs : nowMs,
@@ -290,6 +292,7 @@ const judgeInstance = (policy: Policy, state: GroupState, observation: Observati
       ...before,
       ...listsAfter({ ...before, instanceId }, verdict, observation.rounds),
       hasWorked: before.hasWorked || verdict.verdict === 'works',
+      ...inServiceAfter(instance, before, observation.nowMs),
       ...process,
       ...(late && { late }),
       ...(rechecks && { rechecks }),

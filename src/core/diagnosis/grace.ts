@@ -4,6 +4,7 @@
  * too long waits for dead instances.
  */
 
+import type { Observation } from '../model/observation.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
 import type { Instance } from '../model/observed/inventory.ts';
 import { isLeaving } from '../model/observed/lifecycle.ts';
@@ -27,8 +28,43 @@ const MAX_GRACE_FACTOR = 3;
 
 const withBoot = (boots: readonly number[], bootMs: number): readonly number[] => [...boots, bootMs].slice(-BOOTS_KEPT);
 
-/** @returns the time in ms from launch until a member that was never healthy counts as failed */
-export const graceOf = ({ startupGraceMs }: Policy, boots: readonly number[]): number => {
+/** The grace period of a new instance. It is at least what the team has told Auto Scaling, unless the fleets file sets one. */
+export const graceOf = (policy: Policy, group: Pick<GroupState, 'boots' | 'healthCheckGraceMs'>): number =>
+  Math.max(
+    learnedGraceOf(policy, group.boots),
+    policy.isStartupGraceSet === true ? 0 : (group.healthCheckGraceMs ?? 0),
+  );
+
+/** The group's health check grace period, as last read. */
+export const healthCheckGraceIn = (
+  group: GroupState,
+  { inventory }: Observation,
+): Pick<GroupState, 'healthCheckGraceMs'> => {
+  const graceMs = inventory.ok ? inventory.value.healthCheckGraceMs : group.healthCheckGraceMs;
+  return (graceMs ?? group.healthCheckGraceMs) === undefined ? {} : { healthCheckGraceMs: graceMs ?? 0 };
+};
+
+/**
+ * When an instance's grace period begins: at its last start by EC2, or when it has come into service if that is later. A
+ * launch lifecycle hook may hold it for an hour, and has a timeout of its own.
+ */
+export const graceBeginsAtMs = (
+  { launchedAtMs }: Instance,
+  { inServiceSinceMs = 0 }: MemberState,
+  nowMs: number,
+): number => Math.max(launchedAtMs, inServiceSinceMs ?? nowMs);
+
+/** AWS does not say when an instance came into service, so that is known only if Quorate saw it waiting. */
+export const inServiceAfter = (
+  { lifecycle }: Instance,
+  { inServiceSinceMs }: MemberState,
+  nowMs: number,
+): Pick<MemberState, 'inServiceSinceMs'> => {
+  if (lifecycle.startsWith('Pending')) return { inServiceSinceMs: null };
+  return inServiceSinceMs === null ? { inServiceSinceMs: nowMs } : {};
+};
+
+export const learnedGraceOf = ({ startupGraceMs }: Policy, boots: readonly number[]): number => {
   if (boots.length < MIN_BOOTS) return startupGraceMs;
   const sorted = [...boots].sort((a, b) => a - b);
   const slow = sorted[Math.ceil(sorted.length * SLOW_BOOT_QUANTILE) - 1] ?? startupGraceMs;
@@ -51,7 +87,7 @@ export const bootsAfter = (
 ): readonly number[] => {
   const { boots } = state;
   const isCut = instances.some((each) => wasEvictedWhileBooting(each, state, nodes));
-  if (isCut && graceOf(policy, boots) < policy.startupGraceMs) return [];
+  if (isCut && learnedGraceOf(policy, boots) < policy.startupGraceMs) return [];
   return instances.reduce((known, { instanceId, launchedAtMs }) => {
     const before = state.nodes[instanceId];
     const node = nodes[instanceId];

@@ -3,6 +3,7 @@
  * member since. A report is outdated if it is older than the last service start, reboot or `quorate pause`.
  * remediation/host-queries.ts sends the queries, and safety/restart-grace.ts uses the records.
  */
+
 import type { Diagnosed } from '../model/actions.ts';
 import type { Diagnosis } from '../model/diagnosis.ts';
 import type { CommandResult } from '../model/observed/commands.ts';
@@ -13,7 +14,8 @@ import type { HostOutage, HostRecord, HostReport } from '../model/stored/host-re
 import { isAwaitedByRefresh } from '../remediation/refresh-hold.ts';
 import { isPaused } from '../safety/operator-intent.ts';
 import { operatorClusterState } from './cluster.ts';
-import { graceOf } from './grace.ts';
+import { graceOf, learnedGraceOf } from './grace.ts';
+import { parseHostAnswer } from './host-answer.ts';
 import { isRefusal } from './process.ts';
 import { findingsOf } from './round.ts';
 import { isOtherProcess } from './timers.ts';
@@ -26,7 +28,7 @@ export const HOST_ANSWER_MS = 10_000;
 /** The exit code of a host that refuses a kill because the process is newer than the fault (infra/host/kill-member.sh). */
 export const NEWER_PROCESS = 14;
 /** A failure is detected up to two probe rounds (at the normal interval) after it began. */
-const DETECTION_DELAY_MS = 5_000;
+export const DETECTION_DELAY_MS = 5_000;
 
 /** Updates the host records from this tick's observation. This runs before any action is planned. */
 export const withHostReports = (situation: Diagnosed): Diagnosed => {
@@ -68,49 +70,52 @@ const newHostRecord = ({ state }: Diagnosed, node: Diagnosis): HostRecord => ({
   }),
 });
 
-const SERVICE_STATES: readonly string[] = ['running', 'starting', 'failed', 'inactive'];
-
 const withAnswer = (host: HostRecord, results: readonly CommandResult[], nowMs: number): HostRecord => {
   const result = results.find(({ commandId }) => commandId === host.commandId);
-  if (result === undefined || result.status === 'pending') return host;
+  // A result that could not be read is read again in the next tick.
+  if (result === undefined || result.status === 'pending' || result.status === 'unknown') return host;
   const detail = result.status === 'succeeded' ? result.detail : '';
+  const answer = parseHostAnswer(detail, nowMs);
   const answered = { ...host, commandId: null, isExhausted: detail === 'exhausted' };
-  const [service = '', ...more] = detail.split(' ');
   // An inconclusive answer does not replace the previous report.
-  if (host.outage === undefined || !SERVICE_STATES.includes(service)) return answered;
-  const age = / age=(\d{1,9})\b/.exec(detail)?.[1];
-  const startedAtMs = age === undefined ? null : nowMs - 1_000 * Number(age);
-  const report: HostReport = {
-    askedAtMs: host.askedAtMs,
-    service,
-    startedAtMs,
-    ...(more.includes('stopping') && { isStopping: true }),
-    ...(more.includes('own') && { isOwnStop: true }),
-    ...(more.includes('unsure') && { isUnsure: true }),
-  };
-  return withReport(answered, report, nowMs);
+  if (answer === null) return answered;
+  const { restartCount, ...report } = answer;
+  const counted = { ...answered, ...(restartCount !== undefined && { restartCount }) };
+  return withReport(counted, { ...report, askedAtMs: host.askedAtMs }, nowMs);
 };
 
-/**
- * Stores a host's report. If the service was down and now runs again, its grace period restarts from that start. A
- * service in a crash loop gets the grace period only once.
- */
-const withReport = (host: HostRecord, report: HostReport, nowMs: number): HostRecord => {
-  const { outage } = host;
-  if (outage === undefined) return host;
+/** Stores a host's report. A stop is remembered until the service runs again, so a reboot does not make it `unstarted`. */
+const withReport = (host: HostRecord, given: HostReport, nowMs: number): HostRecord => {
+  if (host.outage === undefined) return host;
+  const { wasStopped = isStoppedByOthers(host.report), ...outage } = host.outage;
+  const { isUnstarted: _, ...asStopped } = given;
+  const report = wasStopped ? asStopped : given;
   const isStarted = isServiceDown(host.report) && !isServiceDown(report);
-  const graceFromMs = Math.max(outage.graceFromMs, isStarted ? (report.startedAtMs ?? nowMs) : 0);
-  const mayRestart = outage.mayRestart || isServiceDown(report) || isNewProcess(outage, report);
-  const wasKilled = outage.wasKilled && !isStarted && !isNewProcess(outage, report);
-  return { ...host, report, outage: { ...outage, graceFromMs, mayRestart, wasKilled } };
+  const isNew = isNewProcess(outage, report);
+  const isFirstProcess = isNew && report.startedAtMs !== null && outage.hasProcessStarted !== true;
+  // A service that was seen down has been started on request, so that start always renews the grace.
+  const renewedAtMs = isStarted || isFirstProcess ? (report.startedAtMs ?? nowMs) : 0;
+  const isStopped = isStoppedByOthers(report) || (wasStopped && report.service === 'starting');
+  return {
+    ...host,
+    report,
+    outage: {
+      ...outage,
+      graceFromMs: Math.max(outage.graceFromMs, renewedAtMs),
+      mayRestart: outage.mayRestart || isServiceDown(report) || isNew,
+      wasKilled: outage.wasKilled && !isStarted && !isNew,
+      ...(isFirstProcess && { hasProcessStarted: true }),
+      ...(isStopped && { wasStopped: true }),
+    },
+  };
 };
 
-const isServiceDown = (report: HostReport | undefined): boolean =>
+export const isServiceDown = (report: HostReport | undefined): boolean =>
   report?.service === 'failed' || report?.service === 'inactive';
 
 /** Somebody other than Quorate has stopped the service, or may have. Quorate then neither starts nor replaces it. */
 export const isStoppedByOthers = (report: HostReport | undefined): boolean =>
-  report?.service === 'inactive' && report.isOwnStop !== true;
+  report?.service === 'inactive' && report.isOwnStop !== true && report.isUnstarted !== true;
 
 /**
  * Whether it is unclear who took the service down: its owner cannot tell a stop from a crash, or Quorate sent a kill
@@ -125,7 +130,7 @@ export const isNewProcess = ({ sinceMs }: HostOutage, report: HostReport | undef
 
 /**
  * When a host refuses a kill because the process is newer than the failure, this records the refusal as a report that
- * the service is running. The grace period then starts now, unless the host had already reported the new process.
+ * the service is running. The grace period then starts now, unless a new process has renewed it before.
  */
 const withKillRefusal = ({ state, observation }: Diagnosed, known: HostRecord): HostRecord => {
   const { commands, nowMs } = observation;
@@ -135,11 +140,11 @@ const withKillRefusal = ({ state, observation }: Diagnosed, known: HostRecord): 
   const { killDeadlineMs: _refused, ...host } = known;
   const { outage } = host;
   if (outage === undefined) return host;
-  const graceFromMs = isNewProcess(outage, host.report) ? outage.graceFromMs : nowMs;
+  const graceFromMs = outage.hasProcessStarted === true ? outage.graceFromMs : nowMs;
   return {
     ...host,
     report: { askedAtMs: nowMs, service: 'running', startedAtMs: nowMs },
-    outage: { ...outage, graceFromMs, mayRestart: true, wasKilled: false },
+    outage: { ...outage, graceFromMs, hasProcessStarted: true, mayRestart: true, wasKilled: false },
   };
 };
 
@@ -174,9 +179,10 @@ const newOutage = (situation: Diagnosed, node: Diagnosis): HostOutage => {
     changedAtMs: sinceMs,
     // However old the failure is, the grace period lasts at least `HOST_ANSWER_MS` from now, so that the host can
     // answer one query.
-    graceFromMs: isNewcomer
-      ? memory.firstSeenMs
-      : Math.max(sinceMs, nowMs + HOST_ANSWER_MS - restartGraceOf(situation, node)),
+    graceFromMs: Math.max(
+      isNewcomer ? memory.firstSeenMs : sinceMs,
+      nowMs + HOST_ANSWER_MS - restartGraceOf(situation, node),
+    ),
   };
 };
 
@@ -193,6 +199,7 @@ const outageAfter = (situation: Diagnosed, outage: HostOutage, node: Diagnosis):
   // stops being open.
   const hasJustGone =
     hostOf(state, node.instanceId)?.outage?.mayRestart === false && outage.port === 'open' && port !== 'open';
+  const isHostStart = outage.port === 'unreachable' && port === 'closed' && outage.hasHostStarted !== true;
   // After a gap in observation, `failingSinceMs` restarts, so host reports from before the gap become outdated.
   const seenSinceMs = activeGroupState(state).nodes[node.instanceId]?.failingSinceMs ?? 0;
   return {
@@ -201,7 +208,8 @@ const outageAfter = (situation: Diagnosed, outage: HostOutage, node: Diagnosis):
     mayRestart: outage.mayRestart || looksGone(situation, node, port),
     wasUnreachable: outage.wasUnreachable || port === 'unreachable',
     changedAtMs: isChanged || isUnderOperatorControl ? nowMs : Math.max(outage.changedAtMs, seenSinceMs),
-    graceFromMs: isUnderOperatorControl || hasJustGone ? nowMs : outage.graceFromMs,
+    graceFromMs: isUnderOperatorControl || hasJustGone || isHostStart ? nowMs : outage.graceFromMs,
+    ...(isHostStart && { hasHostStarted: true }),
     ...(hasFailingMaster(situation, node) && { masterFailedAtMs: nowMs }),
   };
 };
@@ -244,9 +252,10 @@ const looksGone = ({ state, cluster }: Diagnosed, node: Diagnosis, port: string)
  * service that an operator or a deployment restarts.
  */
 export const restartGraceOf = ({ policy, state }: Diagnosed, { instanceId }: Pick<Diagnosis, 'instanceId'>): number => {
-  const { boots, nodes } = activeGroupState(state);
-  const learntMs = graceOf(policy, boots);
-  return nodes[instanceId]?.hasWorked === false ? learntMs : Math.max(policy.startupGraceMs, learntMs);
+  const group = activeGroupState(state);
+  return group.nodes[instanceId]?.hasWorked === false
+    ? graceOf(policy, group)
+    : Math.max(policy.startupGraceMs, learnedGraceOf(policy, group.boots));
 };
 
 /**

@@ -20,6 +20,7 @@ import type { BrokenLink, MemberState } from '../model/stored/group.ts';
 import type { Policy } from '../policy.ts';
 import { seconds } from '../seconds.ts';
 import { isExhausted, shortageOf } from './forecast/memory.ts';
+import { graceBeginsAtMs } from './grace.ts';
 import { answersLate } from './late-responses.ts';
 import { severeLatencySuspicionOf, slownessOf } from './latency.ts';
 import { type NodeAssessment, neighbourRemark, unlessInstanceIsShared } from './neighbour.ts';
@@ -93,6 +94,7 @@ const diagnoseByProbes = (judged: ProbedNode, context: ClusterContext): Diagnosi
     isOverdue &&
     failing.evidence !== 'stuck' &&
     !isLate(judged, context) &&
+    !servesUnread(judged, context) &&
     probersWithGoodAnswers(judged, policy).length === 0;
   const isToleranceOver = suspicion === null || observation.nowMs >= suspicion.ripeAtMs;
   const keepsCondition = !isToleranceOver && memory.condition !== 'Unknown';
@@ -154,6 +156,17 @@ const isLate = (judged: ProbedNode, context: ClusterContext): boolean => {
   const isSilent = verdict.verdict === 'fails' && verdict.evidence === 'silence';
   return isSilent && answersLate(memory) && !isOutOfMemory(judged, context);
 };
+
+/**
+ * Whether the member gives the probers bad answers while it serves users, and no peer can be asked about it. That is what
+ * a proxy or a changed setting does to all members at once, so its data must be assumed to be intact.
+ */
+const servesUnread = ({ instance, verdict }: ProbedNode, { core, observation }: ClusterContext): boolean =>
+  core.length === 0 &&
+  verdict.verdict === 'fails' &&
+  verdict.evidence === 'fault' &&
+  mayBeHealthyTarget(instance) &&
+  findingsOf(instance.instanceId, observation.rounds).some(({ application }) => application.answer === 'ok');
 
 const isRefused = ({ byObserver }: Verdict): boolean =>
   byObserver.some((each) => each.says === 'fails' && each.isRefused === true);
@@ -411,7 +424,7 @@ const isJoining = (
   nowMs: number,
 ): boolean => {
   const isSameProcess = memory.coreUuid !== null && memory.coreUuid === memory.uuid;
-  const startedAtMs = Math.max(instance.launchedAtMs, memory.uuidSinceMs);
+  const startedAtMs = Math.max(graceBeginsAtMs(instance, memory, nowMs), memory.uuidSinceMs);
   return !isSameProcess && nowMs - startedAtMs < policy.startupGraceMs;
 };
 
@@ -448,7 +461,7 @@ const conditionOfFailing = (judged: ProbedNode, context: ClusterContext): NodeAs
   const stall = verdict.byObserver.find((each) => each.says === 'fails' && each.evidence === 'stuck');
   const { cause, evidence } = stall?.says === 'fails' ? stall : isLate(judged, context) ? LATE : verdict;
   const isListed = listed.has(instance.address);
-  const isYoung = observation.nowMs - instance.launchedAtMs < policy.startupGraceMs;
+  const isYoung = observation.nowMs - graceBeginsAtMs(instance, memory, observation.nowMs) < policy.startupGraceMs;
   const isStalledAlone = evidence === 'stuck' && core.length === 0;
   if (!memory.hasWorked && !isListed && isYoung && !isStalledAlone) {
     return assessed('Starting', `${cause}, within its startup grace`);
@@ -547,7 +560,7 @@ const conditionOfUnread = (
   const unknown = assessed('Unknown', `${cause}${remedy}`);
   if (listed.has(instance.address)) return unknown;
   // If the member was healthy before, this process is a restart and its grace period runs from its own start.
-  const startedAtMs = Math.max(instance.launchedAtMs, memory.hasWorked ? memory.uuidSinceMs : 0);
+  const startedAtMs = Math.max(graceBeginsAtMs(instance, memory, nowMs), memory.hasWorked ? memory.uuidSinceMs : 0);
   if (nowMs - startedAtMs < policy.startupGraceMs) {
     return assessed('Starting', `${cause}, within its startup grace`);
   }

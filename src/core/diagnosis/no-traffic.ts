@@ -5,7 +5,7 @@ import type { InstanceId } from '../model/observed/identity.ts';
 import { type Inventory, isInOwnStandby } from '../model/observed/inventory.ts';
 import { isLeaving } from '../model/observed/lifecycle.ts';
 import { failingApplications } from '../model/observed/probes.ts';
-import { getsTraffic } from '../model/observed/traffic.ts';
+import { getsTraffic, isDeregistered } from '../model/observed/traffic.ts';
 import { activeGroupState, type State } from '../model/state.ts';
 import type { GroupState, MemberState } from '../model/stored/group.ts';
 import type { ProbedNode } from './member.ts';
@@ -31,8 +31,10 @@ export const noTrafficAfter = (
   const traffic = isExpected ? getsTraffic(instance, instances) : 'yes';
   if (traffic === 'unread') return {};
   if (traffic === 'yes') return noTraffic === undefined ? {} : { noTraffic: null };
-  const cause = instance.lifecycle === 'InService' ? instance.target : instance.lifecycle;
-  return { noTraffic: { sinceMs: noTraffic?.sinceMs ?? nowMs, cause } };
+  // The time starts again with each new cause, so the two stages of one deregistration count as one.
+  const target = isDeregistered(instance) ? 'unregistered' : instance.target;
+  const cause = instance.lifecycle === 'InService' ? target : instance.lifecycle;
+  return { noTraffic: { sinceMs: noTraffic?.cause === cause ? noTraffic.sinceMs : nowMs, cause } };
 };
 
 export interface IdleMember extends NonNullable<MemberState['noTraffic']> {

@@ -64,7 +64,7 @@ export const isRepairable = ({
   observation,
 }: Diagnosed): boolean => {
   const { rounds, nowMs } = observation;
-  const { nodes: known, loss, boots } = activeGroupState(state);
+  const { nodes: known, loss } = activeGroupState(state);
   const failing = failingApplications(rounds);
   const isServing = core.every((id) => {
     const sinceMs = known[id]?.worksSinceMs ?? null;
@@ -73,7 +73,8 @@ export const isRepairable = ({
   const hasNoHarmfulMember = nodes.every(
     ({ condition: each, instanceId }) => core.includes(instanceId) || !BLOCKING_CONDITIONS.includes(each),
   );
-  const isInTime = loss !== null && nowMs - loss.sinceMs < graceOf(policy, boots) + policy.launchDeadlineMs;
+  const isInTime =
+    loss !== null && nowMs - loss.sinceMs < graceOf(policy, activeGroupState(state)) + policy.launchDeadlineMs;
   const isNoZoneIsolated = onlyZoneSeen(state, observation) === null;
   return (
     condition === 'QuorumLost' && core.length > 0 && isServing && hasNoHarmfulMember && isInTime && isNoZoneIsolated

@@ -11,6 +11,7 @@
  */
 
 import { diagnoseOtherSide } from '../diagnosis/diagnose.ts';
+import { graceOf } from '../diagnosis/grace.ts';
 import {
   type Action,
   blockedPlan,
@@ -242,7 +243,8 @@ const form = (tick: PlanContext, failover: Failover, seen: GroupDiagnosis | null
   const core = (seen?.cluster.core ?? []).filter((id) => leaving.every(({ instanceId }) => instanceId !== id));
   const lists = core.map((id) => seen?.memory.nodes[id]?.view?.length ?? 0);
   const isWhole = core.length >= failover.size && lists.every((count) => count === core.length);
-  const isOver = isLate(tick, failover, policy.startupGraceMs);
+  const graceMs = graceOf(policy, { ...(standby.ok && standby.value), boots: [] });
+  const isOver = isLate(tick, failover, graceMs);
   if (isWhole || (isOver && core.length >= quorumOf(failover.size))) {
     return nextPhase(tick, failover, afterForm(tick));
   }
@@ -252,7 +254,7 @@ const form = (tick: PlanContext, failover: Failover, seen: GroupDiagnosis | null
     ? beginUndo(
         tick,
         failover,
-        `the standby cluster does not form: ${done} after ${seconds(policy.startupGraceMs)}${unknownMemberSuffix(seen)}`,
+        `the standby cluster does not form: ${done} after ${seconds(graceMs)}${unknownMemberSuffix(seen)}`,
       )
     : planFailoverActions(...killUnhealthyEarly(tick, failover, acts), done);
 };

@@ -76,7 +76,7 @@ export const planRebuild = (tick: PlanContext, failover: Failover): PlanAndState
     return kept === failover ? planUndo(tick, kept) : planFailoverActions(tick, kept, [], '');
   }
   if (hasRecovered) return nextPhase(tick, failover, 'settle');
-  const graceMs = graceOf(policy, activeGroupState(state).boots);
+  const graceMs = graceOf(policy, activeGroupState(state));
   const deadlineMs = failover.phaseSinceMs + policy.launchDeadlineMs + graceMs;
   return nowMs >= deadlineMs
     ? beginUndo(tick, failover, 'the new members did not reach quorum in time')

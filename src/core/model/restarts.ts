@@ -24,7 +24,7 @@ export const isRestarting = (state: Restarts, instanceId: InstanceId): boolean =
  */
 export const isEmptyAfterCrashes = (state: State, instanceId: InstanceId): boolean => {
   const { backups } = state.sides[state.active];
-  const crashed = (state.restarts ?? []).filter(({ cause }) => cause === 'crashed');
+  const crashed = (state.restarts ?? []).filter(({ cause }) => cause === 'crashed' || cause === 'rebooted');
   const own = crashed.find(isSame({ instanceId }));
   return (
     own !== undefined &&

@@ -9,7 +9,7 @@ import { Failover, Retained, SnapshotState } from './stored/failover.ts';
 import { type DataOf, Integer, Ms } from './stored/fields.ts';
 import { EMPTY_GROUP_STATE, type GroupState } from './stored/group.ts';
 import { Incident, NotificationState, Summary } from './stored/history.ts';
-import { HostRecord } from './stored/host-record.ts';
+import { Exit, HostRecord } from './stored/host-record.ts';
 import { Restart, Silences, WitnessedKill } from './stored/restart.ts';
 import { DeregisteredMember, HealthCheckSuspension } from './stored/reversible-changes.ts';
 
@@ -46,6 +46,10 @@ export const StoredFleetState = v.looseObject({
   kills: v.array(Kill),
   failedLaunches: v.exactOptional(FailedLaunches),
   attempts: v.exactOptional(v.array(Attempt)),
+  /** The process exits of the last ten minutes that nobody is known to have requested, oldest first. Absent: none. */
+  exits: v.exactOptional(v.array(Exit)),
+  /** The last graceful replacement for a crash loop. */
+  crashLoopReplacement: v.exactOptional(v.looseObject({ instanceId: InstanceId, atMs: Ms })),
   remedy: v.exactOptional(Remedy),
   /**
    * `remedy` holds the last kill of a responsive member. This field holds the last such kill for the other of the two

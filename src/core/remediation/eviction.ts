@@ -190,7 +190,7 @@ export const planEviction = (tick: PlanContext, eviction: Eviction): PlanAndStat
     const detail = "out of the cluster; the group's lifecycle hook decides when the instance goes";
     return idlePlan(tick, endEviction(state, observation, eviction, detail));
   }
-  if (isRestarted(eviction, context)) return restartDiagnosis(tick, eviction);
+  if (isRestarted(eviction, context) && !hasUsedUpGrace(tick, eviction)) return restartDiagnosis(tick, eviction);
   if (eviction.confirmedAtMs === null && !context.isGone) {
     return tick.holds.length > 0 ? blockedPlan(tick, state, tick.holds) : resume(tick, eviction);
   }
@@ -204,6 +204,8 @@ export const planEviction = (tick: PlanContext, eviction: Eviction): PlanAndStat
       ? blocksEvictionUnderWay(tick, eviction.instanceId)
       : blocksFor(tick, destruction);
   if (holds.length > 0) {
+    if (tick.holds.length === 0 && hasRebootedBehindFence(tick, eviction, context))
+      return restartDiagnosis(tick, eviction);
     // The member has recovered and the next step is blocked, as when quorum depends on it. The eviction becomes
     // unconfirmed, so that the member is registered again instead of staying deregistered after a failed kill.
     const isBack = node?.suspicion === null && tick.holds.length === 0;
@@ -284,6 +286,25 @@ const isRestarted = ({ begunBy, rungs }: Eviction, { command }: EvictionContext)
   command?.status === 'failed' &&
   command.exitCode === NEWER_PROCESS &&
   rungs.every(({ rung }) => rung === 'deregister' || rung === 'kill');
+
+/** In a crash loop every process is newer than the kill. Once the grace has ended, the instance is replaced without one. */
+const hasUsedUpGrace = ({ facts, observation }: PlanContext, { instanceId }: Eviction): boolean => {
+  const member = facts.members.get(instanceId);
+  return member?.condition === 'Dead' && member.suspicion !== null && observation.nowMs >= member.graceEndMs;
+};
+
+/**
+ * Whether a fenced host has come back without the process that was fenced, and without a kill. If its instance cannot be
+ * replaced, the fence would only keep the next process out of the cluster.
+ */
+const hasRebootedBehindFence = ({ state }: PlanContext, eviction: Eviction, context: EvictionContext): boolean =>
+  eviction.begunBy === 'tolerance' &&
+  context.fence !== null &&
+  context.listed === false &&
+  mayLiftFence(context) &&
+  evictionStepOf(eviction, 'replace') === undefined &&
+  !isKilledAndOut(eviction, context) &&
+  (activeGroupState(state).nodes[eviction.instanceId]?.refusedAtMs ?? 0) > eviction.startedAtMs;
 
 /** Restarts the diagnosis. The new process gets its own tolerance, and is registered again if it is healthy. */
 const restartDiagnosis = (tick: PlanContext, eviction: Eviction): PlanAndState => {

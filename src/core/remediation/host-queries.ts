@@ -3,11 +3,13 @@
  * Neither needs a response from the JVM.
  *
  *   while the member fails   so that a JVM that is out of memory is evicted at once, and a failed service is not awaited
+ *   after an exit            to tell a crash from a requested restart (diagnosis/exits.ts)
  *   every few minutes        for healthy members whose metrics do not report the heap after collections (forecast/memory.ts)
  *
  * diagnosis/host-reports.ts records the answers.
  */
 
+import { exitsOf } from '../diagnosis/exits.ts';
 import { EMPTY_MEMORY_HISTORY, isMetered } from '../diagnosis/forecast/memory.ts';
 import { HOST_ANSWER_MS, reportCountsFromMs } from '../diagnosis/host-reports.ts';
 import type { Assessment, HostQuery, Member, PlanAndState } from '../model/actions.ts';
@@ -26,10 +28,12 @@ import { isAwaitedByRefresh } from './refresh-hold.ts';
 /** The shortest interval between two queries. A query is repeated because the JVM's memory may have filled since. */
 const QUERY_INTERVAL_MIN_MS = 4_000;
 /**
- * The interval between queries while a member is being restarted, or an instance refresh waits for it to boot. A failed
+ * The interval between queries while a member is being restarted, its host is booting, or an instance refresh waits for it. A failed
  * start is thus noticed within this interval.
  */
 const QUERY_INTERVAL_RESTART_MS = 8_000;
+/** How long a query may stay unanswered. A slow SSM takes 6 s each way (lab, `--ssm-delay 6000`), and a busy host adds to that. */
+const QUERY_GIVEN_UP_MS = 20_000;
 /** The longest interval between two queries about a failing member. */
 const QUERY_INTERVAL_MAX_MS = 60_000;
 /**
@@ -61,12 +65,13 @@ export const planHostQueries = (
   };
 };
 
-/** A host's record is kept while its member is known and is failing, has an outage, or has a command pending. */
+/** A host's record is kept while its member is known and is failing, has an outage or a recent exit, or has a command pending. */
 const isRecordNeeded = ({ state, nodes }: Assessment, host: HostRecord): boolean =>
   activeGroupState(state).nodes[host.instanceId] !== undefined &&
   (host.commandId !== null ||
     host.outage !== undefined ||
     host.killDeadlineMs !== undefined ||
+    exitsOf(state, host.instanceId).length > 0 ||
     nodes.some((node) => isSame(host)(node) && isFailing(state, node)));
 
 /**
@@ -83,6 +88,7 @@ const withKill = (host: HostRecord, { plan }: PlanAndState): HostRecord => {
 };
 
 const isDue = (tick: Assessment, node: Member): boolean => {
+  if (awaitsCauseOfExit(tick, node)) return true;
   if (!needsHostReport(tick, node)) return false;
   const { nowMs } = tick.observation;
   const host = hostOf(tick.state, node.instanceId);
@@ -91,14 +97,16 @@ const isDue = (tick: Assessment, node: Member): boolean => {
   const ageMs = nowMs - askedAtMs;
   if (outage === undefined) return commandId === null && !isExhausted && ageMs >= SAMPLE_INTERVAL_MS;
   if (isExhausted && outage.port === 'open') return false;
-  if (commandId !== null && ageMs < HOST_ANSWER_MS) return false;
+  // A new query discards the pending one, so it waits longer for an answer that would still count.
+  if (commandId !== null && ageMs < (askedAtMs < outage.changedAtMs ? HOST_ANSWER_MS : QUERY_GIVEN_UP_MS)) return false;
   const countsFromMs = outage.mayRestart ? reportCountsFromMs(tick, outage) : outage.changedAtMs;
   // With restarts enabled, the host is queried once as soon as the port closes. If the service has failed, Quorate can
   // then restart it without waiting for the failure tolerance to end.
   if (tick.policy.restart === true && outage.port === 'closed' && askedAtMs < outage.sinceMs) return true;
   if (outage.port === 'closed' && nowMs < countsFromMs) return false;
   const isAwaited = isAwaitedByRefresh(tick.state, node.instanceId) && report?.service !== 'failed';
-  if (isAwaited || isRestarting(tick.state, node.instanceId)) return ageMs >= QUERY_INTERVAL_RESTART_MS;
+  const isBooting = outage.hasHostStarted === true && report?.service === 'starting';
+  if (isAwaited || isBooting || isRestarting(tick.state, node.instanceId)) return ageMs >= QUERY_INTERVAL_RESTART_MS;
   if (askedAtMs < countsFromMs && nowMs >= countsFromMs) return true;
   // Once the failure tolerance has ended, the queries back off exponentially: each wait equals the time for which the
   // member had been failing at the previous query.
@@ -106,6 +114,18 @@ const isDue = (tick: Assessment, node: Member): boolean => {
   const longestMs = report?.service === 'inactive' ? QUERY_INTERVAL_STOPPED_MS : QUERY_INTERVAL_MAX_MS;
   const waitMs = isTolerated ? 0 : Math.min(askedAtMs - outage.sinceMs, longestMs);
   return ageMs >= Math.max(QUERY_INTERVAL_MIN_MS, waitMs);
+};
+
+/** A member that has recovered from an exit is asked once more, because it may have done so before its host was asked. */
+const awaitsCauseOfExit = ({ state, observation }: Assessment, { instanceId }: Member): boolean => {
+  const { askedAtMs = 0, commandId = null } = hostOf(state, instanceId) ?? {};
+  const worksSinceMs = activeGroupState(state).nodes[instanceId]?.worksSinceMs ?? 0;
+  return (
+    exitsOf(state, instanceId).some(({ isConfirmed }) => isConfirmed !== true) &&
+    commandId === null &&
+    askedAtMs < worksSinceMs &&
+    mayQueryHost(observation, instanceId)
+  );
 };
 
 /** Whether the member is failing and the host's answer could change the decision. */

@@ -13,6 +13,7 @@
 
 import { isBackupWaitOver } from '../diagnosis/backups.ts';
 import { mayBeLoad } from '../diagnosis/forecast/memory.ts';
+import { graceOf } from '../diagnosis/grace.ts';
 import {
   type Action,
   type ActionOutcome,
@@ -29,12 +30,13 @@ import { type InstanceId, isSame, targetOf } from '../model/observed/identity.ts
 import { type Instance, type Inventory, isDrained, isInOwnStandby } from '../model/observed/inventory.ts';
 import { isLeaving } from '../model/observed/lifecycle.ts';
 import { STOP_MARGIN_MS } from '../model/own-stops.ts';
-import { activeGroupState, type State, withCommandResult, withGroupState } from '../model/state.ts';
+import { activeGroupState, type State, withCommandResult, withGroupState, withNode } from '../model/state.ts';
 import type { GracefulReplacement } from '../model/stored/eviction.ts';
 import { blocksLastTarget } from '../safety/last-target.ts';
 import { blocksReplacement, blocksSharedInstance } from '../safety/operator-intent.ts';
 import { blocksFor, blocksRemoval } from '../safety/permit.ts';
 import { blocksQuorumLoss } from '../safety/quorum.ts';
+import { CRASH_LOOP_REASON, crashLoopToReplace } from './crash-loop.ts';
 import { beginEviction, beginEvictionAfterStop } from './eviction.ts';
 import { isFinishing } from './finishing.ts';
 import { commandResult, stopAction } from './host-commands.ts';
@@ -43,17 +45,16 @@ import { commandResult, stopAction } from './host-commands.ts';
 export const planReplacement = (tick: PlanContext): PlanAndState => {
   const { state, cluster, observation } = tick;
   if (state.retirement !== null) return continueReplacement(tick, state.retirement);
-  const node = nextToReplace(tick);
-  const isTime =
-    observation.nowMs >= state.retireAfterMs && cluster.condition === 'Quorate' && state.evictions.length === 0;
-  if (node === null || !isTime) return idlePlan(tick, state);
+  if (observation.nowMs < state.retireAfterMs || state.evictions.length > 0) return idlePlan(tick, state);
+  const looping = crashLoopToReplace(tick);
+  const node = looping ?? (cluster.condition === 'Quorate' ? nextToReplace(tick) : null);
+  if (node === null) return idlePlan(tick, state);
   const holds = blocksGracefulReplacement(tick, node.instanceId);
-  return holds.length > 0
-    ? blockedPlan(tick, state, holds)
-    : beginGracefulReplacement(tick, node, {
-        because: node.impairment ?? node.because,
-        orderId: null,
-      });
+  if (holds.length > 0) return blockedPlan(tick, state, holds);
+  if (looping === null)
+    return beginGracefulReplacement(tick, node, { because: node.impairment ?? node.because, orderId: null });
+  const noted = { ...state, crashLoopReplacement: { instanceId: node.instanceId, atMs: observation.nowMs } };
+  return beginGracefulReplacement({ ...tick, state: noted }, node, { because: CRASH_LOOP_REASON, orderId: null });
 };
 
 /**
@@ -156,8 +157,10 @@ const continueReplacement = (tick: PlanContext, retirement: GracefulReplacement)
   const isKept = instance.kept !== undefined && !isStopping;
   if (isTakenBack || isKept) return enterPhase(tick, retirement, 'undo');
   const node = nodes.find(isSame(retirement));
-  // The replacement waits while the member is suspect: it either recovers or is evicted.
-  const isSuspect = node !== undefined && node.suspicion !== null && retirement.phase !== 'stop';
+  // The replacement waits while the member is suspect: it either recovers or is evicted. One that is restarting is
+  // evicted once its spare has joined, so the wait for the spare goes on.
+  const isRestarting = retirement.phase === 'spare' && node?.facts.absence === 'restarting';
+  const isSuspect = node !== undefined && node.suspicion !== null && retirement.phase !== 'stop' && !isRestarting;
   if (isSuspect) return idlePlan(tick, state);
   switch (retirement.phase) {
     case 'spare':
@@ -175,8 +178,10 @@ const waitForSpare = (tick: PlanContext, retirement: GracefulReplacement, instan
   const { policy, state, observation } = tick;
   const isOut = isInOwnStandby(instance);
   if (isOut && hasSpareJoined(tick, retirement)) return beginBackupSync(tick, retirement);
-  if (observation.nowMs >= retirement.phaseSinceMs + policy.spareDeadlineMs)
-    return enterPhase(tick, retirement, 'undo');
+  // The deadline allows for the configured grace period, so it grows by as much as the group's own is longer.
+  const graceMs = graceOf(policy, { ...activeGroupState(state), boots: [] });
+  const deadlineMs = policy.spareDeadlineMs + graceMs - policy.startupGraceMs;
+  if (observation.nowMs >= retirement.phaseSinceMs + deadlineMs) return enterPhase(tick, retirement, 'undo');
   return isOut || retirement.isAsked
     ? idlePlan(tick, state)
     : planAction(tick, state, retirement, { kind: 'enterStandby', target: targetOf(retirement) });
@@ -291,7 +296,7 @@ const restoreSize = (tick: PlanContext, retirement: GracefulReplacement, invento
     const { instanceId } = spare;
     const holds = blocksFor(tick, { kind: 'replace', purpose: 'replacement', instanceId });
     if (holds.length > 0) return blockedPlan(tick, state, holds);
-    return planAction(tick, state, retirement, {
+    return planAction(tick, withNode(state, instanceId, { isDismissed: true }), retirement, {
       kind: 'replace',
       target: targetOf(spare),
       shrink: true,

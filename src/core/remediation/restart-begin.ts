@@ -9,6 +9,7 @@ import { isRestarting, restartOf, withRestart } from '../model/restarts.ts';
 import { activeGroupState, hostOf, type State } from '../model/state.ts';
 import { type Eviction, evictionStepOf } from '../model/stored/eviction.ts';
 import type { Restart } from '../model/stored/restart.ts';
+import { isDeploying } from '../safety/operator-intent.ts';
 import { harmProblems } from '../safety/ownership.ts';
 
 export const newRestart = (
@@ -46,8 +47,7 @@ export const endsInRestart = (situation: Assessment, eviction: Eviction): boolea
   const { policy, state, nodes, facts } = situation;
   const { instanceId, condition, begunBy, isRestart } = eviction;
   const isWanted =
-    isRestart === true ||
-    (policy.restart === true && begunBy === 'tolerance' && restartOf(state, instanceId) === undefined);
+    isRestart === true || (policy.restart === true && begunBy === 'tolerance' && !wasRestarted(state, instanceId));
   return (
     isWanted &&
     condition !== 'Island' &&
@@ -61,35 +61,62 @@ export const endsInRestart = (situation: Assessment, eviction: Eviction): boolea
   );
 };
 
-/**
- * Records a restart for each member whose service has failed. Such a member holds no data, so the restart neither
- * requires quorum nor waits for the failure tolerance. Before it starts the service, the host checks again that no
- * operator has stopped it.
- */
-export const withCrashRestarts = (tick: PlanContext): State => {
-  const { policy, state, nodes, holds } = tick;
-  if (policy.restart !== true || holds.length > 0 || state.failover !== null) return state;
-  const crashed = nodes.filter((node) => hasCrashed(tick, node));
-  // A restarted member would be empty, and only a failover to the standby group restores a snapshot.
-  if (crashed.length === 0 || mayFormOwnCluster(tick) || awaitsSnapshot(tick)) return state;
-  const fence = state.fence + 1;
-  const about = { fence, cause: 'crashed', phase: 'start', orderId: null };
-  return crashed.reduce((next, node) => withRestart(next, newRestart(tick, node, about)), {
-    ...state,
-    fence,
-  });
+/** A member gets one restart an hour. A start after a reboot is no remedy for a failure, and does not count if it worked. */
+const wasRestarted = (state: State, instanceId: InstanceId): boolean => {
+  const restart = restartOf(state, instanceId);
+  return restart !== undefined && !(restart.cause === 'rebooted' && restart.phase === 'rejoined');
 };
 
-const hasCrashed = (tick: PlanContext, { instanceId, facts }: Member): boolean => {
-  const { state, observation } = tick;
+/**
+ * Records a restart for each member that is down although nobody has stopped it. Such a member holds no data, so the
+ * restart neither requires quorum nor waits for the failure tolerance. Before it starts the service, the host checks
+ * again that no operator has stopped it.
+ */
+export const withCrashRestarts = (tick: PlanContext): State => {
+  const { state, nodes, holds } = tick;
+  if (holds.length > 0 || state.failover !== null) return state;
+  const down = nodes.flatMap((node) => {
+    const cause = causeOfStart(tick, node);
+    return cause !== null && mayStart(tick, node) ? [{ node, cause }] : [];
+  });
+  // A restarted member would be empty, and only a failover to the standby group restores a snapshot.
+  if (down.length === 0 || mayFormOwnCluster(tick) || awaitsSnapshot(tick)) return state;
+  const fence = state.fence + 1;
+  return down.reduce(
+    (next, { node, cause }) =>
+      withRestart(next, newRestart(tick, node, { fence, cause, phase: 'start', orderId: null })),
+    { ...state, fence },
+  );
+};
+
+/**
+ * Why Quorate would start the member; `null`: it would not. After a reboot it does so whatever `policy.restart` says,
+ * because it keeps Auto Scaling from replacing the instance meanwhile.
+ */
+const causeOfStart = (
+  { policy, state, observation }: PlanContext,
+  { instanceId }: Member,
+): 'crashed' | 'rebooted' | null => {
   const { outage, report } = hostOf(state, instanceId) ?? {};
+  if (outage?.port !== 'closed' || report === undefined || report.askedAtMs < outage.changedAtMs) return null;
+  if (report.service === 'failed')
+    return policy.restart === true && !wasRestarted(state, instanceId) ? 'crashed' : null;
+  const wasTried =
+    isRestarting(state, instanceId) || (restartOf(state, instanceId)?.startedAtMs ?? 0) >= outage.sinceMs;
+  return report.isUnstarted === true && !wasTried && !isDeploying(observation) ? 'rebooted' : null;
+};
+
+/** Only a member that has served has a slot, so a unit that never ran on its instance is never started. */
+const mayStart = (tick: PlanContext, { instanceId, facts }: Member): boolean => {
+  const { state, observation } = tick;
+  // Auto Scaling terminates a marked instance as soon as it can. The member would only take sessions with it.
+  const isDoomed =
+    instanceIn(observation, instanceId)?.isMarkedUnhealthy === true &&
+    !state.still?.processes.includes('ReplaceUnhealthy');
   return (
-    outage?.port === 'closed' &&
-    report?.service === 'failed' &&
-    report.askedAtMs >= outage.changedAtMs &&
     facts.slot !== null &&
+    !isDoomed &&
     !facts.isListed &&
-    restartOf(state, instanceId) === undefined &&
     ![...state.evictions, ...state.fences].some(isSame({ instanceId })) &&
     isHostFit(tick, instanceId) &&
     observation.inventory.ok &&
@@ -98,12 +125,18 @@ const hasCrashed = (tick: PlanContext, { instanceId, facts }: Member): boolean =
 };
 
 /**
- * Whether starting processes now could create a second, empty cluster. That happens when an existing member may still
- * be running but is unresponsive or stalled: the new processes cannot join it, and form a cluster without it.
+ * Whether starting processes now could create a second, empty cluster beside a member that may still hold data. They
+ * cannot join while such a member is unresponsive, and need one that is healthy and on their side of any network
+ * partition. A stalled member still takes part in a join (lab scenario `poison-call`).
  */
-export const mayFormOwnCluster = ({ state, nodes, facts: { cluster } }: Assessment): boolean =>
-  nodes.some(({ instanceId, facts }) => {
+export const mayFormOwnCluster = ({ state, nodes, facts: { cluster } }: Assessment): boolean => {
+  const holders = nodes.filter(({ instanceId, facts }) => {
     const { uuid, coreUuid } = activeGroupState(state).nodes[instanceId] ?? {};
     const isMember = coreUuid === uuid && (facts.isListed || !cluster.canServe);
-    return isMember && facts.mayBeRunning && !facts.isHealthy && !isRestarting(state, instanceId);
+    return isMember && facts.mayBeRunning && !isRestarting(state, instanceId);
   });
+  const admitsJoins = ({ facts }: Member): boolean =>
+    facts.isHealthy || (facts.isResponsive && facts.suspicion?.evidence === 'stuck');
+  const isReachable = ({ facts }: Member): boolean => facts.isHealthy && facts.failingProbers === 0;
+  return holders.length > 0 && !(holders.every(admitsJoins) && holders.some(isReachable));
+};

@@ -11,8 +11,9 @@
  * - Only kills of members that had joined count. Failed launches have an exponential back-off, which ends when any
  * member joins.
  */
+import { isServiceDown } from '../diagnosis/host-reports.ts';
 import { type Assessment, blockedBy, blockedUnlessEvicted, type SafetyBlock, withOverride } from '../model/actions.ts';
-import { activeGroupState, type State } from '../model/state.ts';
+import { activeGroupState, hostOf, type State } from '../model/state.ts';
 import { type Eviction, evictionStepOf, type Kill } from '../model/stored/eviction.ts';
 import type { Policy } from '../policy.ts';
 import { seconds } from '../seconds.ts';
@@ -116,7 +117,9 @@ export const withKill = (policy: Policy, state: State, eviction: Eviction, nowMs
   const isKnown = recent.some((each) => each.instanceId === instanceId);
   const count = Math.max(1, (state.failedLaunches?.count ?? 0) + (isKnown ? 0 : 1));
   const kills = [...recent, { ...kill, isFailedLaunch: true as const }];
-  return { ...state, kills, failedLaunches: { count, lastAtMs: nowMs } };
+  const isSlow = !isKnown && !isServiceDown(hostOf(state, instanceId)?.report);
+  const slowStarts = (state.failedLaunches?.slowStarts ?? 0) + (isSlow ? 1 : 0);
+  return { ...state, kills, failedLaunches: { count, lastAtMs: nowMs, ...(slowStarts > 0 && { slowStarts }) } };
 };
 
 /**

@@ -16,25 +16,28 @@ export const blocksDuringRestart = (situation: Assessment, member: MemberFacts):
   const { instanceId, absence, graceEndMs } = member;
   if (absence === null || isRemovedByQuorate(situation, member)) return [];
   const restarting = `${instanceId} may be restarting, and has its startup grace`;
-  const stopped = isStopUnclear(hostOf(situation.state, instanceId)) ? MAY_BE_STOPPED : STOPPED;
+  const host = hostOf(situation.state, instanceId);
+  const stopped = isStopUnclear(host) ? MAY_BE_STOPPED : host?.report?.hasExited === true ? EXITED : STOPPED;
   return absence === 'stopped'
     ? [blockedUnlessEvicted('I5', stopped, instanceId)]
     : [blockedUnlessEvicted('I15', restarting, instanceId, graceEndMs)];
 };
 
 const STOPPED = 'its service was stopped on its host: start it, or replace the instance';
+const EXITED = 'its process ended without an error, which counts as a stop: start it, or replace the instance';
 const MAY_BE_STOPPED =
   'its host cannot tell whether somebody stopped its service on purpose: start it, or replace the instance';
 
 /**
  * Whether the member is down because Quorate is removing it, in which case it gets no restart grace. That is so if
- * Quorate is replacing it gracefully, has fenced it, or has sent a kill since its last start or reboot (`changedAtMs`).
+ * Quorate is replacing it gracefully and its spare has joined, has fenced it, or has sent a kill since its last start or reboot (`changedAtMs`).
  * The kill must have succeeded, or have passed its deadline without the host refusing it.
  */
 const isRemovedByQuorate = ({ state, observation: { nowMs, commands } }: Assessment, node: MemberFacts): boolean => {
   const { changedAtMs = 0 } = hostOf(state, node.instanceId)?.outage ?? {};
   const { retirement, fences } = state;
-  if (retirement?.instanceId === node.instanceId && retirement.phase !== 'undo') return true;
+  const awaitsSpare = retirement?.phase === 'spare' && node.absence === 'restarting';
+  if (retirement?.instanceId === node.instanceId && retirement.phase !== 'undo' && !awaitsSpare) return true;
   // The fence of a member that is being restarted is about to be lifted.
   if (fences.some(isSame(node)) && !isRestarting(state, node.instanceId)) return true;
   const eviction = evictionsOf(state).find(isSame(node));

@@ -14,6 +14,7 @@ import { rowOf, textOfState } from '../../../src/controller/state-row.ts';
 const COMMIT = '8934953';
 /** The last version whose code kept `inFlight` and `finishing` apart. */
 const PREVIOUS_COMMIT = 'af8930d';
+const LAST_RELEASE = '7ec1b9a4';
 
 /** Whether the first version's commit is available. It is missing from a shallow clone or a source archive. */
 export const hasFirstVersion = spawnSync('git', ['cat-file', '-e', `${COMMIT}:src`]).status === 0;
@@ -81,6 +82,15 @@ export const watchOfPreviousVersion = async (scratch: string, commit = PREVIOUS_
   const built = await import(await buildFirst(folder, contents, commit));
   return async (deps, options) =>
     await built.watch({ ...deps, store: asText(deps.store, built.rowOf, built.textOfState) }, options);
+};
+
+/** Builds the controller of 0.4.0. @param scratch the folder in which that version is built */
+export const loopOfLastRelease = async (scratch: string): Promise<typeof runLoop> => {
+  const contents = `export { runLoop } from './src/controller/loop.ts';
+    export { rowOf, textOfState } from './src/controller/state-row.ts';`;
+  const built = await import(await buildFirst(join(scratch, LAST_RELEASE), contents, LAST_RELEASE));
+  return async (deps, options) =>
+    await built.runLoop({ ...deps, store: asText(deps.store, built.rowOf, built.textOfState) }, options);
 };
 
 type Wire = Pick<typeof import('../../../src/prober/protocol.ts'), 'readReply' | 'readRequest'>;

@@ -54,6 +54,7 @@ export const wideFleet: fc.Arbitrary<Settings> = merged(
   fc.oneof({ weight: 3, arbitrary: NO_CHANGE }, untidySettings),
   sometimes(50, { failover: 'never' }, { failover: 'standby' }, { failover: 'standby' }, { failover: 'rebuild' }),
   sometimes(30, { placesByZone: true }),
+  sometimes(10, { countsRestarts: false }, { ssmMs: [6_000, 6_000], ssmReportMs: 6_000 }),
   sometimes(10, { reportsBackups: false }, { hidesBackupCount: true }),
   sometimes(8, { lacksTargetHealth: true, hasElbChecks: false }, { outsider: 'peer' }, { hasEndlessHook: true }),
   sometimes(6, { policy: { mode: 'shadow' } }),

@@ -10,6 +10,7 @@ import { at } from '../world/faults.ts';
 import { type Fleet, HEALTHY_FLEET } from '../world/fleet.ts';
 import { NEVER } from '../world/node.ts';
 import { temptedScript } from '../world/random-stories.ts';
+import { FAULTS, processFault } from './faults.ts';
 import type { Story } from './story.ts';
 
 const STRAIN = { what: 'strain', node: 1, isPartial: false, staggerMs: 0, lastsMs: NEVER } as const;
@@ -336,12 +337,47 @@ export const FOUND: readonly Story[] = [
     { at: at(8), what: 'patching', everyMs: 120_000 },
   ]),
   wideStory(
-    'a host that is gone is evicted although another member is cut from its peers',
-    { nodes: 6, heartbeatMs: 20_000, backupCount: 2, bootMs: 150_000 },
+    'a host that is gone is evicted once the others that are left reach each other',
+    { nodes: 6, backupCount: 2, bootMs: 150_000 },
     [
       { at: at(15), what: 'console', node: 0 },
       { at: at(37), what: 'node', node: 1, fault: { kind: 'hostGone' } },
       { at: at(40), what: 'severed', nodes: [4], lastsMs: 20_000 },
+    ],
+  ),
+  wideStory(
+    'a new instance that an operator starts late gets its grace',
+    { bootMs: 520_000, graceMs: 900_000, repairsAfterMs: 30_000 },
+    [
+      { at: at(20), what: 'badLaunch', as: 'userDataFails' },
+      { at: at(197), what: 'severed', nodes: [1], lastsMs: 20_000 },
+    ],
+  ),
+  wideStory('a member that reaches no peer does not count towards quorum', {}, [
+    { at: at(20), what: 'severed', nodes: [2], lastsMs: 20_000 },
+    { at: at(22), what: 'cut', zone: 'c', lastsMs: 48_000 },
+  ]),
+  wideStory('the backups on a spare that is being terminated are not relied on', { nodes: 6, bootMs: 5_000 }, [
+    { at: at(20), what: 'command', kind: 'replace', node: 5 },
+    { at: at(30), what: 'kept', nodes: [5], lastsMs: 90_000 },
+    FAULTS.slow(6, 49),
+  ]),
+  wideStory(
+    'the last of two members is kept until a new one has its backups',
+    { nodes: 2, policy: { prefer: 'data' }, profile: 'fast' },
+    [processFault({ kind: 'pause', lastsMs: 12_000 })(2, 228), processFault({ kind: 'zombie', goodIn10: 3 })(1, 238)],
+  ),
+  wideStory('a fenced instance that is started again rejoins if it cannot be replaced', { nodes: 5, profile: 'fast' }, [
+    FAULTS['host-gone'](1, 20),
+    { at: at(146), what: 'scalingSuspended', lastsMs: 360_000 },
+    { at: at(175), what: 'instanceStop', nodes: [0, 1, 2], lastsMs: 20_000 },
+  ]),
+  wideStory(
+    'a member is not started on an instance that Auto Scaling has marked for replacement',
+    { nodes: 2, bootMs: 5_000, isUnitDisabled: true },
+    [
+      { at: at(20), what: 'scalingSuspended', lastsMs: 360_000 },
+      { at: at(21), what: 'instanceStop', nodes: [1], lastsMs: 300_000 },
     ],
   ),
 ];

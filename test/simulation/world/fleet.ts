@@ -39,6 +39,10 @@ export interface Size {
   readonly isUnitDisabled?: boolean;
   /** The range of times in which SSM delivers a command, drawn for each command and host; default exactly 2 s. */
   readonly ssmMs?: readonly [min: number, max: number];
+  /** The time from the end of a command until SSM reports its result; default 1.5 s. */
+  readonly ssmReportMs?: number;
+  /** The member's owner counts its automatic restarts, as systemd does since version 235; default `true`. */
+  readonly countsRestarts?: boolean;
   /** How long a killed JVM keeps its sockets open, which grows with its heap; default 0. */
   readonly dyingMs?: number;
   /** The time from a member's join until its application opens its port; default 0. */

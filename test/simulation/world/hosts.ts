@@ -1,13 +1,15 @@
 /** SSM and the hosts behind it, which behave as infra/host/ask-host.sh, kill-member.sh and stop-member.sh do. */
+
 import type { Action, HostQuery, MemberAction } from '../../../src/core/model/actions.ts';
 import type { CommandStatus } from '../../../src/core/model/observed/commands.ts';
 import { seededDraw } from './draw.ts';
+import type { Size } from './fleet.ts';
 import { isHostUp, isStopped, isWorking, NEVER, type Node } from './node.ts';
 import type { Truth } from './world.ts';
 
 /** The default range of times from sending an SSM command until the host runs it. */
 const SSM_MS = [2_000, 2_000] as const;
-/** The time from the end of an SSM document's run until SSM reports its result. */
+/** The default time from the end of an SSM document's run until SSM reports its result. */
 const REPORT_MS = 1_500;
 /** SSM abandons a command that it could not deliver for this long. */
 const DELIVERY_MS = 60_000;
@@ -37,13 +39,15 @@ interface Command {
 const succeeded = (detail: string): CommandStatus => ({ status: 'succeeded', detail });
 
 /** What ask-host.sh prints. */
-const serviceOf = (node: Node, nowMs: number): string => {
-  if (nowMs >= node.spawnedAtMs) {
-    return `running age=${Math.floor((nowMs - node.spawnedAtMs) / 1_000)}`;
-  }
-  if (nowMs >= node.returnsFromMs) return 'starting';
+const serviceOf = (node: Node, { countsRestarts = true }: Size, nowMs: number): string => {
+  const restarts = countsRestarts ? ` restarts=${node.restartCount}` : '';
+  if (nowMs >= node.spawnedAtMs) return `running age=${Math.floor((nowMs - node.spawnedAtMs) / 1_000)}${restarts}`;
+  if (nowMs >= node.returnsFromMs) return `starting${restarts}`;
   if (isStopped(node, nowMs)) return node.unit === 'failed' ? 'inactive unsure' : 'inactive';
-  return node.isMasked ? 'inactive own' : node.unit;
+  if (node.isMasked) return 'inactive own';
+  if (node.unit === 'failed') return 'failed';
+  if (node.ranUntilMs < node.hostUpAtMs) return 'inactive unstarted';
+  return node.hasExited ? 'inactive exited' : 'inactive';
 };
 
 export class Hosts {
@@ -97,9 +101,9 @@ export class Hosts {
         return nowMs < sentAtMs + DELIVERY_MS ? command : [];
       }
       const status = this.#run(command, nowMs);
-      const { dyingMs = 0 } = this.#truth.groups[node.side].size;
+      const { dyingMs = 0, ssmReportMs = REPORT_MS } = this.#truth.groups[node.side].size;
       if (status === 'dying') return { ...command, isDying: true, dueAtMs: nowMs + dyingMs };
-      this.#results.set(`${commandId} ${node.instanceId}`, { atMs: nowMs + REPORT_MS, status });
+      this.#results.set(`${commandId} ${node.instanceId}`, { atMs: nowMs + ssmReportMs, status });
       return [];
     });
   }
@@ -110,7 +114,7 @@ export class Hosts {
       group.kill(node, nowMs);
       return succeeded('killed pid 7');
     }
-    if (act.kind === 'ask') return succeeded(serviceOf(node, nowMs));
+    if (act.kind === 'ask') return succeeded(serviceOf(node, group.size, nowMs));
     if (nowMs > act.notAfterMs) return { status: 'failed', detail: 'refused: late', exitCode: LATE };
     if (act.kind === 'fence' || act.kind === 'lift') {
       if (!isUseless) group.firewalls.obey(node, this.#truth.find(act.target.instanceId)!, act);

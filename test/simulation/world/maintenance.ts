@@ -72,9 +72,9 @@ export class Maintenance {
   #restart(node: Node, restart: Restart): boolean {
     const { groups, nowMs } = this.#truth;
     const group = groups[node.side];
-    if (!group.restart(node, restart, nowMs)) return false;
+    if (!group.restart(node, { ...restart, isRequested: true }, nowMs)) return false;
     if (restart.how === 'reboot' && group.size.isUnitDisabled)
-      Object.assign(node, { returnsFromMs: NEVER, spawnedAtMs: NEVER, bootedAtMs: NEVER, unstartedAtMs: nowMs });
+      Object.assign(node, { returnsFromMs: NEVER, spawnedAtMs: NEVER, bootedAtMs: NEVER });
     return true;
   }
 }

@@ -61,8 +61,12 @@ export interface Node {
   poweredOff: { readonly fromMs: number; readonly toMs: number } | null;
   /** How long after its join each process on this host crashes. */
   crashesAfterMs: number;
-  /** When the host last booted without starting the unit, or the JVM last exited with 0. Nobody has stopped the service. */
-  unstartedAtMs: number;
+  /** When a JVM last ended on this host. */
+  ranUntilMs: number;
+  /** The last JVM exited with 0, and nobody has requested that. */
+  hasExited: boolean;
+  /** How often systemd has restarted the service since the last requested start. */
+  restartCount: number;
   /** When the host is reachable again after a reboot. */
   hostUpAtMs: number;
   /** What systemd reports while no JVM runs and no start is under way. */
@@ -127,7 +131,9 @@ export const launched = (launch: Launch, bootMs: number): Node => {
     offlineUntilMs: NEVER,
     poweredOff: null,
     crashesAfterMs: NEVER,
-    unstartedAtMs: NEVER,
+    ranUntilMs: -NEVER,
+    hasExited: false,
+    restartCount: 0,
     hostUpAtMs: launch.launchedAtMs + LAUNCH_MS,
     unit: 'failed',
     returnsFromMs: NEVER,

@@ -120,7 +120,7 @@ export class Nodes {
     const node = launched({ ...names, launchedAtMs: atMs }, bootMs);
     node.isLite = this.size.outsider === 'data';
     if (this.hasBadRelease) this.failToStart(node, nowMs);
-    if (this.badLaunch === 'userDataFails') this.#leaveInactive(node, nowMs);
+    if (this.badLaunch === 'userDataFails') this.#die(node, 'inactive', nowMs);
     if (this.badLaunch === 'stuckHook') Object.assign(node, { lifecycle: 'Pending:Wait', deregisteredAtMs: -NEVER });
     this.badLaunch = null;
     this.all.push(node);
@@ -129,11 +129,6 @@ export class Nodes {
 
   failToStart(node: Node, nowMs: number): void {
     this.#die(node, 'failed', nowMs);
-  }
-
-  #leaveInactive(node: Node, nowMs: number): void {
-    this.#die(node, 'inactive', nowMs);
-    node.unstartedAtMs = nowMs;
   }
 
   cutOf(node: Node): object | undefined {
@@ -302,6 +297,8 @@ export class Nodes {
     node.isAlone = false;
     node.severedUntilMs = -NEVER;
     node.unit = unit;
+    node.hasExited = false;
+    if (nowMs >= node.spawnedAtMs) node.ranUntilMs = nowMs;
     node.stoppedAtMs = NEVER;
     node.returnsFromMs = NEVER;
     node.spawnedAtMs = NEVER;
@@ -331,7 +328,8 @@ export class Nodes {
   start(node: Node, nowMs: number): void {
     node.isMasked = false;
     node.unit = 'failed';
-    if (!this.hasBadRelease) this.restart(node, { how: 'restart', downMs: 0, bootMs: APPLICATION_START_MS }, nowMs);
+    if (!this.hasBadRelease)
+      this.restart(node, { how: 'restart', downMs: 0, bootMs: APPLICATION_START_MS, isRequested: true }, nowMs);
   }
 
   /** The process ends, and systemd starts the next one. */
@@ -345,10 +343,14 @@ export class Nodes {
   }
 
   /**
-   * Restarts the process as an operator or a deployment would, whether or not it is healthy.
+   * Restarts the process as systemd would, or with `isRequested` as an operator or a deployment would, whether or not it is healthy.
    * @returns whether the restart took effect
    */
-  restart(node: Node, { how, downMs, bootMs }: Restart, nowMs: number): boolean {
+  restart(
+    node: Node,
+    { how, downMs, bootMs, isRequested }: Restart & { readonly isRequested?: true },
+    nowMs: number,
+  ): boolean {
     const isStop = how === 'stop' || how === 'unclearStop';
     // An operator can stop a service that is still starting.
     const isReturning = node.returnsFromMs !== NEVER && !(isStop && nowMs >= node.returnsFromMs);
@@ -364,7 +366,7 @@ export class Nodes {
     node.returnsFromMs = isStop ? startsAtMs : nowMs;
     node.spawnedAtMs = startsAtMs + SPAWN_MS;
     node.bootedAtMs = startsAtMs + bootMs;
-    node.unstartedAtMs = NEVER;
+    node.restartCount = isRequested || how !== 'restart' ? 0 : node.restartCount + 1;
     return true;
   }
 
@@ -485,8 +487,8 @@ export class Nodes {
       case 'kill':
       case 'exit':
         if (this.size.restartsAlways) this.#respawn(node, nowMs);
-        else if (fault.kind === 'kill') this.#die(node, 'failed', nowMs);
-        else this.#leaveInactive(node, nowMs);
+        else this.#die(node, fault.kind === 'kill' ? 'failed' : 'inactive', nowMs);
+        node.hasExited = fault.kind === 'exit';
         break;
     }
   }
@@ -519,7 +521,7 @@ export class Nodes {
       if (node.lifecycle === 'Pending:Wait') Object.assign(node, { lifecycle: 'InService', deregisteredAtMs: NEVER });
       if (node.process === 'dead' && node.returnsFromMs === NEVER) {
         Object.assign(node, { isMasked: false, hostUpAtMs: Math.min(node.hostUpAtMs, nowMs) });
-        this.restart(node, { how: 'restart', downMs: 0, bootMs: this.size.bootMs }, nowMs);
+        this.restart(node, { how: 'restart', downMs: 0, bootMs: this.size.bootMs, isRequested: true }, nowMs);
       }
       if (node.process === 'dead') continue;
       turn(node, 'up', nowMs);

@@ -23,4 +23,9 @@ export type Attempt = DataOf<typeof Attempt>;
  * How many instances were evicted without ever having joined the cluster, and when the last one was. The count is reset
  * when a member joins (safety/rate-limit.ts).
  */
-export const FailedLaunches = v.looseObject({ count: v.number(), lastAtMs: v.number() });
+export const FailedLaunches = v.looseObject({
+  count: v.number(),
+  lastAtMs: v.number(),
+  /** How many of them may only have been slow, because their host did not report the service as down. */
+  slowStarts: v.exactOptional(v.number()),
+});

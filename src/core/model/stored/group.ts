@@ -59,7 +59,7 @@ const ClusterCondition = v.picklist(namesOf(CLUSTER_CONDITIONS));
  */
 const Resync = v.looseObject({
   sinceMs: Ms,
-  /** Consecutive rounds in which every cluster member reported its backups in sync. */
+  /** How often every cluster member has reported its backups in sync since. */
   safeRounds: v.number(),
 });
 export type Resync = DataOf<typeof Resync>;
@@ -86,8 +86,10 @@ const Backups = v.looseObject({
    * that they are not in sync. The value is `null` while they are known to be in sync.
    */
   askingSinceMs: MsOrNull,
-  /** Consecutive rounds in which every member reported its backups in sync. */
+  /** How often every member has reported its backups in sync since. */
   safeRounds: v.number(),
+  /** By member, when the latest questions were asked that it answered with "in sync", oldest first. Absent: nothing is awaited. */
+  answers: v.exactOptional(v.record(InstanceId, v.array(Ms))),
   /** How long new backups took after the last loss of a member. Absent: none was seen. */
   resyncMs: v.exactOptional(Ms),
   /** Since when the cluster has been observed without a gap. */
@@ -213,6 +215,10 @@ export type MemoryTrend = DataOf<typeof MemoryTrend>;
 const MemberState = v.looseObject({
   address: Address,
   firstSeenMs: Ms,
+  /** When the instance left the lifecycle state `Pending`; `null`: it has not yet. Absent: it was never seen there. */
+  inServiceSinceMs: v.exactOptional(MsOrNull),
+  /** Quorate has had the instance terminated as an unneeded spare. Its member runs on for as long as it drains. */
+  isDismissed: v.exactOptional(v.literal(true)),
   /** The member was healthy at least once. */
   hasWorked: v.boolean(),
   /** Since when the member has been healthy in every round. */
@@ -319,6 +325,8 @@ export const GroupState = v.looseObject({
   muteSinceMs: v.optional(MsOrNull, null),
   /** Boot times in ms, from launch until the cluster listed the member, newest last. They set the startup grace. */
   boots: v.optional(v.array(v.number()), []),
+  /** A copy of `Inventory.healthCheckGraceMs`. */
+  healthCheckGraceMs: v.exactOptional(v.number()),
   /** Present once the group has had targets in service (diagnosis/optional-reads.ts). */
   targets: v.exactOptional(v.looseObject({ detachedSinceMs: v.exactOptional(Ms) })),
   /** By `OptionalRead`, since when it has failed. Absent: all succeed. */

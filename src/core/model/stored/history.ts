@@ -122,6 +122,15 @@ const Suspect = v.looseObject({
 });
 export type Suspect = DataOf<typeof Suspect>;
 
+/** A member whose process keeps ending (remediation/crash-loop.ts). `sinceMs` is when that was recognized. */
+const CrashLoop = v.looseObject({
+  instanceId: InstanceId,
+  sinceMs: Ms,
+  /** A `CrashLoopObstacle`. Absent: the member is to be replaced. */
+  obstacle: v.exactOptional(v.string()),
+});
+export type CrashLoop = DataOf<typeof CrashLoop>;
+
 /** The result of the last tick, so that status is available without probing the cluster. */
 export const Summary = v.looseObject({
   /** The time of the tick. If it differs from `lastTickMs`, a version that writes no summary has run since. */
@@ -201,6 +210,9 @@ export const Summary = v.looseObject({
   /** Auto Scaling replaces instances that fail the load balancer's health check, unless Quorate suspends that. */
   hasElbHealthChecks: v.exactOptional(v.literal(true)),
   suspects: v.array(Suspect),
+  crashLoops: v.exactOptional(v.array(CrashLoop)),
+  /** The members that are down beyond their grace, and that nothing will bring back (alerting/left-down.ts). Absent: none. */
+  leftDown: v.exactOptional(v.array(InstanceId)),
 });
 export type Summary = DataOf<typeof Summary>;
 

@@ -16,6 +16,10 @@ const HostReport = v.looseObject({
   isOwnStop: OptionalTrue,
   /** The service is reported as `inactive` because its owner cannot tell whether it was stopped or has crashed. */
   isUnsure: OptionalTrue,
+  /** The service is `inactive` because nothing has started it since the host booted, and no earlier stop is known. */
+  isUnstarted: OptionalTrue,
+  /** The service is `inactive` because its process ended without an error. That is how some operators stop a member. */
+  hasExited: OptionalTrue,
 });
 export type HostReport = DataOf<typeof HostReport>;
 
@@ -42,6 +46,11 @@ const HostOutage = v.looseObject({
   masterFailedAtMs: v.exactOptional(Ms),
   /** When the startup grace began. */
   graceFromMs: Ms,
+  /** The host's start, and the start of a new process, have renewed the grace. Each does so once, or a loop would never end. */
+  hasHostStarted: OptionalTrue,
+  hasProcessStarted: OptionalTrue,
+  /** Somebody has stopped the service, and it has not run since. The host itself forgets that when it reboots. */
+  wasStopped: OptionalTrue,
 });
 export type HostOutage = DataOf<typeof HostOutage>;
 
@@ -56,6 +65,8 @@ export const HostRecord = v.looseObject({
   isExhausted: v.boolean(),
   report: v.exactOptional(HostReport),
   outage: v.exactOptional(HostOutage),
+  /** How often the member's owner had restarted it by itself at the last answer (diagnosis/exits.ts). */
+  restartCount: v.exactOptional(v.number()),
   /**
    * The deadline of the last kill command. It is remembered because the member may recover first, and still be killed
    * when the host runs the command.
@@ -63,3 +74,7 @@ export const HostRecord = v.looseObject({
   killDeadlineMs: v.exactOptional(Ms),
 });
 export type HostRecord = DataOf<typeof HostRecord>;
+
+/** The end of a member's process (diagnosis/exits.ts). `isConfirmed`: its host has reported that nobody requested it. */
+export const Exit = v.looseObject({ instanceId: InstanceId, atMs: Ms, isConfirmed: OptionalTrue });
+export type Exit = DataOf<typeof Exit>;

@@ -14,7 +14,7 @@ export const Restart = v.looseObject({
   instanceId: InstanceId,
   address: Address,
   fence: Integer,
-  /** Why the member is restarted: it was `killed`, it `crashed`, or an operator `commanded` it. */
+  /** Why the member is restarted: it was `killed`, it `crashed`, its host `rebooted` without starting it, or an operator `commanded` it. */
   cause: v.string(),
   orderId: v.nullable(v.string()),
   startedAtMs: Ms,

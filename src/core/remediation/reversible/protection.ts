@@ -122,7 +122,9 @@ const protectsMembers = (tick: PlanContext, { instances }: Inventory, failing: r
   // A member that was deregistered early and is still unresponsive after its tolerance is no longer protected on that
   // account. It is left to Auto Scaling, like a member that was never deregistered.
   const isOverdue = ({ condition }: Diagnosis): boolean => condition === 'Zombie';
+  // Auto Scaling does not check an instance that a graceful replacement has put in Standby.
   const isDeregistered = (node: Diagnosis): boolean =>
+    state.retirement?.instanceId !== node.instanceId &&
     state.aside.some(
       (each) =>
         isSame(node)(each) &&

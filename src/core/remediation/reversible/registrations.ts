@@ -9,6 +9,7 @@
  * members again.
  */
 
+import { isNextCrashDue } from '../../diagnosis/exits.ts';
 import { peerVerdict } from '../../diagnosis/peers.ts';
 import { findingsOf } from '../../diagnosis/round.ts';
 import type {
@@ -24,7 +25,7 @@ import { instanceIn, inventoryOf } from '../../model/observation.ts';
 import { type InstanceId, type InstanceRef, isSame, targetOf } from '../../model/observed/identity.ts';
 import { isLeaving } from '../../model/observed/lifecycle.ts';
 import { isDeregistered } from '../../model/observed/traffic.ts';
-import { isRestarting } from '../../model/restarts.ts';
+import { isRestarting, unfinishedRestarts } from '../../model/restarts.ts';
 import { activeGroupState, evictionsOf, type State } from '../../model/state.ts';
 import { type Failover, PREPARING_PHASES } from '../../model/stored/failover.ts';
 import type { DeregisteredMember } from '../../model/stored/reversible-changes.ts';
@@ -133,8 +134,9 @@ const reconcile = (tick: PlanContext, record: DeregisteredMember, isBusy: boolea
   const node = tick.nodes.find(isSame(record));
   const isEvicted = evictionsOf(tick.state).some(isSame(record));
   if (node === undefined || tick.holds.length > 0 || (isEvicted && record.isKilled !== true)) return { record };
-  const isBeingStopped =
-    isRestarting(tick.state, node.instanceId) || tick.state.handover?.turn?.instanceId === node.instanceId;
+  const isBeingStopped = [...unfinishedRestarts(tick.state), tick.state.handover?.turn, tick.state.retirement].some(
+    (each) => each?.instanceId === node.instanceId,
+  );
   if (isBack(tick, node) && !isBeingStopped) {
     const isOurs = record.wasOut !== true && (record.isOut || record.deregistrations !== undefined);
     if (!isOurs) return { record: null };
@@ -152,11 +154,13 @@ const reconcile = (tick: PlanContext, record: DeregisteredMember, isBusy: boolea
 };
 
 /**
- * Whether to delay registering a member that was deregistered early and has recovered. It waits until it has been
- * stable for a while, unless other members are unhealthy and it is needed.
+ * Whether to delay registering a member that has recovered, but may fail again: it was deregistered early, or has
+ * crashed twice. It waits until it has been stable for a while, unless other members are unhealthy and it is needed.
  */
 const isDamped = (tick: PlanContext, node: Member, { isEarly, failingSinceMs }: DeregisteredMember): boolean =>
-  isEarly === true && !isStableAgain(tick, node, failingSinceMs) && areOthersHealthy(tick, node);
+  ((isEarly === true && !isStableAgain(tick, node, failingSinceMs)) ||
+    isNextCrashDue(tick.state, node.instanceId, tick.observation.nowMs)) &&
+  areOthersHealthy(tick, node);
 
 /**
  * Whether the record can be dropped without registering the member again: it is being evicted, or its instance is

@@ -1,5 +1,6 @@
 /** Whether a member whose process is gone is expected back, by what its host and its port show. */
 
+import { graceBeginsAtMs } from '../../diagnosis/grace.ts';
 import { isNewProcess, isStoppedByOthers, reportCountsFromMs, restartGraceOf } from '../../diagnosis/host-reports.ts';
 import type { Diagnosed } from '../../model/actions.ts';
 import type { Diagnosis } from '../../model/diagnosis.ts';
@@ -38,7 +39,8 @@ export const absenceOf = (diagnosed: Diagnosed, node: Diagnosis): MemberFacts['a
   if (isStillListed(diagnosed, node, outage) && !isRestarted) return null;
   if (isStoppedByOthers(report)) return 'stopped';
   const isCurrent = report !== undefined && report.askedAtMs >= reportCountsFromMs(diagnosed, outage);
-  if (isCurrent && (report.service === 'failed' || report.service === 'inactive')) return null;
+  // A unit that nothing has started yet may still be started by user data, a deployment or Quorate.
+  if (isCurrent && (report.service === 'failed' || report.isOwnStop === true)) return null;
   return diagnosed.observation.nowMs < graceEndOf(diagnosed, node) ? 'restarting' : null;
 };
 
@@ -62,14 +64,17 @@ export const graceEndOf = (diagnosed: Diagnosed, node: Pick<Diagnosis, 'instance
   const { state, observation } = diagnosed;
   const restart = unfinishedRestarts(state).find(isSame(node));
   const fromMs = restart?.phaseSinceMs ?? hostOf(state, node.instanceId)?.outage?.graceFromMs;
-  return (fromMs ?? node.suspicion?.sinceMs ?? observation.nowMs) + restartGraceOf(diagnosed, node);
+  const instance = instanceIn(observation, node.instanceId);
+  const memory = activeGroupState(state).nodes[node.instanceId];
+  const bootMs = instance && memory ? graceBeginsAtMs(instance, memory, observation.nowMs) : 0;
+  return Math.max(fromMs ?? node.suspicion?.sinceMs ?? observation.nowMs, bootMs) + restartGraceOf(diagnosed, node);
 };
 
-/** The instance is running, is not being removed, and has no failed system status check. */
+/** The instance is running or starting, is not being removed, and has no failed system status check. */
 const canComeBack = ({ observation }: Diagnosed, { instanceId }: Diagnosis): boolean => {
   const instance = instanceIn(observation, instanceId);
   return (
-    instance?.ec2State === 'running' &&
+    (instance?.ec2State === 'running' || instance?.ec2State === 'pending') &&
     !isLeaving(instance) &&
     instance.impairments.every(({ kind }) => kind !== 'systemStatus')
   );

@@ -48,12 +48,13 @@ export const syncedMembers = (
       const isIntact = sinceMs === 0 && isListed;
       return { name: address, isSameProcess: isIntact, isIntact };
     }
-    const [name, { uuidSinceMs }] = known;
+    const [name, { uuidSinceMs, isDismissed = false }] = known;
     const isSameProcess = uuidSinceMs === sinceMs;
+    const member = members.get(name);
     return {
       name,
       isSameProcess,
-      isIntact: isSameProcess && members.get(name)?.isHealthy === true,
+      isIntact: isSameProcess && member?.isHealthy === true && !(isDismissed && member.isLeaving),
     };
   });
 };

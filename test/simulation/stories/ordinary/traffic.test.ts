@@ -20,11 +20,11 @@ describe('healthy members without a target', () => {
     ],
     ['all targets are deregistered', { at: at(), what: 'deregistered' }, 'every instance was deregistered'],
   ] as const)('page within a minute if %s, and nothing is done', async (_, fault, why) => {
-    const played = await playOrdinary({}, [fault]);
+    const played = await playOrdinary({ readsMetrics: true }, [fault]);
     const [page] = played.messages;
     expect(page?.subject).toBe('api needs you: no member is registered in the load balancer');
     expect(page?.text).toContain(why);
-    expect(sentAt(played, 'page')[0]).toBeLessThan(60);
+    expect(sentAt(played, 'page')).toEqual([expect.toSatisfy((s: number) => s < 60)]);
     expect(actionsOf(played)).toEqual([]);
   });
 

@@ -1,12 +1,13 @@
 /** A read that fails is not good news, and every wait for one has an end. */
 
 import { describe, expect, it } from 'vitest';
+import { wideStory } from '../../search/stories.ts';
 import { type AwsRead, at, type Trouble } from '../../world/faults.ts';
 import { DEFAULT_CHECK } from '../../world/fleet.ts';
-import { afterAction, FAULTS } from '../faults.ts';
+import { afterAction, FAULTS, processFault } from '../faults.ts';
 import { actionsOf } from '../play.ts';
 import { sentAt } from '../transcript.ts';
-import { playOrdinary, subjectsOf } from './play.ts';
+import { playJudged, playOrdinary, subjectsOf } from './play.ts';
 
 const ELB = { hasElbChecks: true, healthCheck: DEFAULT_CHECK } as const;
 const DEPENDENCY_HANGS = { at: at(), what: 'application', seenBy: 'everyone', lastsMs: 90_000 } as const;
@@ -51,4 +52,14 @@ it('a Spot notice that cannot be read does not undo the drain of a handover', as
   ]);
   expect(actionsOf(played, 'deregister', 'register', 'stop')).toEqual(['deregister i-1', 'stop i-1']);
   expect(played.users.lostShare).toBe(0);
+});
+
+it('a rebuild does not replace members that serve users, although no prober can read them', async () => {
+  const played = await playJudged(
+    wideStory('', { backupCount: 2, drainMs: 30_000, failover: 'rebuild' }, [
+      { at: at(20), what: 'membersUnreadable', lastsMs: 300_000 },
+      processFault({ kind: 'offline', lastsMs: 40_000 })(1, 64),
+    ]),
+  );
+  expect(actionsOf(played, 'kill', 'replace')).toEqual([]);
 });

@@ -1,0 +1,63 @@
+/** Remedies that meet another remedy, a slow answer or a network partition. */
+
+import { expect, it } from 'vitest';
+import { wideStory } from '../../search/stories.ts';
+import { at } from '../../world/faults.ts';
+import { event, FAULTS, serviceFault } from '../faults.ts';
+import { actionsOf, secondOf } from '../play.ts';
+import { kindsOf } from '../transcript.ts';
+import { playJudged, playOrdinary } from './play.ts';
+
+const RESTARTS = { policy: { restart: true } } as const;
+
+it('a member that a handover stops during its graceful replacement is not evicted as unhealthy', async () => {
+  const played = await playOrdinary({}, [
+    { at: at(), what: 'noCapacity', lastsMs: 300_000 },
+    { at: at(), what: 'spot', nodes: [0] },
+    { at: at(20), what: 'spot', nodes: [1] },
+  ]);
+  expect(actionsOf(played, 'enterStandby', 'stop', 'kill', 'replace')).toEqual([
+    'enterStandby i-1',
+    'stop i-1',
+    'replace i-1',
+  ]);
+  expect(played.messages.map(({ subject }) => subject).join()).not.toContain('unhealthy');
+  expect(played.users.lostShare).toBe(0);
+});
+
+it("a member's slow answer about its backups counts, so a handover is not skipped", async () => {
+  const played = await playOrdinary({}, [
+    { at: at(), what: 'slowBackupAnswer', nodes: [2], lastsMs: 300_000 },
+    { at: at(5), what: 'spot', nodes: [0, 1] },
+  ]);
+  expect([actionsOf(played, 'stop'), played.users.lostShare]).toEqual([['stop i-1'], 0]);
+});
+
+it('crashed members are not started while the holder of the data is cut off with one prober', async () => {
+  const played = await playJudged(
+    wideStory('', RESTARTS, [
+      { at: at(), what: 'cut', zone: 'a', lastsMs: 150_000 },
+      FAULTS.crash(1, 2),
+      FAULTS.crash(2, 2),
+    ]),
+  );
+  expect(secondOf(played, 'start')).toBeGreaterThan(150);
+});
+
+it('a member whose kill only moved the stall to the next owner is started again', async () => {
+  const played = await playOrdinary(RESTARTS, [FAULTS.poison(1)]);
+  expect(actionsOf(played, 'kill', 'start', 'register', 'replace')).toEqual(['kill i-1', 'start i-1', 'register i-1']);
+});
+
+const SLOW_SSM = { ssmMs: [6_000, 6_000], ssmReportMs: 6_000 } as const;
+
+it.each([1, 2])('member %i is restarted although SSM takes 6 s each way', async (member) => {
+  const played = await playOrdinary({ ...RESTARTS, ...SLOW_SSM }, [FAULTS.hang(member)]);
+  expect(actionsOf(played, 'start', 'replace')).toEqual([`start i-${member}`]);
+  expect(kindsOf(played).at(-1)).toBe('closing');
+});
+
+it('a stop is learnt of although SSM takes 6 s each way', async () => {
+  const played = await playOrdinary(SLOW_SSM, [serviceFault('stop', 400_000)(2), event(100, () => {})]);
+  expect(actionsOf(played, 'kill', 'replace')).toEqual([]);
+});
