@@ -118,7 +118,7 @@ export const createScalingParts = (
       return target !== undefined && healthOf(arn, target).state === 'unhealthy';
     },
   });
-  serve(groupHandlers(scaling, activities, moto));
+  serve(groupHandlers(scaling, activities, targets, moto));
   serve(scheduledActionHandlers(scaling));
   serve(refreshHandlers(scaling));
   serve(groupReadHandlers(scaling, activities));

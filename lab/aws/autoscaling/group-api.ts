@@ -1,5 +1,6 @@
 /** Auto Scaling calls that change groups: create, resize, suspend, delete. */
 
+import type { Targets } from '../elb/targets.ts';
 import { AwsError } from '../gateway/aws-error.ts';
 import type { Clients } from '../gateway/clients.ts';
 import type { Handler, Handlers } from '../gateway/dispatch.ts';
@@ -11,7 +12,12 @@ import type { Group, Process } from './group.ts';
 import { buildGroup, checkSizes, readProcesses, readSizes, readSubnets, readTemplate } from './group-request.ts';
 import { COOLDOWN_S } from './group-view.ts';
 
-export const groupHandlers = (scaling: AutoScaling, activities: Activities, moto: Clients): Handlers => {
+export const groupHandlers = (
+  scaling: AutoScaling,
+  activities: Activities,
+  targets: Targets,
+  moto: Clients,
+): Handlers => {
   const find = (parameters: Parameters): Group => findGroup(scaling, text(parameters, 'AutoScalingGroupName'));
 
   const create: Handler = async (call) => {
@@ -79,7 +85,7 @@ export const groupHandlers = (scaling: AutoScaling, activities: Activities, moto
       CreateAutoScalingGroup: create,
       UpdateAutoScalingGroup: update,
       DeleteAutoScalingGroup: remove,
-      DetachLoadBalancerTargetGroups: detachTargetGroups(scaling),
+      DetachLoadBalancerTargetGroups: detachTargetGroups(scaling, targets),
       SetDesiredCapacity: setDesired,
       SuspendProcesses: suspend((group, process) =>
         group.suspended.set(process, `User suspended at ${new Date().toISOString()}`),
@@ -92,11 +98,15 @@ export const groupHandlers = (scaling: AutoScaling, activities: Activities, moto
   };
 };
 
+/** Detaching deregisters the group's instances. The call returns while they are still draining. */
 const detachTargetGroups =
-  (scaling: AutoScaling): Handler =>
+  (scaling: AutoScaling, targets: Targets): Handler =>
   async (call) => {
-    const { targetGroupArns } = findGroup(scaling, text(call.parameters, 'AutoScalingGroupName'));
-    for (const arn of texts(call.parameters, 'TargetGroupARNs')) targetGroupArns.delete(arn);
+    const { targetGroupArns, members } = findGroup(scaling, text(call.parameters, 'AutoScalingGroupName'));
+    for (const arn of texts(call.parameters, 'TargetGroupARNs')) {
+      if (!targetGroupArns.delete(arn)) continue;
+      for (const instanceId of members.keys()) void targets.deregister(arn, instanceId);
+    }
     return reply(call, {});
   };
 

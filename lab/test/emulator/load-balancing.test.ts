@@ -1,3 +1,7 @@
+import {
+  AttachLoadBalancerTargetGroupsCommand,
+  DetachLoadBalancerTargetGroupsCommand,
+} from '@aws-sdk/client-auto-scaling';
 import { DescribeInstancesCommand, DescribeNetworkInterfacesCommand } from '@aws-sdk/client-ec2';
 import {
   CreateRuleCommand,
@@ -16,7 +20,7 @@ import {
   startBench,
   until,
 } from '../../../test/support/region/region-fixture.ts';
-import { createWorld, type World } from '../../aws/world/world.ts';
+import { createWorld, GROUP, type World } from '../../aws/world/world.ts';
 import { PLAN } from '../../run/interfaces.ts';
 
 describe.skipIf(skipWithoutMoto)('the load balancer in the lab', () => {
@@ -90,6 +94,17 @@ describe.skipIf(skipWithoutMoto)('the load balancer in the lab', () => {
     expect(bench.balancer.spec.targetGroups[0]!.targets.map((each) => each.instanceId)).not.toContain(id);
     await aws.elb.send(new RegisterTargetsCommand({ TargetGroupArn, Targets }));
     expect(await stateOf(id)).toEqual({ State: 'healthy' });
+  });
+
+  it("drains a group's instances when the target group is detached, and registers them when it is attached", async () => {
+    const attachment = { AutoScalingGroupName: GROUP, TargetGroupARNs: [world.targetGroupArn] };
+    const draining = () => bench.targets.of(world.targetGroupArn).map((target) => target.draining);
+    await aws.autoScaling.send(new DetachLoadBalancerTargetGroupsCommand(attachment));
+    expect(draining()).toEqual([true, true, true]);
+    await until(async () => draining().length === 0);
+    expect(await stateOf(ids[0]!)).toMatchObject({ State: 'unused' });
+    await aws.autoScaling.send(new AttachLoadBalancerTargetGroupsCommand(attachment));
+    expect(draining()).toEqual([false, false, false]);
   });
 
   it('refuses targets that do not run', async () => {
