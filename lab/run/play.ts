@@ -59,7 +59,7 @@ export const play = async (given: Scenario, options: PlayOptions): Promise<Scena
   const run: Run = { scenario, options, story, startedAtMs, calls: [], ticks: [] };
   const size = scenario.size ?? DEFAULT_SIZE;
   tellOpening(story, run, size);
-  const { line, standby, javaOptions, countsCopies = false, hasVault = false } = scenario;
+  const { line, standby, javaOptions, checkTiming, countsCopies = false, hasVault = false } = scenario;
   const { drainS } = options.toTheEnd ?? scenario;
   const hasElbChecks = scenario.hasElbChecks === true || options.hasElbChecks === true;
   const stage = await openStage({
@@ -71,6 +71,7 @@ export const play = async (given: Scenario, options: PlayOptions): Promise<Scena
     ...(drainS !== undefined && { drainS }),
     hasVault,
     hasElbChecks,
+    ...(checkTiming && { checkTiming }),
     load,
     ...(javaOptions !== undefined && { javaOptions }),
     onCalls: (calls) => {

@@ -5,7 +5,8 @@ import { NEWEST } from '../apps/release-lines.ts';
 import type { Tuning } from '../hosts/tuning.ts';
 import type { PackageSpec } from '../setup/packages.ts';
 import { BALANCERS } from './balancers.ts';
-import { BOUNDED_HARM } from './bounded-harm.ts';
+import { BOUNDED_HARM, POISON_RESTARTS } from './bounded-harm.ts';
+import { crashLoop } from './crash-loop.ts';
 import { CUT_OFF } from './cut-off.ts';
 import { DEPARTURES } from './departures.ts';
 import { DISTURBED } from './disturbed.ts';
@@ -18,6 +19,7 @@ import { IMPACT } from './impact.ts';
 import { INCIDENT } from './incident.ts';
 import { LATE_SUCCESSORS } from './late-successors.ts';
 import { loneMember } from './lone-member.ts';
+import { NO_TRAFFIC_SCENARIOS } from './no-traffic.ts';
 import { databaseDown } from './outage.ts';
 import { PAGED } from './paged.ts';
 import { QUORUM } from './quorum.ts';
@@ -38,7 +40,7 @@ export const THEMES: readonly Theme[] = [
   { title: 'The original incident (Hazelcast 2.6)', scenarios: replacing(INCIDENT) },
   { title: 'One member fails', scenarios: [...SINGLE_NODE, loneMember] },
   { title: 'Several members fail', scenarios: replacing(TOGETHER) },
-  { title: 'A member restarts', scenarios: [...RESTARTS, ...RESTARTED] },
+  { title: 'A member restarts', scenarios: [...RESTARTS, ...RESTARTED, crashLoop] },
   { title: 'An operator removes an instance from the group', scenarios: replacing(TAKEN_OUT) },
   { title: 'A host fails or is retired', scenarios: [...HOST, ec2TerminatesSuspended] },
   { title: 'AWS takes instances away', scenarios: [...DEPARTURES, ...LATE_SUCCESSORS] },
@@ -50,8 +52,9 @@ export const THEMES: readonly Theme[] = [
   { title: 'Failover and switchover', scenarios: replacing(FAILOVER_SCENARIOS) },
   { title: 'Failover behind common load balancer set-ups', scenarios: BALANCERS },
   { title: 'No member may be evicted', scenarios: SPARE },
-  { title: 'Replacing members would lose data', scenarios: replacing(BOUNDED_HARM) },
+  { title: 'Replacing members would lose data', scenarios: [...replacing(BOUNDED_HARM), ...POISON_RESTARTS] },
   { title: 'Impact that no eviction ends', scenarios: replacing(IMPACT) },
+  { title: 'Healthy members get no traffic', scenarios: NO_TRAFFIC_SCENARIOS },
   { title: 'Notifications', scenarios: replacing([...PAGED, databaseDown]) },
   { title: 'Checking the setup', scenarios: [doctorFindsMistakes] },
 ];

@@ -2,12 +2,14 @@
  * Faults that look like unhealthy members, but where replacing members would destroy data. A wrong diagnosis may cost
  * at most one member, and must not lose any session.
  */
+import { RECOMMENDED } from '../hosts/tuning.ts';
 import type { Stage } from '../run/stage/stage.ts';
 import { quorumDeadlocked } from './deadlock.ts';
-import { DEREGISTRATION_ACTIONS, onlyActions, soon } from './evidence.ts';
+import { commandsOfKind, DEREGISTRATION_ACTIONS, once, onlyActions, soon } from './evidence.ts';
 import { isResolved, mailed, notPaged, paged, resolved } from './notifications.ts';
 import { nothingReplaced } from './outage.ts';
 import { all } from './quorum.ts';
+import { onHost } from './restarts.ts';
 import { at, type Cast, type FleetMember, type Played, type Scenario } from './scenario.ts';
 import { isSettled, leftovers } from './standby.ts';
 
@@ -42,6 +44,16 @@ const FOUR_THREADS = '-XX:MaxMetaspaceSize=64m -Dhazelcast.operation.thread.coun
  */
 const POISON_MS = 90_000;
 
+/**
+ * Wrong kills need no check here: every scenario fails if a member other than the victim is killed
+ * (measure/evaluate-run.ts).
+ */
+const poisonContained = (played: Played): readonly string[] => [
+  // The blocked thread stalls all of its partitions, so the page may name any of them.
+  ...paged(played.stage, /partition \d+/, /follows the data/),
+  ...allReadable(played),
+];
+
 const poisonCall: Scenario = {
   name: 'poison-call',
   title: 'One call never returns, and follows its key to the next owner',
@@ -57,14 +69,49 @@ const poisonCall: Scenario = {
   javaOptions: FOUR_THREADS,
   strike: async ({ faults }, cast) => await at(faults.poisonCall(callerOf(cast), cast.victim.address)),
   passes: { afterMs: POISON_MS, end: endWorkloads },
-  // Wrong kills need no check here: every scenario fails if a member other than the victim is killed
-  // (measure/evaluate-run.ts).
-  expect: (played) => [
-    // The blocked thread stalls all of its partitions, so the page may name any of them.
-    ...paged(played.stage, /partition \d+/, /follows the data/),
-    ...allReadable(played),
-  ],
+  expect: poisonContained,
 };
+
+/**
+ * Checks that the restarted victim served users before the call was released. Had it formed a cluster of its own, it
+ * would have logged them out, which fails the run.
+ */
+const servedWhileBlocked = (played: Played): readonly string[] => {
+  const startedAtMs = commandsOfKind(played, 'start')[0]?.requestedAtMs ?? Infinity;
+  const releasedAtMs = played.faultAtMs + POISON_MS;
+  const hasServed = played.userCalls.some(
+    ({ servedBy, failed, startMs }) =>
+      servedBy === played.victim.address && !failed && startMs > startedAtMs && startMs < releasedAtMs,
+  );
+  return hasServed ? [] : ['the restarted member served no request while the call was blocked'];
+};
+
+const poisonCallRestart: Scenario = {
+  ...poisonCall,
+  name: 'poison-call-restart',
+  title: 'One call never returns, and the killed member is started again',
+  story:
+    'As in poison-call, but Quorate may restart members. Its kill does not help, because the call moves to the next owner. Quorate must ' +
+    'start the killed member again, and that member must join the existing cluster while the call still blocks a partition thread.',
+  isVariant: true,
+  restarts: true,
+  expect: (played) => [...poisonContained(played), ...servedWhileBlocked(played)],
+};
+
+const poisonCallMaster: Scenario = {
+  ...poisonCallRestart,
+  name: 'poison-call-master',
+  title: 'One call never returns, and moves to the master while the killed member restarts',
+  story:
+    'As in poison-call-restart, but the next owner of the key is the master. The restarted member must join through a master that has ' +
+    'a blocked partition thread.',
+  // The key's backup is on the member that neither owns it nor calls it, so the youngest member makes the call.
+  strike: async ({ faults }, cast) =>
+    await at(faults.poisonCall(callerOf({ ...cast, peers: cast.peers.toReversed() }), cast.victim.address)),
+};
+
+/** These run with `policy.restart`, unlike the scenarios of `BOUNDED_HARM`. */
+export const POISON_RESTARTS: readonly Scenario[] = [poisonCallRestart, poisonCallMaster];
 
 const DATABASE_STALL_MS = 60_000;
 
@@ -203,6 +250,37 @@ const hostsReboot: Scenario = {
   ],
 };
 
+/** The host is off for longer than the silence tolerance (10 s). */
+const HOST_OFF_MS = 12_000;
+
+const rebootUnitNotEnabled: Scenario = {
+  name: 'reboot-unit-not-enabled',
+  title: 'A host reboots, and its unit is not enabled',
+  story:
+    'A patch run reboots a host whose unit was started but never enabled, so the member does not return. Nobody has stopped it on ' +
+    'purpose. Quorate must start it, even without policy.restart, and Auto Scaling must not replace the instance. Nobody may be paged.',
+  evidence: 'fault',
+  removesItself: true,
+  strikes: 'member',
+  mayStay: true,
+  hasElbChecks: true,
+  // Without `policy.restart`, Quorate suspends Auto Scaling for a silent host only after the tolerance. The lab's quick
+  // health check fails sooner, and Auto Scaling then replaces the instance, as it would without Quorate.
+  checkTiming: RECOMMENDED.checkTiming,
+  hasPager: true,
+  isOver: isSettled,
+  disturb: async (stage, { victim }) => await onHost(stage, victim.instanceId, 'systemctl disable api-server'),
+  strike: async ({ hypervisor }, { victim }) => await at(hypervisor.powerOff(victim.instanceId, 'graceful')),
+  passes: { afterMs: HOST_OFF_MS, end: async (stage, { victim }) => await powerOn(stage, victim.instanceId) },
+  expect: (played) => [
+    ...once('started', commandsOfKind(played, 'start').length),
+    ...onlyActions(played, [...DEREGISTRATION_ACTIONS, 'start']),
+    ...leftovers(played.stage),
+    ...notPaged(played.stage),
+    ...allReadable(played),
+  ],
+};
+
 export const BOUNDED_HARM: readonly Scenario[] = [
   poisonCall,
   databaseStalls,
@@ -210,4 +288,5 @@ export const BOUNDED_HARM: readonly Scenario[] = [
   quorumDeadlocked,
   hotKey,
   hostsReboot,
+  rebootUnitNotEnabled,
 ];

@@ -19,7 +19,7 @@ export const onHost = async ({ hypervisor }: Stage, instanceId: string, script: 
 /** Delays the startup of the next process, in addition to its real startup time. */
 const slowNextBoot = (ms: number): string => `echo BOOT_DELAY_MS=${ms} >>/run/lab/environment`;
 
-const RESTART_ALWAYS = `unit=/run/systemd/system/api-server.service.d
+export const RESTART_ALWAYS = `unit=/run/systemd/system/api-server.service.d
   mkdir -p "$unit"
   printf '[Service]\\nRestart=always\\n' >"$unit/restart.conf"
   systemctl daemon-reload`;

@@ -123,6 +123,8 @@ export interface Scenario {
   readonly hasVault?: true;
   /** Auto Scaling replaces what the load balancer finds unhealthy (health check type ELB), with any controller. */
   readonly hasElbChecks?: true;
+  /** The timing of the load balancer's health check; the lab's quick one when absent. */
+  readonly checkTiming?: NonNullable<WorldOptions['checkTiming']>;
   /**
    * The target groups' deregistration delay, for scenarios that would wait for it repeatedly; AWS's 300 s when absent.
    */

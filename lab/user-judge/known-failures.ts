@@ -52,6 +52,15 @@ export const KNOWN_FAILURES: readonly KnownFailure[] = [
     isOnlyInLab: true,
   },
   {
+    id: 'inventory-interval',
+    cause:
+      'Only the inventory shows that no member is registered. It is read every 15 s while all members are healthy, and the finding is confirmed for 8 s.',
+    rules: ['no-message'],
+    stories: /^lab target-group-detached$/,
+    detail: /came (\d|1[0-8]) s late/,
+    isOnlyInLab: true,
+  },
+  {
     id: 'controller-down',
     cause: 'Nothing is sent while no controller runs: after a crash, until the next invocation has the lease.',
     rules: ['no-message'],

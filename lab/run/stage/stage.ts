@@ -66,6 +66,8 @@ export interface StageOptions extends Tuning {
    * controller.
    */
   readonly hasElbChecks?: boolean;
+  /** The timing of the load balancer's health check. The default is the quickest, or the recommended one. */
+  readonly checkTiming?: WorldOptions['checkTiming'];
   /** The target groups' deregistration delay, in seconds. The default is AWS's 300 s, or the recommended one. */
   readonly drainS?: number;
   /** Whether the fleet is not yet prepared for Quorate: it has no tags, and no security group admits the probers. */
@@ -216,6 +218,7 @@ const environmentOf = (options: StageOptions): Readonly<Record<string, string>> 
 const healthChecksOf = (options: StageOptions, extraBootMs: number): WorldOptions => {
   const checks: WorldOptions = {
     ...(options.isRecommended && !options.isTuned && { checkTiming: RECOMMENDED.checkTiming }),
+    ...(options.checkTiming && { checkTiming: options.checkTiming }),
     ...(options.hasElbChecks && ELB_CHECKS),
     ...WATCHES[options.controller].world,
   };
