@@ -130,18 +130,8 @@ const failoverOf = (stored: NonNullable<StoredState['failover']>): Failover => {
  */
 const unflattened = ({ active, failover: stored, ...row }: StoredState): State => {
   const { schema: _, inFlight, finishing, ...flat } = row;
-  const { lastTickMs, nodes, seats, core, cluster, clusterSinceMs, ...rest } = flat;
-  const { resync, loss, lostMs, cuts, symptomsSinceMs, muteSinceMs, boots, ...others } = rest;
-  const { usersFail, backups, ...fleetFields } = others;
-  const here = { lastTickMs, nodes, seats, core, cluster, clusterSinceMs };
-  const more = { resync, loss, lostMs, cuts, symptomsSinceMs, muteSinceMs, boots };
+  const [activeGroup, fleetFields] = splitOffGroup(flat);
   const otherGroup = stored?.side ?? EMPTY_GROUP_STATE;
-  const activeGroup = {
-    ...here,
-    ...more,
-    ...(usersFail !== undefined && { usersFail }),
-    ...(backups && { backups }),
-  };
   return {
     ...fleetFields,
     evictions: evictionsFrom({
@@ -152,6 +142,16 @@ const unflattened = ({ active, failover: stored, ...row }: StoredState): State =
     sides: active === 'blue' ? { blue: activeGroup, green: otherGroup } : { blue: otherGroup, green: activeGroup },
     failover: stored === null ? null : failoverOf(stored),
   };
+};
+
+type GroupField = keyof typeof GroupState.entries;
+
+/** Separates the active group's fields from the fleet's. The schema decides, so a new field needs no change here. */
+const splitOffGroup = <T extends Pick<GroupState, GroupField>>(flat: T): readonly [GroupState, Omit<T, GroupField>] => {
+  const fields = (isOfGroup: boolean): object =>
+    Object.fromEntries(Object.entries(flat).filter(([name]) => Object.hasOwn(GroupState.entries, name) === isOfGroup));
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the type checker cannot follow a filter on keys
+  return [fields(true) as GroupState, fields(false) as Omit<T, GroupField>];
 };
 
 /**

@@ -10,6 +10,7 @@ import { build } from 'esbuild';
 import type { runLoop } from '../../../src/controller/loop.ts';
 import type { Row, StateStore } from '../../../src/controller/ports.ts';
 import { rowOf, textOfState } from '../../../src/controller/state-row.ts';
+import { OTHER_COLUMNS } from '../../support/fakes/memory-store.ts';
 
 const COMMIT = '8934953';
 /** The last version whose code kept `inFlight` and `finishing` apart. */
@@ -19,19 +20,9 @@ const LAST_RELEASE = '7ec1b9a4';
 /** Whether the first version's commit is available. It is missing from a shallow clone or a source archive. */
 export const hasFirstVersion = spawnSync('git', ['cat-file', '-e', `${COMMIT}:src`]).status === 0;
 
-const COLUMNS = {
-  version: 1,
-  leaseHolder: null,
-  leaseUntilMs: null,
-  watcherId: null,
-  watcherSinceMs: null,
-  pause: null,
-  orders: null,
-};
+type Read = (fleet: string, columns: typeof OTHER_COLUMNS & { readonly state: string }) => Row;
 
-type Read = (fleet: string, columns: typeof COLUMNS & { readonly state: string }) => Row;
-
-const reread = (read: Read, text: string): Row['state'] => read('api', { ...COLUMNS, state: text }).state;
+const reread = (read: Read, text: string): Row['state'] => read('api', { ...OTHER_COLUMNS, state: text }).state;
 
 /** Wraps the store so that state passes between the two versions only in serialized form, as it does in production. */
 const asText = (

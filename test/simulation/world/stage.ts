@@ -151,6 +151,7 @@ export class Stage {
   async invoke(deps: Deps, options: Parameters<typeof runLoop>[1]): Promise<void> {
     const signal = AbortSignal.any([this.over.signal, this.#deployed.signal]);
     if (this.#calmTicks) this.#calmTicks.untilMs = options.untilMs;
+    this.store.reopen('api');
     await this.#loop(deps, { ...options, policy: this.#calmTicks?.policy ?? options.policy, signal });
   }
 

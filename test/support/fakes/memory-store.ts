@@ -3,6 +3,7 @@
 import { withQueuedCommand } from '../../../src/controller/command-queue.ts';
 import { StoreUnavailable } from '../../../src/controller/errors.ts';
 import type { Notes, Row, StateStore, StateWrite, Successor } from '../../../src/controller/ports.ts';
+import { rowOf, textOfState } from '../../../src/controller/state-row.ts';
 import type { OperatorCommand } from '../../../src/core/model/observed/commands.ts';
 
 const EMPTY: Row = {
@@ -12,6 +13,16 @@ const EMPTY: Row = {
   watcher: null,
   pause: null,
   orders: [],
+};
+
+export const OTHER_COLUMNS = {
+  version: 1,
+  leaseHolder: null,
+  leaseUntilMs: null,
+  watcherId: null,
+  watcherSinceMs: null,
+  pause: null,
+  orders: null,
 };
 
 export class MemoryStore implements StateStore {
@@ -40,6 +51,14 @@ export class MemoryStore implements StateStore {
   put(fleet: string, change: Partial<Row>): void {
     const row = this.row(fleet);
     this.#rows.set(fleet, { ...row, ...change, version: row.version + 1 });
+  }
+
+  /** Passes the state through its stored form, which is all that a new invocation gets from a real store. */
+  reopen(fleet: string): void {
+    const row = this.row(fleet);
+    if (row.state === null) return;
+    const { state } = rowOf(fleet, { ...OTHER_COLUMNS, state: textOfState(row.state) });
+    this.#rows.set(fleet, { ...row, state });
   }
 
   #check(): void {
