@@ -28,7 +28,7 @@ import { describeInstances, instancesById } from './instances.ts';
 import { protectionFromTags } from './kept-tag.ts';
 import { activeRefresh, deployment, readRefreshes, refreshing } from './other-actors.ts';
 import { rehearsedBy } from './rehearsed-tag.ts';
-import { isSilentEverywhere, readTargets, type Targets, worstStateOf } from './target-health.ts';
+import { isPartlyRouted, isSilentEverywhere, readTargets, type Targets, worstStateOf } from './target-health.ts';
 import { readTrafficGroup } from './traffic-group.ts';
 
 /**
@@ -280,6 +280,7 @@ const instanceOf = (
     tagged: isTagged(fleet, instance),
     target: worstStateOf(instanceId, targets),
     ...(isSilentEverywhere(instanceId, targets) && { isTargetSilent: true }),
+    ...(isPartlyRouted(instanceId, targets) && { isPartlyRouted: true }),
     ...(isMarkedUnhealthy && { isMarkedUnhealthy }),
     agentOnline: agents?.has(instanceId) ?? null,
     impairments: [],

@@ -95,6 +95,11 @@ export const worstStateOf = (instanceId: InstanceId, groups: readonly Targets[])
   return WORST_FIRST.find((state) => states.includes(state)) ?? 'unknown';
 };
 
+/** Whether the instance is a healthy target in some of its target groups, but not in all. */
+export const isPartlyRouted = (instanceId: InstanceId, groups: readonly Targets[]): boolean =>
+  worstStateOf(instanceId, groups) !== 'healthy' &&
+  groups.some((entries) => worstStateOf(instanceId, [entries]) === 'healthy');
+
 /** Whether the instance's health checks time out in every target group. */
 export const isSilentEverywhere = (instanceId: InstanceId, groups: readonly Targets[]): boolean =>
   groups.length > 0 &&

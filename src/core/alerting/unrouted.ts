@@ -44,11 +44,11 @@ const areAllUnused = (inventory: Inventory): boolean => {
   return targets.length > 0 && targets.every(({ target }) => target === 'unused');
 };
 
-/** Whether no instance is registered, although a healthy member is in service that Quorate has not deregistered. */
+/** Whether no instance is registered anywhere, although a healthy member is in service that Quorate has not deregistered. */
 export const lacksTargets = ({ state, cluster }: Assessment, { instances }: Inventory): boolean => {
   const own = [...state.aside, ...state.evictions];
   return (
-    instances.every((each) => isDeregistered(each) || each.ec2State !== 'running') &&
+    instances.every((each) => (isDeregistered(each) && each.isPartlyRouted !== true) || each.ec2State !== 'running') &&
     instances.some(
       (each) => each.lifecycle === 'InService' && cluster.core.includes(each.instanceId) && !own.some(isSame(each)),
     )

@@ -16,8 +16,8 @@ export type OptionalRead = 'targets' | 'impairments' | 'counts';
 export const UNREAD_PAGE_MS = 180_000;
 /** A member that was healthy when the reads began to fail has passed the default health check twice over by then. */
 const UNREAD_MAX_MS = 300_000;
-/** A group that has had no target group for a day was changed on purpose. */
-const DETACHED_MAX_MS = 86_400_000;
+/** A group that still has no target group after a page and three reminders was changed on purpose. */
+const DETACHED_MAX_MS = 3_600_000;
 
 export const withOptionalReads = (
   state: State,

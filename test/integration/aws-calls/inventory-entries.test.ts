@@ -165,9 +165,20 @@ describe('a target group', () => {
     expect((await read()).instances.map(({ isTargetSilent }) => isTargetSilent)).toEqual([true, undefined, undefined]);
   });
 
-  it('with an unusable response leaves its targets unknown', async () => {
+  it('that is being detached does not hide that another one sends traffic', async () => {
+    answer({
+      DescribeAutoScalingGroups: groupXml({ targetGroups: [GREEN, BLUE] }),
+      DescribeTargetHealth: [
+        healthXml({ [A]: 'draining', [B]: 'draining', [C]: 'healthy' }),
+        healthXml({ [A]: 'healthy', [B]: 'unhealthy', [C]: 'healthy' }),
+      ],
+    });
+    expect((await read()).instances.map(({ isPartlyRouted }) => isPartlyRouted)).toEqual([true, undefined, undefined]);
+  });
+
+  it('with an unusable response leaves its targets unread', async () => {
     answer({ DescribeTargetHealth: htmlError });
-    expect((await read()).instances.map(({ target }) => target)).toEqual(['unknown', 'unknown', 'unknown']);
+    expect((await read()).instances.map(({ target }) => target)).toEqual(['unread', 'unread', 'unread']);
   });
 });
 

@@ -53,6 +53,7 @@ describe('the inventory', () => {
         desired: 3,
         max: 4,
         min: 3,
+        hasTargetGroup: true,
         suspended: [],
         otherActors: [],
         departed: [],
@@ -148,14 +149,10 @@ describe('the inventory', () => {
     });
   });
 
-  it('reports a target as unknown if it is unregistered or in an unrecognized state', async () => {
+  it('reports a target as unread if its state is not recognized, and as unknown if it is not registered', async () => {
     answer({ DescribeTargetHealth: healthXml({ [A]: 'levitating' }) });
     const reading = await read();
-    expect(reading.ok && reading.value.instances.map(({ target }) => target)).toEqual([
-      'unknown',
-      'unknown',
-      'unknown',
-    ]);
+    expect(reading.ok && reading.value.instances.map(({ target }) => target)).toEqual(['unread', 'unknown', 'unknown']);
   });
 
   it('reports a missing opt-in tag as a fact, not an error', async () => {

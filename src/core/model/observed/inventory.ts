@@ -45,6 +45,8 @@ export interface Instance {
   readonly target: TargetState;
   /** In every target group, the target is unhealthy because its health checks time out. Only alerts read this. */
   readonly isTargetSilent?: true;
+  /** The target is healthy in one target group, although `target` shows a worse state in another. Only alerts read this. */
+  readonly isPartlyRouted?: true;
   /** Auto Scaling has marked the instance `Unhealthy`. `ReplaceUnhealthy` will replace it even if it has recovered. */
   readonly isMarkedUnhealthy?: true;
   /** The SSM agent reported recently; `null` when AWS did not say. */
