@@ -146,7 +146,7 @@ const unresolvedOf = (
   const { nowMs } = tick.observation;
   return [
     crashLoopConcern(state, nowMs),
-    leftDownConcern(state, blocksOf(tick.decision.plan)),
+    leftDownConcern(state, told, blocksOf(tick.decision.plan)),
     slowStartConcern(state, lacksMembers(tick)),
     unreadConcern(state, told, nowMs),
     idleConcern(state, told, nowMs, SHORT_MS),
@@ -202,20 +202,7 @@ const added = (known: readonly string[], more: readonly string[]): readonly stri
  * The topics that describe an outage or its aftermath, and so share the outage's single page. A concern with any other
  * topic can send its own page once the outage is over.
  */
-const ABOUT_OUTAGES: readonly Message['topic'][] = [
-  'lost',
-  'held',
-  'member',
-  'users',
-  'network',
-  'left',
-  'backups',
-  'idle',
-  'unread',
-  'down',
-  'crashes',
-  'grace',
-];
+const ABOUT_OUTAGES: readonly Message['topic'][] = ['lost', 'held', 'member', 'users', 'network', 'left', 'backups'];
 
 const momentOf = (
   { policy, observation: { nowMs } }: NotificationContext,
@@ -331,7 +318,7 @@ const heldBy = (
   const [first] = holds;
   if (first === undefined) return null;
   // A block needs an operator only if users or data are affected. A member that no other member lists does not affect
-  // users, and may have been stopped on purpose for the weekend.
+  // users. It pages after its grace (left-down.ts).
   const needsPerson =
     isLost ||
     protectsData(first) ||
@@ -421,7 +408,7 @@ const unmended = (tick: NotificationContext, state: State, sinceMs: number): Con
   // time.
   const isShort =
     !isMended(tick, state) &&
-    awaitedIdleMembers(state).length === 0 &&
+    (awaitedIdleMembers(state).length === 0 || lacksMembers(tick)) &&
     tick.decision.cluster.condition !== 'Quorate' &&
     tick.observation.nowMs - Math.max(sinceMs, clusterSinceMs) >= SHORT_MS;
   return isShort ? { topic: 'short', key: 'short', needsPerson: true } : null;

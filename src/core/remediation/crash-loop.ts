@@ -3,7 +3,7 @@
  * the member is replaced gracefully (replacement.ts) only if nothing points to the release or the data.
  */
 
-import { EXITS_WINDOW_MS } from '../diagnosis/exits.ts';
+import { EXITS_WINDOW_MS, exitsOf } from '../diagnosis/exits.ts';
 import type { Assessment, Member, PlanContext } from '../model/actions.ts';
 import { instanceIn } from '../model/observation.ts';
 import { type InstanceId, isSame } from '../model/observed/identity.ts';
@@ -15,7 +15,7 @@ import { seconds } from '../seconds.ts';
 import { areOthersHealthy } from './early-drain.ts';
 
 const EXITS_MIN = 3;
-/** An exit counts once its host has had the time to say that it was requested: for a fault tolerance, a start and a query. */
+/** A member's latest exit counts once its host has had the time to say that it was requested: for a fault tolerance, a start and a query. */
 const UNCONFIRMED_FOR_MS = 45_000;
 /** Another loop within this time of a replacement shows that the host was not the cause. */
 const REPLACEMENT_REMEMBERED_MS = 3_600_000;
@@ -27,11 +27,15 @@ export const crashLoopsOf = (situation: Assessment): readonly CrashLoop[] => {
   const { state, observation } = situation;
   const { nowMs } = observation;
   const exits = (state.exits ?? []).filter(
-    ({ isConfirmed, atMs }) => isConfirmed === true || nowMs - atMs >= UNCONFIRMED_FOR_MS,
+    (each) =>
+      each.isConfirmed === true ||
+      nowMs - each.atMs >= UNCONFIRMED_FOR_MS ||
+      exitsOf(state, each.instanceId).at(-1) !== each,
   );
   return [...Map.groupBy(exits, ({ instanceId }) => instanceId)].flatMap(([instanceId, own]) => {
     const instance = instanceIn(observation, instanceId);
-    if (own.length < EXITS_MIN || instance === undefined || isLeaving(instance)) return [];
+    if (own.length < EXITS_MIN || instance === undefined || isLeaving(instance) || instance.kept !== undefined)
+      return [];
     const obstacle = obstacleOf(situation, instanceId, exits);
     const sinceMs = state.summary?.crashLoops?.find(isSame({ instanceId }))?.sinceMs ?? nowMs;
     return [{ instanceId, sinceMs, ...(obstacle !== null && { obstacle }) }];
@@ -48,17 +52,20 @@ const obstacleOf = (
     (each: Pick<Exit, 'instanceId' | 'atMs'>): boolean =>
       each.instanceId !== instanceId && observation.nowMs - each.atMs < withinMs;
   const confirmed = exits.filter((each) => each.instanceId === instanceId && each.isConfirmed === true);
-  if ([state.crashLoopReplacement ?? []].flat().some(isRecentPeer(REPLACEMENT_REMEMBERED_MS))) return 'successor';
+  if (confirmed.length < EXITS_MIN) return 'unconfirmed';
+  const isSuccessor =
+    state.summary?.crashLoops?.find(isSame({ instanceId }))?.obstacle === 'successor' ||
+    [state.crashLoopReplacement ?? []].flat().some(isRecentPeer(REPLACEMENT_REMEMBERED_MS));
+  if (isSuccessor) return 'successor';
   if ([...exits, ...state.kills].some(isRecentPeer(EXITS_WINDOW_MS))) return 'peer';
-  if (isDeploying(observation)) return 'deployment';
-  return confirmed.length < EXITS_MIN ? 'unconfirmed' : null;
+  return isDeploying(observation) ? 'deployment' : null;
 };
 
 export const CRASH_LOOP_REASON = `it has crashed at least ${EXITS_MIN} times in ${seconds(EXITS_WINDOW_MS)}`;
 
-/** The member to replace for a crash loop. It may be down at the moment, but all others must be healthy. */
+/** The member to replace for a crash loop. It may be down unless somebody has stopped it, and all others must be healthy. */
 export const crashLoopToReplace = (tick: PlanContext): Member | null => {
   const loop = crashLoopsOf(tick).find(({ obstacle }) => obstacle === undefined);
   const node = loop && tick.nodes.find(isSame(loop));
-  return node !== undefined && areOthersHealthy(tick, node) ? node : null;
+  return node !== undefined && node.facts.absence !== 'stopped' && areOthersHealthy(tick, node) ? node : null;
 };

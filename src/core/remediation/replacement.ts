@@ -157,10 +157,10 @@ const continueReplacement = (tick: PlanContext, retirement: GracefulReplacement)
   const isKept = instance.kept !== undefined && !isStopping;
   if (isTakenBack || isKept) return enterPhase(tick, retirement, 'undo');
   const node = nodes.find(isSame(retirement));
-  // The replacement waits while the member is suspect: it either recovers or is evicted. One that is restarting is
+  // The replacement waits while the member is suspect: it either recovers or is evicted. One whose process is gone is
   // evicted once its spare has joined, so the wait for the spare goes on.
-  const isRestarting = retirement.phase === 'spare' && node?.facts.absence === 'restarting';
-  const isSuspect = node !== undefined && node.suspicion !== null && retirement.phase !== 'stop' && !isRestarting;
+  const isAbsent = retirement.phase === 'spare' && node?.facts.absence != null;
+  const isSuspect = node !== undefined && node.suspicion !== null && retirement.phase !== 'stop' && !isAbsent;
   if (isSuspect) return idlePlan(tick, state);
   switch (retirement.phase) {
     case 'spare':

@@ -36,8 +36,7 @@ const MAY_BE_STOPPED =
 const isRemovedByQuorate = ({ state, observation: { nowMs, commands } }: Assessment, node: MemberFacts): boolean => {
   const { changedAtMs = 0 } = hostOf(state, node.instanceId)?.outage ?? {};
   const { retirement, fences } = state;
-  const awaitsSpare = retirement?.phase === 'spare' && node.absence === 'restarting';
-  if (retirement?.instanceId === node.instanceId && retirement.phase !== 'undo' && !awaitsSpare) return true;
+  if (retirement?.instanceId === node.instanceId && !['spare', 'undo'].includes(retirement.phase)) return true;
   // The fence of a member that is being restarted is about to be lifted.
   if (fences.some(isSame(node)) && !isRestarting(state, node.instanceId)) return true;
   const eviction = evictionsOf(state).find(isSame(node));

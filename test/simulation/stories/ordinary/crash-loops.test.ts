@@ -38,7 +38,6 @@ describe('a member that keeps crashing', () => {
       [{ at: at(), what: 'unread', read: 'refreshes', as: 'throttled', lastsMs: 300_000 }],
       'a deployment may be running',
     ],
-    ['its host does not count restarts', { countsRestarts: false }, [], 'has not confirmed'],
   ])('pages if %s', async (_, fleet, others, why) => {
     const played = await play(5, { ...FLEET, failover: 'tell', ...fleet }, [
       ...others,
@@ -48,6 +47,31 @@ describe('a member that keeps crashing', () => {
     expect(actionsOf(played, 'enterStandby', 'kill', 'replace')).toEqual([]);
     expect(subjectsOf(played, 'page')).toEqual(['api needs you: crash loop on i-2']);
     expect(played.messages.at(-1)?.text).toContain(why);
+  });
+
+  it('causes a notice if its host cannot confirm the crashes, and a page if they go on', async () => {
+    const played = await play(14, { ...FLEET, countsRestarts: false }, [loop(30_000)(2), event(800, () => {})]);
+    expect(actionsOf(played, 'enterStandby', 'kill', 'replace')).toEqual([]);
+    expect(subjectsOf(played, 'notice')).toContain('api: crash loop on i-2');
+    expect(sentAt(played, 'page')).toEqual([expect.toSatisfy((s: number) => s > 600)]);
+  });
+
+  it('is not replaced once an operator has stopped it', async () => {
+    const played = await play(8, FLEET, [
+      { at: at(), what: 'unread', read: 'refreshes', as: 'throttled', lastsMs: 300_000 },
+      loop(30_000)(2, 20),
+      serviceFault('stop', 3_600_000)(2, 250),
+    ]);
+    expect(subjectsOf(played, 'page')[0]).toBe('api needs you: crash loop on i-2');
+    expect(actionsOf(played, 'enterStandby', 'kill', 'replace')).toEqual([]);
+  });
+
+  it('is neither replaced nor paged while its instance is kept', async () => {
+    const played = await play(5, FLEET, [
+      { at: at(), what: 'kept', nodes: [1], lastsMs: 600_000 },
+      loop(30_000)(2, 20),
+    ]);
+    expect([actionsOf(played, 'enterStandby', 'kill', 'replace'), sentAt(played, 'page')]).toEqual([[], []]);
   });
 
   it('pages if its successor loops too', async () => {
@@ -64,4 +88,10 @@ it('restarts that somebody requested do not count', async () => {
   );
   expect(actionsOf(played, 'enterStandby', 'kill', 'replace')).toEqual([]);
   expect([sentAt(played, 'page'), played.state?.exits]).toEqual([[], undefined]);
+});
+
+it('requested restarts page nobody in shadow mode, where no host confirms them', async () => {
+  const restarts = [0, 90, 180].map((atS) => restart(2, atS));
+  const played = await play(15, { ...FLEET, policy: { mode: 'shadow' } }, [...restarts, event(300, () => {})]);
+  expect(kindsOf(played)).toEqual(['notice', 'closing']);
 });
