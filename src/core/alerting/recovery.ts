@@ -1,6 +1,6 @@
 /** What delays the end of an incident although the members are healthy: one gets no traffic, or a read fails. */
 
-import { awaitedIdleMembers, TRAFFIC_DUE_MS } from '../diagnosis/no-traffic.ts';
+import { expectedIdleMembers, TRAFFIC_DUE_MS } from '../diagnosis/no-traffic.ts';
 import { type OptionalRead, UNREAD_PAGE_MS, unreadForMs } from '../diagnosis/optional-reads.ts';
 import { isSame } from '../model/observed/identity.ts';
 import { activeGroupState, type State } from '../model/state.ts';
@@ -31,8 +31,8 @@ export const unreadConcern = (state: State, told: NotificationState, nowMs: numb
     : null;
 
 /**
- * The concern about members that have joined during an incident, but get no traffic. It pages when a missing member
- * would. Without an incident there is no message, because deployments and lifecycle hooks keep members idle for minutes.
+ * The concern about members that have joined, but get no traffic. It pages when a missing member
+ * would. Until then it only follows an earlier message, because deployments and lifecycle hooks keep members idle for minutes.
  *
  * @param pageAfterMs how long a member may be missing
  */
@@ -43,12 +43,13 @@ export const idleConcern = (
   pageAfterMs: number,
 ): Concern | null => {
   // Quorate's own deregistrations end by themselves.
-  const overdue = awaitedIdleMembers(state).filter(
+  const overdue = expectedIdleMembers(state).filter(
     (each) => nowMs - each.sinceMs >= TRAFFIC_DUE_MS && !state.aside.some(isSame(each)),
   );
   const [first] = overdue;
-  if (first === undefined || told.atMs === null || impactOf(state.summary, 'unrouted') !== undefined) return null;
+  if (first === undefined || impactOf(state.summary, 'unrouted') !== undefined) return null;
   const needsPerson = nowMs - first.sinceMs >= pageAfterMs;
+  if (!needsPerson && told.atMs === null) return null;
   const victims = overdue.map(({ instanceId }) => instanceId);
   return { topic: 'idle', key: needsPerson ? 'idle page' : 'idle', covers: ['idle'], needsPerson, victims };
 };

@@ -1,7 +1,7 @@
 /** Tracks the members that are healthy, but get no requests. Such a member holds data and counts towards quorum, but does not serve. */
 
 import type { Observation } from '../model/observation.ts';
-import type { InstanceId } from '../model/observed/identity.ts';
+import { type InstanceId, isSame } from '../model/observed/identity.ts';
 import { type Inventory, isInOwnStandby } from '../model/observed/inventory.ts';
 import { isLeaving } from '../model/observed/lifecycle.ts';
 import { failingApplications } from '../model/observed/probes.ts';
@@ -52,6 +52,12 @@ export const idleMembers = (state: State): readonly IdleMember[] =>
 /** The idle members that keep the incident open. One that was idle before it began may be kept out on purpose. */
 export const awaitedIdleMembers = (state: State): readonly IdleMember[] =>
   idleMembers(state).filter(({ sinceMs }) => sinceMs >= (state.incident?.sinceMs ?? Infinity));
+
+/** The idle members that should get traffic: those that an incident waits for, and those that a launch hook holds. */
+export const expectedIdleMembers = (state: State): readonly IdleMember[] => {
+  const awaited = awaitedIdleMembers(state);
+  return idleMembers(state).filter((each) => each.cause.startsWith('Pending') || awaited.some(isSame(each)));
+};
 
 /** How long a healthy member may need to get traffic: by default five health checks 30 s apart, plus one slow check. */
 export const TRAFFIC_DUE_MS = 180_000;

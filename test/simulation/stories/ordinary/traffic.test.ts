@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { ordinaryStory } from '../../search/stories.ts';
 import { at } from '../../world/faults.ts';
 import { command, event, FAULTS } from '../faults.ts';
-import { actionsOf } from '../play.ts';
+import { actionsOf, play } from '../play.ts';
 import { kindsOf, sentAt } from '../transcript.ts';
 import { playJudged, playOrdinary } from './play.ts';
 
@@ -50,6 +50,15 @@ describe('a replacement whose launch hook is never completed', () => {
     expect(kindsOf(played)).toEqual(['notice', 'notice', 'page']);
     expect(played.messages[1]?.text).toContain('i-4 gets no traffic: its launch lifecycle hook has not been completed');
     expect(played.statuses.at(-1)?.text).toContain('i-4 gets no traffic');
+  });
+
+  it('pages also if Quorate had no part in the replacement', async () => {
+    const played = await play(13, { bootMs: 30_000 }, [
+      STUCK_HOOK,
+      { at: at(5), what: 'ended', nodes: [1] },
+      event(750, () => {}),
+    ]);
+    expect(played.messages.find(({ kind }) => kind === 'page')?.text).toContain('i-4 gets no traffic');
   });
 
   it('is no spare: the old member is not stopped', async () => {
