@@ -23,7 +23,7 @@ import {
   memoryLevelsFromMetrics,
 } from './forecast/memory.ts';
 import { diagnoseGhost, ghostsOf, missingNodes } from './gone.ts';
-import { bootsAfter, graceOf, healthCheckGraceIn, inServiceAfter } from './grace.ts';
+import { bootsAfter, graceOf, healthCheckGraceIn, inServiceAfter, learnedGraceOf } from './grace.ts';
 import { rechecksAfter } from './late-responses.ts';
 import { isReplyDue, lateAfter } from './latency.ts';
 import { type ClusterContext, type Core, diagnoseNode, islandSince, type ProbedNode } from './member.ts';
@@ -68,6 +68,9 @@ const diagnoseGroup = (
   // Each group learns its own grace period, because the groups may use different images and instance types.
   const grace = healthCheckGraceIn(state, observed);
   const policy = { ...given, startupGraceMs: graceOf(given, { boots: state.boots, ...grace }) };
+  // The group's health check grace period is about new instances. A restarted process that runs alone must not get it.
+  const restartPolicy = { ...given, startupGraceMs: learnedGraceOf(given, state.boots) };
+  const policyOf = ({ memory }: ProbedNode): Policy => (memory.coreUuid === null ? policy : restartPolicy);
   const rounds = withEc2Addresses(observed.rounds, memberIdentities(state, observed));
   const observation = { ...observed, rounds };
   if (!observation.inventory.ok) return withoutInventory(policy, state, observation);
@@ -81,7 +84,7 @@ const diagnoseGroup = (
   const judged = seen.map((each) => ({
     ...each,
     memory: {
-      ...withCore(policy, each, members, nowMs),
+      ...withCore(policyOf(each), each, members, nowMs),
       ...applicationFailureAfter(each, unserved, { rounds, nowMs }),
       ...applicationResultAfter(each, rounds),
       ...noTrafficAfter(each, fit.includes(each.instance.instanceId), inventory, nowMs),
@@ -99,7 +102,7 @@ const diagnoseGroup = (
   const cuts = withoutLinksOf(busy, cutsAfter(known, rounds, nowMs), nowMs);
   const isEachFilling = areMostRunningOutOfMemory(judged, nowMs);
   const context = { ...operations, ...members, policy, observation, cuts, isEachFilling };
-  const { nodes, memory } = diagnoseNodes(judged, context, state, inventory);
+  const { nodes, memory } = diagnoseNodes(judged, { ...context, policyOf }, state, inventory);
   const seats = memberSlotsAfter(state.seats, inventory, memory, nowMs - policy.stableAfterMs);
   const [loss, patienceMs] = [state.loss, policy.startupGraceMs];
   const inside = nodes.filter(({ instanceId }) => !isHealthyAndDetached(judged, instanceId));
@@ -161,7 +164,7 @@ const isSlowOrStalled = ({ memory, verdict }: ProbedNode): boolean =>
 /** Returns the diagnosis of each member, and the state to store for it. */
 const diagnoseNodes = (
   judged: readonly ProbedNode[],
-  context: Omit<ClusterContext, 'troubled'>,
+  { policyOf, ...context }: Omit<ClusterContext, 'troubled'> & { readonly policyOf: (node: ProbedNode) => Policy },
   state: GroupState,
   inventory: Inventory,
 ): Pick<GroupDiagnosis, 'nodes'> & { readonly memory: GroupState['nodes'] } => {
@@ -176,7 +179,7 @@ const diagnoseNodes = (
     .filter(({ instance }) => !ghosts.some(({ node }) => isSame(instance)(node)))
     .map((each) => {
       const others = troubled.filter((id) => id !== each.instance.instanceId);
-      const node = diagnoseNode(each, { ...context, troubled: others });
+      const node = diagnoseNode(each, { ...context, policy: policyOf(each), troubled: others });
       return { node, known: nextNodeMemory(each, listed, nowMs) };
     });
   const memory = Object.fromEntries([

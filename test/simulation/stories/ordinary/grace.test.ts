@@ -6,7 +6,7 @@ import { drive } from '../../world/drive.ts';
 import { at } from '../../world/faults.ts';
 import { NEVER } from '../../world/node.ts';
 import { event, processFault, serviceFault } from '../faults.ts';
-import { actionsOf, secondOf } from '../play.ts';
+import { actionsOf, play, secondOf } from '../play.ts';
 import { playOrdinary } from './play.ts';
 
 const SCALE_OUT = { at: at(), what: 'scaleOut', size: 5 } as const;
@@ -49,4 +49,13 @@ it('a member that crashes before each join gets its grace only once', async () =
   const played = await playOrdinary({ countsRestarts: false }, [processFault({ kind: 'crashLoop', upMs: -12_000 })(2)]);
   expect(secondOf(played, 'replace')).toBeLessThan(340);
   expect(actionsOf(played, 'kill')).toEqual(['kill i-2']);
+});
+
+it("a restarted member that runs alone does not get the group's grace period", async () => {
+  const played = await play(8, { graceMs: 3_600_000 }, [
+    { at: at(), what: 'discovery', lastsMs: 400_000 },
+    serviceFault('restart', 0)(2, 5),
+    event(400, () => {}),
+  ]);
+  expect(secondOf(played, 'kill')).toBeLessThan(400);
 });
