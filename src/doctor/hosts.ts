@@ -98,7 +98,7 @@ const unitWarnings = (
   const unit = service ?? '';
   const install = boot === 'static' ? 'add WantedBy=multi-user.target to its [Install] section, then ' : '';
   const notEnabled = `unit ${unit} is not enabled, so it stays down after a reboot until Quorate starts it`;
-  const notTracked = `unit ${unit} stays active when its JVM has ended, so a member that crashes is replaced after the grace period, and not restarted`;
+  const notTracked = `unit ${unit} stays active when its JVM has ended, so a member that crashes stays down until its grace period has ended`;
   return [
     (boot === 'disabled' || boot === 'static') && {
       ...notApplicable('unit-enabled', notEnabled),

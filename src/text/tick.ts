@@ -205,7 +205,7 @@ const SERVICE_STATE_TEXTS: Readonly<Record<string, string>> = {
   running: 'its service is running',
   starting: 'its service is starting',
   failed: 'its service has failed',
-  inactive: 'its service was stopped',
+  inactive: 'its service is not running',
 };
 const SERVICE_STATE_UNKNOWN = 'its host has not reported the state of the service';
 

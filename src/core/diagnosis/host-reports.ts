@@ -29,6 +29,8 @@ export const HOST_ANSWER_MS = 10_000;
 export const NEWER_PROCESS = 14;
 /** A failure is detected up to two probe rounds (at the normal interval) after it began. */
 export const DETECTION_DELAY_MS = 5_000;
+/** How long a host that shuts down keeps refusing connections: systemd gives each unit 90 s to stop. */
+const SHUTDOWN_MAX_MS = 120_000;
 
 /** Updates the host records from this tick's observation. This runs before any action is planned. */
 export const withHostReports = (situation: Diagnosed): Diagnosed => {
@@ -200,6 +202,13 @@ const outageAfter = (situation: Diagnosed, outage: HostOutage, node: Diagnosis):
   const hasJustGone =
     hostOf(state, node.instanceId)?.outage?.mayRestart === false && outage.port === 'open' && port !== 'open';
   const isHostStart = outage.port === 'unreachable' && port === 'closed' && outage.hasHostStarted !== true;
+  // The reboot has erased the evidence. A service that was down long before, and whose host was not asked, may be stopped.
+  const wasDownBeforeReboot =
+    outage.port === 'closed' &&
+    port === 'unreachable' &&
+    !outage.wasUnreachable &&
+    nowMs - outage.sinceMs > SHUTDOWN_MAX_MS &&
+    hostOf(state, node.instanceId)?.report === undefined;
   // After a gap in observation, `failingSinceMs` restarts, so host reports from before the gap become outdated.
   const seenSinceMs = activeGroupState(state).nodes[node.instanceId]?.failingSinceMs ?? 0;
   return {
@@ -210,6 +219,7 @@ const outageAfter = (situation: Diagnosed, outage: HostOutage, node: Diagnosis):
     changedAtMs: isChanged || isUnderOperatorControl ? nowMs : Math.max(outage.changedAtMs, seenSinceMs),
     graceFromMs: isUnderOperatorControl || hasJustGone || isHostStart ? nowMs : outage.graceFromMs,
     ...(isHostStart && { hasHostStarted: true }),
+    ...(wasDownBeforeReboot && { wasStopped: true }),
     ...(hasFailingMaster(situation, node) && { masterFailedAtMs: nowMs }),
   };
 };

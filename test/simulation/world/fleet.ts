@@ -37,6 +37,8 @@ export interface Size {
   readonly restartsAlways?: boolean;
   /** User data has started the unit without enabling it, so it stays down after a reboot. */
   readonly isUnitDisabled?: boolean;
+  /** The unit stays active without its JVM, so the host cannot say why the member is down. */
+  readonly isUnitOneshot?: boolean;
   /** The range of times in which SSM delivers a command, drawn for each command and host; default exactly 2 s. */
   readonly ssmMs?: readonly [min: number, max: number];
   /** The time from the end of a command until SSM reports its result; default 1.5 s. */

@@ -39,9 +39,10 @@ interface Command {
 const succeeded = (detail: string): CommandStatus => ({ status: 'succeeded', detail });
 
 /** What ask-host.sh prints. */
-const serviceOf = (node: Node, { countsRestarts = true }: Size, nowMs: number): string => {
+const serviceOf = (node: Node, { countsRestarts = true, isUnitOneshot = false }: Size, nowMs: number): string => {
   const restarts = countsRestarts ? ` restarts=${node.restartCount}` : '';
   if (nowMs >= node.spawnedAtMs) return `running age=${Math.floor((nowMs - node.spawnedAtMs) / 1_000)}${restarts}`;
+  if (isUnitOneshot) return 'unknown';
   if (nowMs >= node.returnsFromMs) return `starting${restarts}`;
   if (isStopped(node, nowMs)) return node.unit === 'failed' ? 'inactive unsure' : 'inactive';
   if (node.isMasked) return 'inactive own';

@@ -18,7 +18,7 @@ const STARTS_OR_DESTROYS = ['start', 'kill', 'replace', 'terminate'] as const;
 
 /** The story is not compared with its twin, because an operator's decision is what keeps the member down. */
 const playStopped = async (fleet: Partial<Script>, troubles: readonly Trouble[]) =>
-  await playJudged(story('', 8, { failover: 'tell', skipsCalmTicks: true, ...fleet }, troubles));
+  await playJudged(story('', 10, { failover: 'tell', skipsCalmTicks: true, ...fleet }, troubles));
 
 describe('a unit that is not enabled', () => {
   it('is started after each reboot of a patch window, and no session is lost', async () => {
@@ -34,8 +34,11 @@ describe('a unit that is not enabled', () => {
     expect(actionsOf(played, ...STARTS_OR_DESTROYS)).toEqual(['start i-2', 'start i-2', 'start i-2']);
   });
 
-  it('stays down if it was stopped before the reboot', async () => {
-    const rebootWhileStopped = event(60, ({ truth }) =>
+  it.each<readonly [string, readonly Trouble[]]>([
+    ['', []],
+    [', also during a pause', [paused(0, 240)]],
+  ])('stays down if it was stopped before the reboot%s', async (_, decisions) => {
+    const rebootWhileStopped = event(160, ({ truth }) =>
       Object.assign(truth.nodes[1]!, {
         hostUpAtMs: truth.nowMs + 45_000,
         stoppedAtMs: NEVER,
@@ -44,7 +47,13 @@ describe('a unit that is not enabled', () => {
         bootedAtMs: NEVER,
       }),
     );
-    const played = await playStopped(NOT_ENABLED, [stop(2), rebootWhileStopped]);
+    // During a pause, nothing would keep Auto Scaling from replacing the instance.
+    const played = await playStopped({ ...NOT_ENABLED, hasElbChecks: decisions.length === 0 }, [
+      ...decisions,
+      stop(2, 10),
+      rebootWhileStopped,
+      event(570, () => {}),
+    ]);
     expect(actionsOf(played, ...STARTS_OR_DESTROYS)).toEqual([]);
     expect(subjectsOf(played, 'page')).toEqual(['api needs you: i-2 is still down']);
   });
@@ -97,4 +106,16 @@ it('instances that are stopped while Launch and Terminate are suspended cause a 
   ]);
   expect(actionsOf(played)).toEqual([]);
   expect(played.messages.find(({ kind }) => kind === 'page')?.text).toContain('may be down on purpose');
+});
+
+it('a oneshot unit that has lost its JVM is not started, but replaced after its grace', async () => {
+  const played = await playStopped({ isUnitOneshot: true }, [FAULTS.crash(2)]);
+  expect(actionsOf(played, 'start', 'replace')).toEqual(['replace i-2']);
+  expect(secondOf(played, 'replace')).toBeGreaterThan(300);
+});
+
+it('a member that is left down pages although an earlier outage has paged', async () => {
+  const played = await playStopped({}, [stop(2), { at: at(20), what: 'targetGroupDetached', lastsMs: 60_000 }]);
+  expect(subjectsOf(played, 'page').at(-1)).toBe('api needs you: i-2 is still down');
+  expect(sentAt(played, 'page')).toHaveLength(2);
 });
