@@ -400,11 +400,11 @@ const defaultAdvisoryOf = (status: WatchedStatus): Advisory => {
     return { now, you: state.summary?.mode === 'shadow' ? suggestion : null };
   }
   const isAwaited = seats.some(({ instanceId }) => instanceId === null) && nowMs - clusterSinceMs < SHORT_MS;
-  if (isAwaited && Object.values(nodes).every(({ condition }) => condition === 'Healthy'))
+  if (isAwaited && Object.values(nodes).every((each) => each.condition === 'Healthy'))
     return { now: 'waiting for a new instance', you: null };
   const idle = idleOf(status);
   if (idle !== null) return idle;
-  const isStarting = Object.values(nodes).some(({ condition }) => condition === 'Starting');
+  const isStarting = Object.values(nodes).some((each) => each.condition === 'Starting');
   return NORMAL_CONDITIONS.includes(cluster) || isStarting
     ? { now: isStarting ? 'waiting for members to start' : 'monitoring', you: null }
     : {

@@ -56,8 +56,10 @@ export const actionsToResume = (tick: PlanContext, entry: Processes, sinceMs: nu
   // Wait for a newer inventory, because Auto Scaling may have marked an instance unhealthy since this one was read.
   if (inventory.ok && inventory.value.readAtMs <= sinceMs) return [];
   const { marked, failing } = membersAtRiskOnResume(tick, entry);
-  // An instance that EC2 did not describe may be at risk too.
-  const isUnread = inventory.ok && inventory.value.unread !== undefined && processes.includes('ReplaceUnhealthy');
+  // An instance that was not read may be at risk too.
+  const isUnread =
+    (inventory.ok ? inventory.value.unread !== undefined : inventory.isGone !== true) &&
+    processes.includes('ReplaceUnhealthy');
   if ((failing.length > 0 || isUnread) && tick.observation.nowMs - sinceMs < RECHECK_MS) return [];
   return marked.length === 0
     ? [{ kind: 'unsuspend', side, processes }]
