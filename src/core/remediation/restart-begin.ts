@@ -9,8 +9,9 @@ import { isRestarting, restartOf, withRestart } from '../model/restarts.ts';
 import { activeGroupState, hostOf, type State } from '../model/state.ts';
 import { type Eviction, evictionStepOf } from '../model/stored/eviction.ts';
 import type { Restart } from '../model/stored/restart.ts';
-import { isDeploying } from '../safety/operator-intent.ts';
+import { blocksReplacement, isDeploying } from '../safety/operator-intent.ts';
 import { harmProblems } from '../safety/ownership.ts';
+import { wasKilledInVain } from '../safety/remedy.ts';
 
 export const newRestart = (
   { observation: { nowMs } }: Assessment,
@@ -46,8 +47,11 @@ export const isHostFit = ({ observation }: Assessment, instanceId: InstanceId): 
 export const endsInRestart = (situation: Assessment, eviction: Eviction): boolean => {
   const { policy, state, nodes, facts } = situation;
   const { instanceId, condition, begunBy, isRestart } = eviction;
-  const isWanted =
-    isRestart === true || (policy.restart === true && begunBy === 'tolerance' && !wasRestarted(state, instanceId));
+  // A kill that did not help is made good without `policy.restart` if no other instance can take the member's place.
+  const mayRestart =
+    policy.restart === true ||
+    (wasKilledInVain(situation, instanceId) && blocksReplacement(situation, instanceId).length > 0);
+  const isWanted = isRestart === true || (mayRestart && begunBy === 'tolerance' && !wasRestarted(state, instanceId));
   return (
     isWanted &&
     condition !== 'Island' &&

@@ -5,7 +5,7 @@
  */
 import type { Assessment, Diagnosed } from '../model/actions.ts';
 import { type Diagnosis, isEvictable } from '../model/diagnosis.ts';
-import { isSame } from '../model/observed/identity.ts';
+import { type InstanceId, isSame } from '../model/observed/identity.ts';
 import { evictionsOf, type State } from '../model/state.ts';
 import type { MemberFacts } from './facts/facts.ts';
 
@@ -26,6 +26,14 @@ export const failedRemedy = ({ state }: Assessment, node: Diagnosis | MemberFact
   const follows = remedy.symptom === 'stall' ? 'follows the data' : 'moves from member to member';
   return `${node.instanceId} ${node.suspicion?.cause}, after ${remedy.instanceId} was killed for the same symptom. The fault ${follows}, so another kill would not help`;
 };
+
+/** Whether the symptom for which this member was killed has appeared on another. */
+export const wasKilledInVain = ({ state, nodes }: Assessment, instanceId: InstanceId): boolean =>
+  remediesOf(state).some(
+    (remedy) =>
+      remedy.instanceId === instanceId &&
+      nodes.some((node) => !isSame(remedy)(node) && symptomOf(node) === remedy.symptom),
+  );
 
 /** Records the last kill of a responsive member for each symptom, and forgets it when that symptom has gone. */
 export const withRemedy = (situation: Diagnosed): Diagnosed => {
