@@ -37,8 +37,9 @@ const isRemovedByQuorate = ({ state, observation: { nowMs, commands } }: Assessm
   const { changedAtMs = 0 } = hostOf(state, node.instanceId)?.outage ?? {};
   const { retirement, fences } = state;
   if (retirement?.instanceId === node.instanceId && !['spare', 'undo'].includes(retirement.phase)) return true;
-  // The fence of a member that is being restarted is about to be lifted.
-  if (fences.some(isSame(node)) && !isRestarting(state, node.instanceId)) return true;
+  // A fence that is being lifted has shut out an earlier process. That of a member that is being restarted is about to be.
+  const isFenced = fences.some((each) => isSame(node)(each) && each.hosts.every(({ wanted }) => wanted === 'fence'));
+  if (isFenced && !isRestarting(state, node.instanceId)) return true;
   const eviction = evictionsOf(state).find(isSame(node));
   const kill = eviction && evictionStepOf(eviction, 'kill');
   if (kill === undefined || kill.deadlineMs < changedAtMs) return false;

@@ -357,6 +357,10 @@ export const FOUND: readonly Story[] = [
     { at: at(20), what: 'severed', nodes: [2], lastsMs: 20_000 },
     { at: at(22), what: 'cut', zone: 'c', lastsMs: 48_000 },
   ]),
+  wideStory('a member whose fence is being lifted gets its grace', { nodes: 10, hasElbChecks: true }, [
+    { at: at(20), what: 'scalingSuspended', lastsMs: 360_000 },
+    { at: at(41), what: 'instanceStop', nodes: [4, 5], lastsMs: 300_000 },
+  ]),
   wideStory('the backups on a spare that is being terminated are not relied on', { nodes: 6, bootMs: 5_000 }, [
     { at: at(20), what: 'command', kind: 'replace', node: 5 },
     { at: at(30), what: 'kept', nodes: [5], lastsMs: 90_000 },

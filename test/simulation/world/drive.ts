@@ -75,7 +75,7 @@ const play = async (script: Script): Promise<Played> => {
   for (let n = 1; truth.nowMs < script.untilMs && !stage.over.signal.aborted; n += 1) {
     const begunMs = truth.nowMs;
     if (!isHealed && begunMs >= (script.healAtMs ?? Infinity)) {
-      truth.heal();
+      stage.repair();
       isHealed = true;
     }
     const untilMs = Math.min(script.untilMs, begunMs + INVOCATION_MS);

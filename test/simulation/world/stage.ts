@@ -1,9 +1,11 @@
 /** Connects the controller's ports to the ground truth, and records what the controller does. */
+
 import { saveBackupReading } from '../../../src/controller/backup-reading.ts';
 import { runLoop } from '../../../src/controller/loop.ts';
 import type { Deps, TickReport } from '../../../src/controller/ports.ts';
 import type { Action, ActionResult } from '../../../src/core/model/actions.ts';
 import { RESTART_MEMBER, RETAINED_GROUP } from '../../../src/core/model/observed/commands.ts';
+import { isSame } from '../../../src/core/model/observed/identity.ts';
 import type { State } from '../../../src/core/model/state.ts';
 import { instanceOf } from '../../support/core/observations.ts';
 import { MemoryStore } from '../../support/fakes/memory-store.ts';
@@ -139,6 +141,21 @@ export class Stage {
     const { fleet, nowMs: atMs } = this.truth;
     const instanceIds = this.truth.staying().map(({ instanceId }) => instanceId);
     await saveBackupReading(this.store, 'api', { count: fleet.backupCount ?? 1, atMs, instanceIds });
+  }
+
+  /**
+   * Operators repair every fault. A fenced process never rejoins, so if the last-copy rule leaves one to them, they run
+   * the `evict` command that the page gives.
+   */
+  repair(): void {
+    this.truth.heal();
+    const { fences = [], summary } = this.store.row('api').state ?? {};
+    const isLeftToThem = (id: string): boolean =>
+      summary?.holds.some(({ rail, instanceId }) => rail === 'I13' && instanceId === id) === true;
+    const node = this.truth.nodes.find(
+      ({ instanceId }) => fences.some(isSame({ instanceId })) && isLeftToThem(instanceId),
+    );
+    if (node !== undefined) this.#command({ what: 'command', kind: 'evict', at: this.truth.nowMs, node: 0 }, node);
   }
 
   /** Ends the running invocation, and runs the later ones with another version of the controller. */

@@ -61,3 +61,19 @@ it('a stop is learnt of although SSM takes 6 s each way', async () => {
   const played = await playOrdinary(SLOW_SSM, [serviceFault('stop', 400_000)(2), event(100, () => {})]);
   expect(actionsOf(played, 'kill', 'replace')).toEqual([]);
 });
+
+it('a member that was killed in vain during an instance refresh is started again without policy.restart', async () => {
+  const played = await playOrdinary({}, [{ at: at(11), what: 'refresh', everyMs: 180_000 }, FAULTS.poison(2, 34)]);
+  expect(actionsOf(played, 'kill', 'start', 'replace')).toEqual(['kill i-2', 'start i-2']);
+});
+
+it('a fenced member that may hold the last copy is replaced only when an operator evicts it', async () => {
+  const played = await playJudged(
+    wideStory('', { reportsBackups: false, startAtMs: at(90) }, [
+      { at: at(20), what: 'answer', act: 'kill', as: 'deferred', times: 3 },
+      { at: at(96), what: 'node', node: 1, fault: { kind: 'offline', lastsMs: 15_000 } },
+    ]),
+  );
+  expect(played.state?.orders).toMatchObject([{ kind: 'evict', status: 'done' }]);
+  expect(secondOf(played, 'replace')).toBeGreaterThan(450);
+});
