@@ -45,7 +45,6 @@ export const describeIdleMember = ({ instanceId, cause }: IdleMember): string =>
     'Pending:Wait': 'its launch lifecycle hook has not been completed (Pending:Wait)',
     initial: "it has not passed the load balancer's health check yet",
     unhealthy: "it fails the load balancer's health check",
-
     unregistered: 'it is not registered in the target group',
   };
   return `${instanceId} gets no traffic: ${texts[cause] ?? `its state is ${cause}`}`;

@@ -28,14 +28,17 @@ export const crashLoopText = ({ summary }: State, victims: readonly InstanceId[]
 };
 
 /** @param describeMember gives a member's status in words */
-export const leftDownText = ({ victims, holds }: Message, describeMember: (id: InstanceId) => string): MessageText => ({
+export const leftDownText = (
+  { victims, holds }: Message,
+  describeMember: (id: InstanceId) => string,
+): Omit<MessageText, 'users'> => ({
   title: `${victims.join(', ')} ${victims.length === 1 ? 'is' : 'are'} still down`,
   section: 'member-is-down',
   why: victims.map((id) => {
     const block = holds.find(isSame({ instanceId: id }));
     return block === undefined ? describeMember(id) : `${id}: ${block.override?.cause ?? block.reason}`;
   }),
-  users: 'are served, but one more failure may cause an outage',
+
   quorate: 'neither starts nor replaces it',
 });
 
@@ -43,7 +46,7 @@ export const slowStartText = ({ failedLaunches }: State, isServed: boolean): Mes
   title: 'new instances are terminated before they have started',
   section: 'slow-starts',
   why: [
-    `${failedLaunches?.slowStarts} instances were still starting when their startup grace ended: policy.startupGrace may be too short`,
+    `${failedLaunches?.slowStarts} instances had not joined when their startup grace ended: policy.startupGrace may be too short`,
   ],
   users: isServed ? 'are served by the other members' : 'no member serves them',
   quorate: 'keeps replacing such instances, at growing intervals',

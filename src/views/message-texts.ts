@@ -107,9 +107,12 @@ export const MESSAGE_TEXTS: Readonly<
     quorate: 'takes no action until it can see the cluster again',
   }),
   unrouted: (_, { state }) => unroutedText(state),
-  idle: (_, { state, victims }) => idleText(state, victims),
+  idle: ({ cluster }, { state, victims }) => idleText(state, victims, cluster.core),
   unread: ({ atMs }, { state }) => unreadText(state, atMs),
-  down: (input, message) => leftDownText(message, (id) => describeMemberStatus(input, id)),
+  down: (input, message) => ({
+    ...leftDownText(message, (id) => describeMemberStatus(input, id)),
+    users: describeUserImpact(input, message.victims, message.state),
+  }),
   crashes: (_, { state, victims }) => crashLoopText(state, victims),
   grace: ({ cluster }, { state }) => slowStartText(state, cluster.core.length > 0),
   network: (input) => {

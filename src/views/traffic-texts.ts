@@ -43,13 +43,20 @@ export const unroutedText = (state: State): MessageText => {
   };
 };
 
-export const idleText = (state: State, victims: readonly InstanceId[]): MessageText => ({
+/** @param healthy the healthy members, with or without traffic */
+export const idleText = (
+  state: State,
+  victims: readonly InstanceId[],
+  healthy: readonly InstanceId[],
+): MessageText => ({
   title: `not recovered: no traffic reaches ${victims.join(', ')}`,
   section: 'member-gets-no-traffic',
   why: idleMembers(state)
     .filter(({ instanceId }) => victims.includes(instanceId))
     .map(describeIdleMember),
-  users: 'are served by the other members',
+  users: healthy.every((id) => idleMembers(state).some(({ instanceId }) => instanceId === id))
+    ? 'no healthy member gets their requests'
+    : 'are served by the other members',
   quorate: 'keeps the incident open until every member gets traffic',
   you: INVESTIGATE,
 });

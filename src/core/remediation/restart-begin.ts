@@ -131,7 +131,7 @@ const mayStart = (tick: PlanContext, { instanceId, facts }: Member): boolean => 
 /**
  * Whether starting processes now could create a second, empty cluster beside a member that may still hold data. They
  * cannot join while such a member is unresponsive, and need one that is healthy and on their side of any network
- * partition. A stalled member still takes part in a join (lab scenario `poison-call`).
+ * partition. A stalled member still takes part in a join (lab scenario `poison-call-master`).
  */
 export const mayFormOwnCluster = ({ state, nodes, facts: { cluster } }: Assessment): boolean => {
   const holders = nodes.filter(({ instanceId, facts }) => {

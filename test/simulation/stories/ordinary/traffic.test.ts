@@ -2,9 +2,11 @@
 
 import { describe, expect, it } from 'vitest';
 import { ordinaryStory } from '../../search/stories.ts';
+import { drive } from '../../world/drive.ts';
 import { at } from '../../world/faults.ts';
 import { command, event, FAULTS } from '../faults.ts';
 import { actionsOf, play } from '../play.ts';
+import { story } from '../story.ts';
 import { kindsOf, sentAt } from '../transcript.ts';
 import { playJudged, playOrdinary } from './play.ts';
 
@@ -76,4 +78,14 @@ it('the only member that gets traffic is not replaced gracefully', async () => {
   const played = await playOrdinary({}, [{ at: at(), what: 'deregistered', nodes: [0, 2] }, command('replace')(30, 2)]);
   expect(actionsOf(played)).toEqual([]);
   expect(played.state?.orders[0]?.detail).toContain('it is the only member that gets traffic');
+});
+
+it('does not say that users are served if launch hooks hold every member', async () => {
+  const held = event(5, ({ truth }) => {
+    for (const node of truth.nodes) Object.assign(node, { lifecycle: 'Pending:Wait', deregisteredAtMs: -Infinity });
+  });
+  const { messages } = await drive(story('', 12, {}, [held, event(700, () => {})]).script);
+  const idle = messages.filter(({ subject }) => subject.includes('no traffic reaches'));
+  expect(idle).not.toEqual([]);
+  expect(idle.filter(({ text }) => text.includes('are served'))).toEqual([]);
 });
