@@ -12,7 +12,7 @@ import { canRehearse, rehearseWithFiles } from '../run/launch.ts';
 import { reasonOf } from '../sandbox/command.ts';
 import { findScenario, packageOf, SCENARIOS, THEMES, unknownScenario } from '../scenarios/all.ts';
 import { createPackages, type Packages } from '../setup/packages.ts';
-import { type LabOptions, profileRefusalOf, readLabOptions, refusalOf, runOptionsOf } from './options.ts';
+import { type LabOptions, optionsFor, profileRefusalOf, readLabOptions, refusalOf, runOptionsOf } from './options.ts';
 import { serve } from './serve.ts';
 import { sizeRefusalOf } from './size-refusal.ts';
 
@@ -57,7 +57,7 @@ const playAll = async (names: readonly string[], options: LabOptions): Promise<R
   const endings: RunOutcome[] = [];
   for (const name of names) {
     for (let run = 0; run < options.runs; run += 1) {
-      const ending = await playOne(name, options, { packages, run });
+      const ending = await playOne(name, optionsFor(name, options), { packages, run });
       endings.push(ending);
       for (const problem of ending.problems) console.error(`${name}: ${problem}`);
       if (options.json !== undefined) await writeResults(options.json, resultsOf(endings));

@@ -30,6 +30,8 @@ export interface LabOptions extends ConditionOptions {
   readonly scenario: string;
   readonly controller: Controller;
   readonly profile: (typeof PROFILES)[number];
+  /** `--profile` was given, so `--recommended` does not choose the profile. */
+  readonly hasProfile?: boolean;
   /** `false` with `--no-restart`. */
   readonly restart?: boolean;
   readonly app?: AppName;
@@ -171,8 +173,11 @@ export const readLabOptions = (argv: readonly string[]): LabOptions => {
     .addOption(ssmDelayOption())
     .option('--elb', 'Auto Scaling replaces instances that fail the ELB health check')
     .option('--rest-off', "disable the members' REST API (Hazelcast's default)")
-    .option('--tuned', 'heartbeat every 1 s with a 10 s timeout, ExitOnOutOfMemoryError, and a unit that restarts')
-    .option('--recommended', 'the settings of docs/tuning.md; --tuned, --heartbeat and --elb override them')
+    .option(
+      '--tuned',
+      'heartbeat every 1 s with a 10 s timeout, ExitOnOutOfMemoryError, a unit that restarts, and two backups',
+    )
+    .option('--recommended', 'the set-up of docs/tuning.md; --profile, --tuned, --heartbeat and --elb override it')
     .option('--icmp', "enable Hazelcast's ICMP failure detector")
     .option('--no-restart', 'Quorate replaces a failed member instead of restarting it on its host')
     .option('--watch <s>', 'end the run this long after the fault, to compare controllers', count)
@@ -194,7 +199,15 @@ export const readLabOptions = (argv: readonly string[]): LabOptions => {
   const options = program.opts<Omit<LabOptions, 'scenario'>>();
   if (options.settle !== undefined && options.watch === undefined)
     program.error('error: --settle needs --watch, which limits a run that does not recover');
-  return { scenario, ...options };
+  return { scenario, ...options, hasProfile: program.getOptionValueSource('profile') === 'cli' };
+};
+
+/** Applies the recommended set-up to Quorate. A run without `policy.restart` keeps `balanced`, because `fast` restarts. */
+export const optionsFor = (name: string, options: LabOptions): LabOptions => {
+  const { isRecommended, replaces } = findScenario(name) ?? {};
+  if (options.recommended !== true && isRecommended !== true) return options;
+  const keepsProfile = options.hasProfile === true || options.restart === false || replaces === true;
+  return { ...options, recommended: true, ...(!keepsProfile && { profile: RECOMMENDED.profile }) };
 };
 
 /** @param run the zero-based index of this run among the runs of the same scenario */

@@ -61,6 +61,11 @@ export interface Faults {
    * @returns the time at which the leak began, in ms since the epoch
    */
   leak(instanceId: string, seconds: number): Promise<number>;
+  /**
+   * Stops all of the JVM's threads but one, which keeps a core busy for many minutes.
+   * @returns the time at which the stall begins, in ms since the epoch
+   */
+  stallSafepoint(instanceId: string): Promise<number>;
   /** Blocks partition threads permanently: the thread of one of the member's partitions, or all threads. */
   blockPartitionThreads(instanceId: string, which: 'one' | 'all'): Promise<void>;
   /** Fills the heap to this share (0..100) and keeps it. @returns used bytes */
@@ -203,6 +208,7 @@ type Switches = Pick<
   Faults,
   | 'exhaustMetaspace'
   | 'leak'
+  | 'stallSafepoint'
   | 'blockPartitionThreads'
   | 'heapPressure'
   | 'holdLiveData'
@@ -234,6 +240,7 @@ const switches = (hypervisor: LabHypervisor): Switches => {
       return answer.trimEnd().endsWith('leaking') ? Date.now() : numberIn(answer, `${instanceId}: /metaspace`);
     },
     leak: (instanceId, seconds) => flip(instanceId, `/leak?${seconds}`),
+    stallSafepoint: (instanceId) => flip(instanceId, '/safepoint-stall'),
     async blockPartitionThreads(instanceId, which) {
       await flip(instanceId, `/partition-threads/${which}`);
     },

@@ -8,17 +8,18 @@ export const TUNING = {
   unit: { restart: 'always' },
 } as const;
 
-/** The settings of docs/tuning.md. A partition group is not needed, because each member has a zone of its own. */
+/** The set-up of docs/tuning.md. A partition group is not needed, because each member has a zone of its own. */
 export const RECOMMENDED = {
   heartbeatS: 60,
   javaOptions: ['-Dhazelcast.shutdownhook.policy=GRACEFUL', '-XX:+ExitOnOutOfMemoryError'],
   /** Prevents the split that a short heartbeat timeout can cause (ADR 19). */
   javaOptionsWhenTuned: ['-Dhazelcast.io.selectionKeyWakeupEnabled=false'],
   unit: { restart: 'always' },
-  backupsWithStandby: 2,
-  checkTiming: { intervalS: 10, timeoutS: 5, unhealthyCount: 3, healthyCount: 2 },
+  backups: 2,
+  checkTiming: { intervalS: 5, timeoutS: 2, unhealthyCount: 2, healthyCount: 2 },
   /** The deregistration delay. */
   drainS: 60,
+  profile: 'fast',
 } as const;
 
 export interface Tuning {
@@ -43,6 +44,6 @@ export const unitOf = ({ isTuned, isRecommended }: Tuning): { readonly restart?:
 /** Hazelcast's default. */
 export const DEFAULT_BACKUPS = 1;
 
-/** The `backup-count` of the session map. */
-export const backupsOf = ({ isRecommended }: Tuning, hasStandby: boolean): number =>
-  isRecommended && hasStandby ? RECOMMENDED.backupsWithStandby : DEFAULT_BACKUPS;
+/** The `backup-count` of the session map. Tuning gets the second backup too, because it needs no Quorate. */
+export const backupsOf = ({ isRecommended, isTuned }: Tuning): number =>
+  isRecommended || isTuned ? RECOMMENDED.backups : DEFAULT_BACKUPS;

@@ -2,6 +2,7 @@
 
 import { isDenial } from '../aws/iam/denial.ts';
 import { GROUP } from '../aws/world/world.ts';
+import { backupsOf } from '../hosts/tuning.ts';
 import { mayRestart, type Outcome, type Run } from '../run/run.ts';
 import { containerProblems } from '../run/stage/containers.ts';
 import { actionsOf, wasStarted } from '../run/stage/controller-actions.ts';
@@ -172,6 +173,7 @@ const settingOf = ({ scenario, options }: Run, seen: Pick<Setting, 'bootMs' | 'r
   controller: options.controller,
   profile: options.profile,
   heartbeatS: options.heartbeatS,
+  backups: backupsOf(options),
   ...(options.isTuned && { tuned: true }),
   ...(options.isRecommended && { recommended: true }),
   ...(options.hasIcmp && { icmp: true }),

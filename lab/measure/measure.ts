@@ -15,6 +15,7 @@ export type Setting = Pick<
   | 'controller'
   | 'profile'
   | 'heartbeatS'
+  | 'backups'
   | 'tuned'
   | 'recommended'
   | 'restart'
@@ -112,6 +113,7 @@ export const measure = (evidence: Evidence): ScenarioResult => {
   const sinceStart = (atMs: number | null): number | null =>
     atMs === null ? null : Math.round(atMs - marks.startedAtMs);
   const { faultAtMs } = marks;
+  const lostWrites = census.sessions.reduce((sum, session) => sum + (session.lostWrites ?? 0), 0);
   return {
     ...setting,
     faultAtMs: sinceStart(faultAtMs),
@@ -126,6 +128,7 @@ export const measure = (evidence: Evidence): ScenarioResult => {
     calls: callCounts(calls, marks),
     sessions: sessionOutcomes(census, faultAtMs ?? marks.startedAtMs, truth),
     forcedLogouts: forcedLogouts(census),
+    ...(lostWrites > 0 && { lostWrites }),
     impact: impactOf(calls, census, faultAtMs ?? marks.startedAtMs, marks.endedAtMs),
     acts: acts.map(({ atMs, kind, target, outcome }) => ({
       tMs: Math.round(atMs - marks.startedAtMs),

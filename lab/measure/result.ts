@@ -20,6 +20,8 @@ const resultSchema = v.strictObject({
   heartbeatS: v.pipe(v.number(), v.minValue(0)),
   /** The run had `--tuned`. */
   tuned: v.exactOptional(v.literal(true)),
+  /** The backup count of the maps. Absent: the run is older than the recommended set-up with two backups. */
+  backups: v.exactOptional(count),
   /** The run had `--recommended`. */
   recommended: v.exactOptional(v.literal(true)),
   /** Quorate had `policy.restart`. */
@@ -84,6 +86,8 @@ const resultSchema = v.strictObject({
   /** CAS's tickets that one group issued and the other refused (crossed-tickets.ts). They are not in `calls.failed`. */
   crossedTickets: v.exactOptional(count),
   forcedLogouts: count,
+  /** The acknowledged writes that a later read did not show. Absent: none. */
+  lostWrites: v.exactOptional(count),
   /** What the fault cost the users (impact.ts). Results before 0.2.0 have none. */
   impact: v.exactOptional(
     v.strictObject({

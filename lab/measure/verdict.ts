@@ -73,12 +73,13 @@ const failing = ({ calls }: ScenarioResult): readonly string[] =>
 const bulkLoss = (lost: number): readonly string[] =>
   unmet([[lost === 0, `${lost} loaded sessions with a live copy were lost or changed`]]);
 
-/** @param bringsBack the scenario expects logged-out sessions to reappear; they are still counted */
+/** @param bringsBack the scenario expects logged-out sessions to reappear, and writes to be lost; both are still counted */
 const harm = (result: ScenarioResult, bringsBack: boolean): readonly string[] =>
   unmet([
     [result.wronglyEvicted === 0, `${result.wronglyEvicted} members were wrongly evicted`],
     [result.wronglyKilled === 0, `${result.wronglyKilled} members were wrongly killed`],
     [result.sessions.lost === 0, `${result.sessions.lost} sessions with a live copy were lost`],
     [bringsBack || result.sessions.resurrected === 0, `${result.sessions.resurrected} ended sessions came back`],
+    [bringsBack || result.lostWrites === undefined, `${result.lostWrites} acknowledged writes were lost`],
     [result.railsBroken.length === 0, `safety rules were violated: ${result.railsBroken.join(', ')}`],
   ]);

@@ -91,6 +91,8 @@ const ROWS: readonly Row[] = [
   { label: 'sessions lost despite a copy', cell: harm((result) => result.sessions.lost) },
   { label: 'sessions unreachable', cell: harm((result) => result.sessions.unreachable) },
   { label: 'forced logouts', cell: loggedOut },
+  { label: 'logouts undone', cell: harm((result) => result.sessions.resurrected) },
+  { label: 'writes lost', cell: harm((result) => result.lostWrites ?? 0) },
   { label: 'wrongly evicted', cell: harm((result) => result.wronglyEvicted) },
   { label: 'wrongly killed', cell: harm((result) => result.wronglyKilled) },
   {

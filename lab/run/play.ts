@@ -5,7 +5,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { appOf } from '../apps/apps.ts';
 import { BULK_MAX_PER_SECOND, passMsFor } from '../apps/bulk.ts';
 import { createOtherRule } from '../aws/world/world-balancing.ts';
-import { backupsOf, DEFAULT_BACKUPS } from '../hosts/tuning.ts';
 import { bulkOutcomes } from '../measure/bulk-sessions.ts';
 import { judge } from '../measure/evaluate-run.ts';
 import type { ScenarioResult } from '../measure/result.ts';
@@ -15,8 +14,6 @@ import { saveRecording, untilRecorded } from '../report/recording.ts';
 import { createStory, type Player, type Story } from '../report/story.ts';
 import { grouped } from '../report/text.ts';
 import { DEFAULT_SIZE, type Scenario } from '../scenarios/scenario.ts';
-import { type } from '../scenarios/typed.ts';
-import { fleetsFileOf } from '../setup/paths.ts';
 import { DEFAULT_MIX, DEFAULT_PER_SECOND, DEFAULT_USERS } from '../traffic/clients/clients.ts';
 import { untilClosed, watchUserView } from '../user-view/watch.ts';
 import { extraBootMsOf, extraCapMsOf } from './conditions.ts';
@@ -24,7 +21,7 @@ import { WATCHES } from './controllers.ts';
 import { fractionOf } from './fraction.ts';
 import { letPass, strike } from './inject-fault.ts';
 import { PLAN } from './interfaces.ts';
-import type { Outcome, PlayOptions, Run } from './run.ts';
+import { type Outcome, type PlayOptions, type Run, restartsMajority } from './run.ts';
 import { isSettled, watchCalm } from './settled.ts';
 import { untilBackupsCounted, untilBackupsSeen } from './stage/backups.ts';
 import { intactBulk, loadBulk } from './stage/bulk-sessions.ts';
@@ -127,7 +124,7 @@ const loadOf = (
   return {
     users: Math.min(users, maxUsers),
     perSecond: Math.min(perSecond, maxPerSecond, sessions === undefined ? Infinity : BULK_MAX_PER_SECOND),
-    mix: watchMs === undefined ? DEFAULT_MIX : { ...DEFAULT_MIX, logout: 0 },
+    mix: load?.mix ?? (watchMs === undefined ? DEFAULT_MIX : { ...DEFAULT_MIX, logout: 0 }),
   };
 };
 
@@ -172,10 +169,7 @@ const playersOf = ({ truth, region }: Stage): readonly Player[] => {
 };
 
 /** @returns a function that resolves when all of the controller's output has been printed */
-const bringController = async (
-  stage: Stage,
-  { scenario, options, story, ticks }: Run,
-): Promise<() => Promise<void>> => {
+const bringController = async (stage: Stage, { options, story, ticks }: Run): Promise<() => Promise<void>> => {
   story.note(WATCHES[options.controller].note);
   const { build } = options;
   if (build !== null && options.controller === 'on') {
@@ -183,11 +177,7 @@ const bringController = async (
       ticks.push(tick);
       story.sentence(tick.atMs, tick.sentence);
     });
-    const backups = backupsOf(options, scenario.standby !== undefined);
-    if (backups !== DEFAULT_BACKUPS) {
-      await type('doctor', '--fleets', fleetsFileOf(build));
-      await untilBackupsCounted(stage, backups);
-    }
+
     return stopListening;
   }
   if (build !== null) await stage.deploy(build);
@@ -216,6 +206,7 @@ const strikeAndWatch = async (stage: Stage, run: Run): Promise<Outcome> => {
   // waits 5 min, so the lab skips this step.
   const reportsBackups = scenario.line !== '2.6' && options.isRestOff !== true;
   if (isQuorate && reportsBackups) await untilBackupsSeen(stage, scenario.size ?? DEFAULT_SIZE);
+  if (restartsMajority(run)) await untilBackupsCounted(stage);
   await sleep(fractionOf(options.seed) * CALM_SPREAD_MS);
   await scenario.prelude?.(stage);
   const newcomers = watchNewcomers(stage, ({ id, zone, address }) => {

@@ -77,6 +77,13 @@ export interface Run {
 export const mayRestart = ({ scenario, options }: Run): boolean =>
   options.controller === 'on' && options.restart !== false && scenario.replaces !== true;
 
+/** Whether Quorate runs with `policy.restartMajority`, and can read the backup count that it needs. */
+export const restartsMajority = (run: Run): boolean => {
+  const { scenario, options } = run;
+  const isSet = options.isRecommended === true && mayRestart(run) && scenario.prefer === undefined;
+  return isSet && scenario.restraint !== 'shadow' && scenario.line !== '2.6';
+};
+
 export interface Outcome {
   readonly cast: Cast;
   readonly faultAtMs: number;

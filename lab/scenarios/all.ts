@@ -5,6 +5,7 @@ import { NEWEST } from '../apps/release-lines.ts';
 import type { Tuning } from '../hosts/tuning.ts';
 import type { PackageSpec } from '../setup/packages.ts';
 import { BALANCERS } from './balancers.ts';
+import { BLIPS } from './blips.ts';
 import { BOUNDED_HARM, POISON_RESTARTS } from './bounded-harm.ts';
 import { crashLoop } from './crash-loop.ts';
 import { CUT_OFF } from './cut-off.ts';
@@ -51,6 +52,7 @@ export const THEMES: readonly Theme[] = [
   { title: 'Quorum loss and total loss', scenarios: [...QUORUM, totalLossWithSnapshots, ec2Terminates] },
   { title: 'Failover and switchover', scenarios: replacing(FAILOVER_SCENARIOS) },
   { title: 'Failover behind common load balancer set-ups', scenarios: BALANCERS },
+  { title: 'Short faults that can split a tuned cluster', scenarios: BLIPS },
   { title: 'No member may be evicted', scenarios: SPARE },
   { title: 'Replacing members would lose data', scenarios: [...replacing(BOUNDED_HARM), ...POISON_RESTARTS] },
   { title: 'Impact that no eviction ends', scenarios: replacing(IMPACT) },
@@ -65,7 +67,12 @@ export const SCENARIOS: readonly Scenario[] = THEMES.flatMap(({ scenarios }) => 
 export const findScenario = (name: string, { isTuned, isRecommended }: Tuning = {}): Scenario | undefined => {
   const scenario = SCENARIOS.find((each) => each.name === name);
   if (scenario === undefined || !(isTuned || isRecommended)) return scenario;
-  return { ...scenario, ...scenario.whenJvmExits, ...(isTuned && scenario.whenTuned) };
+  return {
+    ...scenario,
+    ...scenario.whenJvmExits,
+    ...(isRecommended && scenario.whenRecommended),
+    ...(isTuned && scenario.whenTuned),
+  };
 };
 
 export const unknownScenario = (name: string): string =>

@@ -2,7 +2,7 @@
  * Faults that look like unhealthy members, but where replacing members would destroy data. A wrong diagnosis may cost
  * at most one member, and must not lose any session.
  */
-import { RECOMMENDED } from '../hosts/tuning.ts';
+
 import type { Stage } from '../run/stage/stage.ts';
 import { quorumDeadlocked } from './deadlock.ts';
 import { commandsOfKind, DEREGISTRATION_ACTIONS, once, onlyActions, soon } from './evidence.ts';
@@ -266,7 +266,7 @@ const rebootUnitNotEnabled: Scenario = {
   hasElbChecks: true,
   // Without `policy.restart`, Quorate suspends Auto Scaling for a silent host only after the tolerance. The lab's quick
   // health check fails sooner, and Auto Scaling then replaces the instance, as it would without Quorate.
-  checkTiming: RECOMMENDED.checkTiming,
+  checkTiming: { intervalS: 10, timeoutS: 5, unhealthyCount: 3, healthyCount: 2 },
   hasPager: true,
   isOver: isSettled,
   disturb: async (stage, { victim }) => await onHost(stage, victim.instanceId, 'systemctl disable api-server'),

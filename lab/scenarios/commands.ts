@@ -9,14 +9,16 @@ export const documentsOf = ({ region }: Stage, end: string): readonly string[] =
 /**
  * Stops all commands from reaching a host, as when it is cut off. AWS takes minutes to report the agent as lost, so
  * Quorate does not know.
+ * @returns a function that delivers them
  */
-export const loseCommands = (stage: Stage, instanceId: string): void => {
-  for (const document of documentsOf(stage, '')) stage.region.ssm.hold(instanceId, document);
-};
+export const loseCommands = (stage: Stage, instanceId: string): (() => void) => holdCommands(stage, instanceId, '');
 
 /** Delays kill commands. @returns a function that delivers them */
-export const holdKills = (stage: Stage, instanceId: string): (() => void) => {
-  const releases = documentsOf(stage, 'kill-member').map((document) => stage.region.ssm.hold(instanceId, document));
+export const holdKills = (stage: Stage, instanceId: string): (() => void) =>
+  holdCommands(stage, instanceId, 'kill-member');
+
+const holdCommands = (stage: Stage, instanceId: string, nameEnd: string): (() => void) => {
+  const releases = documentsOf(stage, nameEnd).map((document) => stage.region.ssm.hold(instanceId, document));
   return () => {
     for (const release of releases) release();
   };

@@ -5,6 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CLUSTER, changeUserData, GROUP, STANDBY } from '../aws/world/world.ts';
 import type { Stage } from '../run/stage/stage.ts';
+import { kills } from './evidence.ts';
 import {
   at,
   type Cast,
@@ -119,6 +120,30 @@ export const notFailedOver = ({ stage }: Played): readonly string[] => [
   ...leftovers(stage),
   ...(stage.routing.now() === GROUP ? [] : ['users were sent away from a cluster that worked']),
 ];
+
+/** With `policy.restartMajority` and two backups, each hung member is killed once and started again, and nothing is launched. */
+const RESTARTED_IN_PLACE = {
+  restarts: true,
+  isOver: () => true,
+  expect: (played: Played): readonly string[] => [
+    ...notFailedOver(played),
+    ...(played.launched.length === 0 ? [] : ['an instance was launched']),
+    ...(kills(played).length === played.victims.length ? [] : [`${kills(played).length} members were killed`]),
+  ],
+} as const;
+
+const { standby: _standby, ...withoutStandby } = quorumLoss;
+
+const majorityHang: Scenario = {
+  ...withoutStandby,
+  ...RESTARTED_IN_PLACE,
+  name: 'majority-hang',
+  title: 'Two of three members hang, and there is no standby group',
+  story:
+    'Two of three members, including the master, hang. With two backups, the third holds a copy of everything. Quorate kills the ' +
+    'two and starts them again on their hosts. No user may be logged out.',
+  isRecommended: true,
+};
 
 const quorumLossRepairable: Scenario = {
   ...quorumLoss,
@@ -240,7 +265,8 @@ const rebuildElb: Scenario = {
 };
 
 export const QUORUM: readonly Scenario[] = [
-  { ...quorumLoss, wholeGoalMs: QUORUM_GOAL_MS },
+  { ...quorumLoss, wholeGoalMs: QUORUM_GOAL_MS, whenRecommended: RESTARTED_IN_PLACE },
+  majorityHang,
   { ...quorumLossMetaspace, wholeGoalMs: QUORUM_GOAL_MS },
   quorumLossRepairable,
   totalLoss,

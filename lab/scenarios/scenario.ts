@@ -129,8 +129,8 @@ export interface Scenario {
    * The target groups' deregistration delay, for scenarios that would wait for it repeatedly; AWS's 300 s when absent.
    */
   readonly drainS?: number;
-  /** The number of users and their request rate; the lab's defaults when absent. */
-  readonly load?: Pick<ClientsOptions, 'users' | 'perSecond'>;
+  /** The number of users, their request rate and what they do; the lab's defaults when absent. */
+  readonly load?: Pick<ClientsOptions, 'users' | 'perSecond' | 'mix'>;
   /**
    * After the fault, the surviving members report which sessions they hold. Only those must survive. Users whose
    * sessions are gone log in again with backoff, not all at once.
@@ -155,6 +155,8 @@ export interface Scenario {
   readonly latentMs?: number;
   /** The scenario tests replacement or rebuild, and always runs as with `--no-restart`. */
   readonly replaces?: true;
+  /** The scenario tests the recommended set-up, and always runs as with `--recommended`. */
+  readonly isRecommended?: true;
   /** With `policy.restart`, the victims must be started again on their hosts, and no instance may be replaced. */
   readonly restarts?: true;
   /** With `mustSpare`: the victim fails for long enough to be deregistered, and must then be registered again. */
@@ -212,6 +214,8 @@ export interface Scenario {
   readonly measured?: () => Pick<ScenarioResult, 'gcPauseMs'>;
   /** What differs with `--tuned`, where Hazelcast drops the member before Quorate acts. */
   readonly whenTuned?: Partial<Pick<Scenario, 'removesItself' | 'expect'>>;
+  /** What differs with `--recommended`, where the profile is `fast` and a hung majority is restarted in place. */
+  readonly whenRecommended?: Partial<Pick<Scenario, 'restarts' | 'isOver' | 'expect'>>;
   /** What differs with `--tuned` or `--recommended`, where a JVM that is out of memory exits and systemd restarts it. */
   readonly whenJvmExits?: Partial<Pick<Scenario, 'removesItself' | 'mayStay' | 'passes' | 'expect'>>;
 }

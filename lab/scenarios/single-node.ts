@@ -43,6 +43,12 @@ const isKilledEarly = ({ stage }: Played): boolean => {
   return kinds.includes('killIfSilent') && !kinds.includes('kill');
 };
 
+/** With the profile `fast`, the host kills the member by the end of its tolerance, so it may never be reported as a zombie. */
+const diagnosedAndKilled = (played: Played): readonly string[] =>
+  isKilledEarly(played)
+    ? killedWithoutFence(played)
+    : named(played, 'Zombie: does not answer, but is still a cluster member');
+
 const hungMember: Scenario = {
   ...hang,
   name: 'hung-member',
@@ -53,16 +59,25 @@ const hungMember: Scenario = {
   goalMs: KILL_GOAL_MS,
   restarts: true,
   expect: (played) => [
-    // With the profile `fast`, the host kills the member before the usual tolerance ends, so it is never reported as a
-    // zombie.
-    ...(isKilledEarly(played)
-      ? killedWithoutFence(played)
-      : named(played, 'Zombie: does not answer, but is still a cluster member')),
+    ...diagnosedAndKilled(played),
     ...(played.stage.host === 'unit' ? [] : killedWithoutFence(played)),
   ],
   // With `--tuned`, the peers drop the member before Quorate acts. The member must still be killed, or it could resume
   // and merge stale sessions into the cluster.
   whenTuned: { removesItself: true, expect: (played) => once('killed', kills(played).length) },
+};
+
+const busyHang: Scenario = {
+  ...hungMember,
+  name: 'busy-hang',
+  title: 'A member hangs while it keeps a core busy',
+  story:
+    'One thread runs a loop that never reaches a safepoint, and all other threads of the JVM wait for it. From outside this looks ' +
+    'like a long garbage collection, but it does not end.',
+  isVariant: true,
+  // Only C2 compiles a loop without safepoints. With the serial collector, it does so by default.
+  javaOptions: '-XX:MaxMetaspaceSize=64m -XX:TieredStopAtLevel=4',
+  strike: async ({ faults }, { victim }) => await faults.stallSafepoint(victim.instanceId),
 };
 
 const oneOfTwo: Scenario = {
@@ -184,7 +199,7 @@ const longGc: Scenario = {
   story:
     'A garbage collection pauses one JVM for 20 s, and requests fail on every server. The member would recover, but Quorate cannot know ' +
     'that and evicts it after the tolerance. No session may be lost.',
-  expect: (played) => named(played, 'Zombie: does not answer, but is still a cluster member'),
+  expect: diagnosedAndKilled,
 };
 
 interface Turns {
@@ -284,6 +299,7 @@ const isSplit = ({ truth }: Stage, { victim, peers }: Cast): boolean => {
 export const SINGLE_NODE: readonly Scenario[] = [
   killedMember,
   hungMember,
+  busyHang,
   oneOfTwo,
   hungMemberElb,
   hungMaster,

@@ -61,7 +61,8 @@ export const labOptionsOf = (run: PlannedRun): Omit<RunOptions, 'build'> => {
   const baseOptions = { controller, profile, seed, ssmDelay: SSM_DELAY_MS, cap: offCapMs / 1_000 };
   if (settings === undefined) {
     const elb = controller === 'on' && HAS_ELB_CHECKS.has(scenario);
-    return runOptionsOf(scenario, { ...baseOptions, elb }, 0);
+    const recommended = findScenario(scenario)?.isRecommended === true;
+    return runOptionsOf(scenario, { ...baseOptions, elb, recommended }, 0);
   }
   const shared = { production: true, watch: baseOptions.cap, settle: SETTLE_S };
   return runOptionsOf(scenario, { ...baseOptions, ...LAB_FLAGS[settings], ...shared }, 0);
@@ -70,9 +71,15 @@ export const labOptionsOf = (run: PlannedRun): Omit<RunOptions, 'build'> => {
 /** Never rejects. */
 const playOne = async (run: PlannedRun, packages: Packages): Promise<PlayedRun> => {
   const { scenario, controller, profile } = run;
+  const options = labOptionsOf(run);
   try {
-    const build = await packages.for({ controller, profile, ...packageOf(scenario) });
-    const result = await rehearse(scenario, { ...labOptionsOf(run), build }, 'file');
+    const build = await packages.for({
+      controller,
+      profile,
+      recommended: options.isRecommended === true,
+      ...packageOf(scenario),
+    });
+    const result = await rehearse(scenario, { ...options, build }, 'file');
     console.log(`  ${tale(result)}`);
     return { ...run, result, why: null };
   } catch (error) {

@@ -11,8 +11,7 @@ import type { Stage } from './stage.ts';
 
 /** Quorate normally sees the backups in sync within 5 s, and saves its state every 5 s. */
 const IN_SYNC_WITHIN_MS = 60_000;
-/** The control loop takes doctor's reading at its next invocation, which is up to a minute away. */
-const COUNTED_WITHIN_MS = 120_000;
+
 const POLL_EVERY_MS = 500;
 const ROW = { TableName: 'quorate-prod-state', Key: { pk: { S: `fleet#${FLEET}` } } };
 
@@ -39,8 +38,9 @@ export const untilBackupsSeen = async (stage: Stage, size: number): Promise<void
   await untilStored(stage, v.object({ backups }), { withinMs: IN_SYNC_WITHIN_MS, what: 'backups in sync' });
 };
 
-/** Until doctor has read the backup count from the hosts, Quorate assumes one backup. */
-export const untilBackupsCounted = async (stage: Stage, count: number): Promise<void> => {
-  const backupCount = v.object({ count: v.literal(count) });
-  await untilStored(stage, v.object({ backupCount }), { withinMs: COUNTED_WITHIN_MS, what: `${count} backups` });
-};
+/** Until the hosts have reported the backup count, Quorate restarts no hung majority. */
+export const untilBackupsCounted = async (stage: Stage): Promise<void> =>
+  await untilStored(stage, v.object({ redundancy: v.object({}) }), {
+    withinMs: IN_SYNC_WITHIN_MS,
+    what: 'the backup count',
+  });

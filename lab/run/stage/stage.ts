@@ -66,7 +66,7 @@ export interface StageOptions extends Tuning {
    * controller.
    */
   readonly hasElbChecks?: boolean;
-  /** The timing of the load balancer's health check. The default is the quickest, or the recommended one. */
+  /** The timing of the load balancer's health check. The default is the quickest. */
   readonly checkTiming?: WorldOptions['checkTiming'];
   /** The target groups' deregistration delay, in seconds. The default is AWS's 300 s, or the recommended one. */
   readonly drainS?: number;
@@ -208,7 +208,7 @@ const environmentOf = (options: StageOptions): Readonly<Record<string, string>> 
   ...(options.isRestOff && { REST_API: 'off' }),
   ...(options.hasIcmp && { ICMP: 'on' }),
   TUNING_OPTS: javaOptionsOf(options),
-  BACKUP_COUNT: String(backupsOf(options, options.standby !== undefined)),
+  BACKUP_COUNT: String(backupsOf(options)),
 });
 
 /**
@@ -217,7 +217,7 @@ const environmentOf = (options: StageOptions): Readonly<Record<string, string>> 
  */
 const healthChecksOf = (options: StageOptions, extraBootMs: number): WorldOptions => {
   const checks: WorldOptions = {
-    ...(options.isRecommended && !options.isTuned && { checkTiming: RECOMMENDED.checkTiming }),
+    ...(options.isRecommended && { checkTiming: RECOMMENDED.checkTiming }),
     ...(options.checkTiming && { checkTiming: options.checkTiming }),
     ...(options.hasElbChecks && ELB_CHECKS),
     ...WATCHES[options.controller].world,

@@ -33,6 +33,8 @@ export interface Session {
   /** The time of the session's last 2xx response. */
   readonly lastOkMs: number;
   readonly end: SessionEnd | null;
+  /** The acknowledged writes that a later read did not show; absent: none. */
+  readonly lostWrites?: number;
 }
 
 export interface SessionEnd {

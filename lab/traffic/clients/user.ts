@@ -5,6 +5,7 @@ import type { BackOff } from './back-off.ts';
 import type { Call, CallKind, Session, SessionEnd } from './call.ts';
 import { type CallAnswer, call, type Endpoint, type Jar } from './http.ts';
 import { SESSION_COOKIE, type Site } from './site.ts';
+import { NO_WRITE, WriteLog } from './write-log.ts';
 
 const RETRY_AFTER_MS = 100;
 
@@ -26,12 +27,20 @@ type OwnSession = Mutable<Session>;
 
 const isOk = (result: number | string): boolean => typeof result === 'number' && result >= 200 && result < 300;
 
+/** The write that a read shows; `null`: it failed, or the application does not return what was written. */
+const writeIn = ({ result, text }: CallAnswer): number | null => {
+  if (result !== 200) return null;
+  const write = text === '' ? NO_WRITE : /^user \d+ wrote (\d+)$/.exec(text)?.[1];
+  return write === undefined ? null : Number(write);
+};
+
 export class User {
   readonly #options: UserOptions;
   readonly #agent = new Agent({ keepAlive: true });
   readonly #jar: Jar = new Map();
   readonly #sessions: OwnSession[] = [];
   #writes = 0;
+  #log = new WriteLog();
   #inFlight = 0;
   #turn: Turn = 'login';
   /** The login or logout that is in progress, if any. */
@@ -77,16 +86,25 @@ export class User {
     const nowMs = Date.now();
     const { user } = this.#options;
     this.#sessions.push({ id, user, openedMs: nowMs, lastOkMs: nowMs, end: null });
+    this.#log = new WriteLog();
     this.#turn = 'use';
   }
 
   async read(): Promise<CallAnswer> {
-    return await this.#use('read');
+    const [session, log] = [this.#open(), this.#log];
+    const check = log.beginRead();
+    const answer = await this.#use('read');
+    const shown = writeIn(answer);
+    if (shown !== null) check(shown);
+    if (session !== null && log.lost > 0) session.lostWrites = log.lost;
+    return answer;
   }
 
   async write(): Promise<void> {
     this.#writes += 1;
-    await this.#use('write', `user ${this.#options.user} wrote ${this.#writes}`);
+    const acknowledge = this.#log.beginWrite(this.#writes);
+    const { result } = await this.#use('write', `user ${this.#options.user} wrote ${this.#writes}`);
+    if (isOk(result)) acknowledge();
   }
 
   async logout(): Promise<void> {

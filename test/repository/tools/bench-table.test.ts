@@ -68,11 +68,11 @@ describe('the plan of the table', () => {
   });
 
   it('measures the settings that the manual recommends', () => {
-    const { heartbeatS, checkTiming, drainS, backupsWithStandby, unit } = RECOMMENDED;
+    const { heartbeatS, checkTiming, drainS, backups, unit } = RECOMMENDED;
     const page = readFileSync('docs/tuning.md', 'utf8');
     for (const cells of [
       `\`hazelcast.max.no.heartbeat.seconds\` | ${heartbeatS} |`,
-      `| 1, or ${backupsWithStandby} with a standby group |`,
+      `every map | ${backups} |`,
       `\`Restart\` | \`${unit.restart}\` |`,
       `Interval, timeout | ${checkTiming.intervalS} s, ${checkTiming.timeoutS} s |`,
       `Unhealthy, healthy threshold | ${checkTiming.unhealthyCount}, ${checkTiming.healthyCount} |`,
@@ -85,7 +85,7 @@ describe('the plan of the table', () => {
 
   it('changes nothing but the controller and its profile between two compared columns', () => {
     const [, recommended, withQuorate, tuned, withFast] = PLAN.map(labOptionsOf);
-    expect(withQuorate).toEqual({ ...recommended, controller: 'on', profile: 'balanced' });
+    expect(withQuorate).toEqual({ ...recommended, controller: 'on', profile: 'fast' });
     expect(withFast).toEqual({ ...tuned, controller: 'on', profile: 'fast' });
   });
 

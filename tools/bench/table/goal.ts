@@ -4,7 +4,7 @@ import { PRODUCTION } from '../../../lab/run/conditions.ts';
 import { seconds, thousands } from '../figures.ts';
 import type { PlayedRun } from '../report.ts';
 import { type Impact, resultOf } from './cells.ts';
-import { type Cell, COLUMNS, cellOf, profileOf, ROWS } from './layout.ts';
+import { type Cell, COLUMNS, cellOf, ROWS } from './layout.ts';
 
 /** A cell is one run, so failed requests that differ by no more than this are a tie. */
 export const TIE_PERCENT = 15;
@@ -19,7 +19,7 @@ const failsMore = (own: Impact, without: Impact | undefined): readonly string[] 
     : [];
 
 const slowHang = (cell: Cell, own: Impact, without: Impact | undefined): readonly string[] => {
-  if (cell.scenario !== 'hung-member' || profileOf(cell) !== 'fast' || without === undefined) return [];
+  if (cell.scenario !== 'hung-member' || cell.settings !== 'tuned' || without === undefined) return [];
   const goal = Math.floor(without.failed / FAST_HANG_FACTOR);
   return own.failed > goal ? [`${thousands(own.failed)} failed requests against a goal of ${thousands(goal)}`] : [];
 };

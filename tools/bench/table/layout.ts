@@ -89,5 +89,4 @@ export const cellsOf = ({ scenario }: Row): readonly Cell[] => COLUMNS.map((colu
 
 export const CELLS: readonly Cell[] = ROWS.flatMap(cellsOf);
 
-export const profileOf = ({ controller, settings }: Cell): 'balanced' | 'fast' =>
-  controller === 'on' && settings === 'tuned' ? 'fast' : 'balanced';
+export const profileOf = ({ controller }: Cell): 'balanced' | 'fast' => (controller === 'on' ? 'fast' : 'balanced');

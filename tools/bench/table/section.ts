@@ -76,6 +76,9 @@ const provenanceOf = (report: Report, runs: readonly PlayedRun[]): readonly stri
   ];
 };
 
+const EARLIER_SETTINGS =
+  '**These cells were measured with the settings that version 0.4 recommended**, not with those under [Method](#method). Sessions had one backup, or two in the row with a standby group. "Recommended" had a health check every 10 s and the profile `balanced`. [Tuning](tuning.md#the-set-up-against-tuning-alone) has figures for the present set-up.';
+
 export const tableSection = (report: Report): readonly string[] => {
   const runs = runsOf(report).filter(({ settings }) => settings !== undefined);
   const measured = CELLS.filter((cell) => resultOf(runs, cell)).length;
@@ -90,6 +93,7 @@ export const tableSection = (report: Report): readonly string[] => {
     ...(measured < CELLS.length
       ? [`**Only ${measured} of ${CELLS.length} cells have been measured.** ${rest} the rest.`, '']
       : []),
+    ...(runs.some(({ result }) => result !== null && result.backups === undefined) ? [EARLIER_SETTINGS, ''] : []),
     `Each cell is one run, watched for up to ${watchS} s: time to mitigation / **failed requests** / users logged out.`,
     '',
     ...table(
@@ -109,14 +113,14 @@ export const METHOD: readonly string[] = [
   '## Method',
   '',
   `\`npm run bench -- --section table\` ends a run ${SETTLE_S} s after recovery. While requests fail, or a dropped member responds and could merge, it continues for up to ${WATCH_S} s.`,
-  'Three members of Hazelcast 5.7, with their REST API on, keep sessions with one backup. 60 users, who never log out by themselves, send 60 requests a second with a timeout of 2 s.',
+  'Three members of Hazelcast 5.7, with their REST API on, keep the sessions. 60 users, who never log out by themselves, send 60 requests a second with a timeout of 2 s.',
   '',
-  `- **Defaults**: Hazelcast's heartbeat every 5 s with a timeout of ${DEFAULT_HEARTBEAT_S} s. The JVM survives an OutOfMemoryError, and nothing restarts it. The deregistration delay is 300 s.`,
-  `- **Recommended**: the [recommended settings](tuning.md#recommended-settings), with a deregistration delay of ${RECOMMENDED.drainS} s. In the row that has a standby group, sessions have ${RECOMMENDED.backupsWithStandby} backups.`,
+  `- **Defaults**: Hazelcast's heartbeat every 5 s with a timeout of ${DEFAULT_HEARTBEAT_S} s, and one backup. The JVM survives an OutOfMemoryError, and nothing restarts it. The deregistration delay is 300 s.`,
+  `- **Recommended**: the [recommended settings](tuning.md#recommended-settings), with ${RECOMMENDED.backups} backups and a deregistration delay of ${RECOMMENDED.drainS} s.`,
   `- **Tuned**: the recommended settings, with quicker failure detection. That is a heartbeat every second with a timeout of ${TUNING.heartbeatS} s, [the option that prevents its split](tuning.md#the-risk-of-a-short-heartbeat-timeout), the ICMP failure detector, and the health check below.`,
   "- **Defaults and Tuned** have health check type ELB on the application's `/health`: every 5 s, with a timeout of 2 s and thresholds of 2. The grace period is 60 s more than a boot.",
   `- **[Production conditions](../lab/README.md#production-conditions)** are assumed: an instance boots in ${PRODUCTION.instanceBootMs / 1_000} s, the application starts in ${PRODUCTION.appStartMs / 1_000} s, and the load balancer obeys after ${PRODUCTION.deregistrationLagMs / 1_000} s. SSM takes 1.5 s each way.`,
-  '- **Quorate** is in act mode, with `policy.restart` as `init` writes it, and `failover: act` where there is a standby. Its profile is `balanced` with the recommended settings, and `fast` with the tuned ones. It knows the backup count from `quorate doctor` in the row with a standby group.',
+  '- **Quorate** is in act mode, with the profile `fast` and `policy.restartMajority`, and `failover: act` where there is a standby.',
   '',
   ...table(
     ['Fault', 'Lab scenario', 'What happens'],

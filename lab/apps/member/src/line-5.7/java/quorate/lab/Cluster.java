@@ -38,7 +38,9 @@ final class Cluster {
     // These features are unused, and each costs memory and threads on a machine that runs many members.
     config.getJetConfig().setEnabled(false);
     config.getMetricsConfig().setEnabled(false);
-    config.getMapConfig(SESSIONS).setBackupCount(BACKUPS).setTimeToLiveSeconds(SESSION_TTL_SECONDS);
+    // Every other map inherits this count.
+    config.getMapConfig("default").setBackupCount(BACKUPS);
+    config.getMapConfig(SESSIONS).setTimeToLiveSeconds(SESSION_TTL_SECONDS);
     config.getMapConfig(SESSIONS).setInMemoryFormat(InMemoryFormat.valueOf(settings.sessionFormat()));
     if (MINIMUM_SIZE != null) {
       config.addSplitBrainProtectionConfig(new SplitBrainProtectionConfig("minimum", true, MINIMUM_SIZE));

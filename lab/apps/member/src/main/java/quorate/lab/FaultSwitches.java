@@ -49,6 +49,7 @@ final class FaultSwitches {
         "/heap", Http.handler(exchange -> say(exchange, heap.fill(number(exchange)))));
     server.createContext(
         "/live-data", Http.handler(exchange -> say(exchange, live.sizeFor(number(exchange)))));
+    server.createContext("/safepoint-stall", Http.handler(exchange -> say(exchange, SafepointStall.begin())));
     server.createContext("/collect", Http.handler(exchange -> say(exchange, live.collect())));
     for (Database.State state : Database.State.values()) {
       server.createContext(
