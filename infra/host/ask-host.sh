@@ -14,18 +14,25 @@
 #
 # restarts=N says how often the owner has restarted the member by itself since the last requested start. A pending restart is
 # included. The word is omitted if the owner has no exact count.
+#
+# With Cluster, the answer is `config backups=N groups=TYPE`, `config lite` or `config unread` (member-config.sh).
 
 # SSM agents before 3.3.2746 substitute parameters into the text instead of the environment.
 if [ -z "${SSM_InstanceId+x}" ]; then export SSM_InstanceId="{{InstanceId}}"; fi
 if [ -z "${SSM_Service+x}" ]; then export SSM_Service="{{Service}}"; fi
 if [ -z "${SSM_Port+x}" ]; then export SSM_Port="{{Port}}"; fi
 if [ -z "${SSM_Reached+x}" ]; then export SSM_Reached="{{Reached}}"; fi
+if [ -z "${SSM_Cluster+x}" ]; then export SSM_Cluster="{{Cluster}}"; fi
 
 require_numbers Port
 require_unit
 refuse_other_host
 
 recall_port
+if [ "$SSM_Cluster" != - ]; then
+  require_cluster
+  finish 0 "$(backup_config)"
+fi
 find_member
 [ -n "$owner" ] || finish 0 unknown
 record_owner

@@ -26,6 +26,12 @@ parameters:
     default: 'no'
     allowedPattern: '^(yes|no)$'
     interpolationType: ENV_VAR
+  Cluster:
+    type: String
+    description: The members' cluster name. With it, the host reports the member's backup configuration instead of its state.
+    default: '-'
+    allowedPattern: '^(-|[A-Za-z0-9][A-Za-z0-9:_.@-]{0,127})$'
+    interpolationType: ENV_VAR
 mainSteps:
   - action: aws:runShellScript
     name: askHost
@@ -42,4 +48,6 @@ mainSteps:
         - ${file(infra/host/owner-container.sh)}
         - ${file(infra/host/owner-process.sh)}
         - ${file(infra/host/counters.sh)}
+        - ${file(infra/host/client-protocol.sh)}
+        - ${file(infra/host/member-config.sh)}
         - ${file(infra/host/ask-host.sh)}

@@ -1,4 +1,4 @@
-# Implements Hazelcast's Open Binary Client Protocol (4.0+) on file descriptor 3, for read-member.sh and ./discover-member.sh.
+# Implements Hazelcast's Open Binary Client Protocol (4.0+) on file descriptor 3, for member-config.sh and discover-member.sh.
 # A message is made of frames: length (4 bytes), flags (2), content. All numbers are little-endian.
 
 number() { # bytes, value

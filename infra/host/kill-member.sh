@@ -16,9 +16,11 @@ if [ -z "${SSM_Port+x}" ]; then export SSM_Port="{{Port}}"; fi
 if [ -z "${SSM_Reached+x}" ]; then export SSM_Reached="{{Reached}}"; fi
 if [ -z "${SSM_CaptureMs+x}" ]; then export SSM_CaptureMs="{{CaptureMs}}"; fi
 if [ -z "${SSM_IfSilentAt+x}" ]; then export SSM_IfSilentAt="{{IfSilentAt}}"; fi
+if [ -z "${SSM_SentAt+x}" ]; then export SSM_SentAt="{{SentAt}}"; fi
+if [ -z "${SSM_EvenIfBusy+x}" ]; then export SSM_EvenIfBusy="{{EvenIfBusy}}"; fi
 
 check_parameters() {
-  require_numbers Fence NotAfter StartedBefore Port CaptureMs IfSilentAt
+  require_numbers Fence NotAfter StartedBefore Port CaptureMs IfSilentAt SentAt
   require_unit
 }
 

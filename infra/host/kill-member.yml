@@ -51,6 +51,18 @@ parameters:
     default: '0'
     allowedPattern: '^(0|[0-9]{13})$'
     interpolationType: ENV_VAR
+  SentAt:
+    type: String
+    description: With IfSilentAt, the sender's time. A host whose clock is wrong then still does not kill early.
+    default: '0'
+    allowedPattern: '^(0|[0-9]{13})$'
+    interpolationType: ENV_VAR
+  EvenIfBusy:
+    type: String
+    description: With IfSilentAt, the member has had its whole tolerance by then, so it need not be idle.
+    default: 'no'
+    allowedPattern: '^(yes|no)$'
+    interpolationType: ENV_VAR
 mainSteps:
   - action: aws:runShellScript
     name: killMember

@@ -76,55 +76,8 @@ tell_jvm() { # pid
 
 # ------------------------------------------------------------------------------------------------- the member
 
-# Since 4.0 a member sends its configuration to the clients that it admits, with every secret masked (`MC.getMemberConfig`).
-configuration_of_member() { # address
-  authenticate "$1" "$SSM_Port" "$SSM_Cluster" || return 1
-  until [ "$is_last" != 0 ]; do next_frame && content >/dev/null || return 1; done
-  request 0xE000 16 0x200500 >&3
-  next_frame && content >/dev/null && next_frame && content
-}
-
-# Parses an XML configuration, one element per line.
-settings_in() {
-  tr '\r\n' '  ' | sed 's/</\n</g' | awk '
-    function value() { text = $0; sub(/^[^>]*>[ \t\r]*/, "", text); sub(/[ \t\r]+$/, "", text); return word(text) }
-    function word(text) { return text ~ /^[A-Za-z0-9._:*-]+$/ && length(text) < 80 ? text : "?" }
-    function quoted(name) {
-      return match($0, "[ \t]" name "=(\"[^\"]*\"|\047[^\047]*\047)") ? substr($0, RSTART + length(name) + 3, RLENGTH - length(name) - 4) : ""
-    }
-    function attribute(name) { return quoted(name) == "" ? "" : word(quoted(name)) }
-    # A name may contain any character, so it is percent-encoded. A name with a placeholder is unknown.
-    function encoded(name,    at, letter, all) {
-      if (name == "" || length(name) > 200 || name ~ /[$][{]/) return "?"
-      for (at = 1; at <= length(name); at++) {
-        letter = substr(name, at, 1)
-        all = all (letter ~ /[A-Za-z0-9._:*\/-]/ ? letter : sprintf("%%%02X", code[letter]))
-      }
-      return all
-    }
-    BEGIN { for (n = 1; n < 256; n++) code[sprintf("%c", n)] = n }
-    /^<!--/ { is_comment = 1 }
-    is_comment { if (/-->/) is_comment = 0; next }
-    /^<property name=/ { print attribute("name") "=" value() }
-    /^<partition-group / { print "zones=" (attribute("enabled") == "true" ? attribute("group-type") : "no") }
-    /^<rest-api / { print "rest=" attribute("enabled") }
-    /^<import / { print "imports=yes" }
-    /^<(split-brain-protection|quorum)[ \t]/ { rule = quoted("name"); is_on[rule] = attribute("enabled") != "false" }
-    /^<(minimum-cluster-size|quorum-size)>/ && least[rule] != "?" { least[rule] = value() }
-    /^<(quorum-)?function-class-name>/ { least[rule] = "?" }
-    /^<(split-brain-protection|quorum)-ref>/ { value(); is_used[text] = 1 }
-    /^<map[ \t]/ { map = encoded(quoted("name")); copies = 1; spare = 0; merge = "" }
-    /^<backup-count>/ { copies = value() }
-    /^<async-backup-count>/ { spare = value() }
-    /^<merge-policy[ >]/ { merge = value(); sub(/.*\./, "", merge) }
-    /^<\/map>|^<map[ \t][^>]*\/>/ && map != "" { print "map=" map " " copies " " spare " " merge; map = "" }
-    END { for (rule in is_used) if (is_on[rule]) print "protection=" encoded(rule) " " (rule in least ? least[rule] : 2) }'
-}
-
 tell_member() { # pid
-  address=$(ss -ltn "sport = :$SSM_Port" | grep -oE '([0-9]+\.){3}[0-9]+' | head -n 1)
-  case $address in '' | 0.0.0.0) address=127.0.0.1 ;; esac
-  told=$(configuration_of_member "$address" 2>/dev/null | tr -d '\0' | settings_in)
+  told=$(running_settings)
   if [ -n "$told" ]; then
     echo configuration=member
   else
@@ -135,14 +88,14 @@ tell_member() { # pid
     [ -n "$told" ] || return 0
     echo configuration=file
   fi
-  echo "$told" | grep -xE "($properties|zones|rest|imports|protection)=.*"
+  echo "$told" | grep -xE "($properties|zones|lite|rest|imports|protection)=.*"
   # The maps come last, because SSM truncates long output. A missing `done` shows that the list is incomplete.
   echo "$told" | grep '^map='
 }
 
 require_numbers Port
 require_unit
-case $SSM_Cluster in '' | -* | *[!A-Za-z0-9:_.@-]*) finish 10 'refused: Cluster is not a cluster name' ;; esac
+require_cluster
 tell_host
 require_sight
 locate_port

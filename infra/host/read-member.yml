@@ -37,4 +37,5 @@ mainSteps:
         - ${file(infra/host/counters.sh)}
         - ${file(infra/host/can-fence.sh)}
         - ${file(infra/host/client-protocol.sh)}
+        - ${file(infra/host/member-config.sh)}
         - ${file(infra/host/read-member.sh)}

@@ -24,6 +24,7 @@ export type PolicyKey = Exclude<
   | 'restart'
   | 'deregisterAfterMs'
   | 'witnessedToleranceMs'
+  | 'restartMajority'
 >;
 
 export interface PolicyField {

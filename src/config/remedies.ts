@@ -23,7 +23,7 @@ const namesNetworkBalancer = ({ routing }: FleetEntry): boolean => toRouting(rou
 export const remediesOf = (
   entry: FleetEntry,
   tickEveryMs: number,
-): Pick<Policy, 'restart' | 'deregisterAfterMs' | 'witnessedToleranceMs'> => {
+): Pick<Policy, 'restart' | 'deregisterAfterMs' | 'witnessedToleranceMs' | 'restartMajority'> => {
   const { profile, policy } = entry;
   const isFast = profile === 'fast';
   const isOff = profile === 'careful' || isLowCost(tickEveryMs) || namesNetworkBalancer(entry);
@@ -33,6 +33,7 @@ export const remediesOf = (
     ...(afterMs !== null && { deregisterAfterMs: afterMs }),
     ...((isFast || policy.restart === true) && { restart: true }),
     ...(isFast && { witnessedToleranceMs: FAST.witnessedToleranceMs }),
+    ...(policy.restartMajority === true && { restartMajority: true }),
   };
 };
 
@@ -41,13 +42,28 @@ export const remedyProblems = (
   entry: FleetEntry,
   { tickEveryMs, silenceToleranceMs }: Policy,
 ): readonly UnlocatedProblem[] => {
-  const { restart, deregisterAfter = 'off' } = entry.policy;
+  const { restart, restartMajority = false, deregisterAfter = 'off' } = entry.policy;
   const isFast = entry.profile === 'fast';
   const rules: readonly ValidationRule[] = [
     [
       isFast && restart === false,
       ['restart'],
       'found false beside profile fast, whose early kills need the restart; remove this line, or choose profile balanced',
+    ],
+    [
+      restartMajority && entry.prefer === 'data',
+      ['restartMajority'],
+      'found true beside prefer: data, which kills no members that fail together; remove one of the two',
+    ],
+    [
+      restartMajority && !isFast && restart !== true,
+      ['restartMajority'],
+      'found true without restart: true, so the members would stay down; add restart: true, or remove this line',
+    ],
+    [
+      restartMajority && isLowCost(tickEveryMs),
+      ['restartMajority'],
+      `found true beside tickEvery: ${formatDuration(tickEveryMs)}, which is too rare to know the state before a fault; remove one of the two`,
     ],
     [
       isFast && tickEveryMs > FAST.witnessedToleranceMs,

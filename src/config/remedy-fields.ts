@@ -12,6 +12,12 @@ export const remedyFields = {
       'Restarts a killed or crashed member on its host, and replaces its instance only if that fails. Needs a systemd unit or a container. The profile fast turns it on. Default false.',
     ),
   ),
+  restartMajority: v.pipe(
+    v.exactOptional(v.boolean(allowed('true or false'))),
+    v.description(
+      'Kills and restarts members that hang together, if the other members hold a copy of every map entry. Needs restart and two backups of all maps, and cannot be combined with prefer: data. Default false.',
+    ),
+  ),
   deregisterAfter: v.pipe(
     v.exactOptional(text(/^([0-9]{1,9}(ms|s|m|h)|off)$/, `${DURATION_EXAMPLES}, or off`)),
     v.description(

@@ -10,6 +10,7 @@ import type { Handover, RefreshHold } from './model/stored/departures.ts';
 import { commandInFlight, type Eviction, type GracefulReplacement } from './model/stored/eviction.ts';
 import type { Failover } from './model/stored/failover.ts';
 import type { Restart, WitnessedKill } from './model/stored/restart.ts';
+import { witnessedKillsOf } from './model/witnessed-kills.ts';
 import { isHolding } from './remediation/refresh-hold.ts';
 
 interface Records {
@@ -44,14 +45,14 @@ const listed = <Kind extends OperationKind>(
 
 /** Lists the operations in progress, with the most disruptive kind first. */
 export const operationsOf = (state: State): readonly Operation[] => {
-  const { failover, evictions, witnessedKill, retirement, handover, refreshHold } = state;
+  const { failover, evictions, retirement, handover, refreshHold } = state;
   return [
     ...listed('failover', failover),
     ...evictions.flatMap((each) =>
       listed('eviction', each, { instanceId: each.instanceId, commandId: commandInFlight(each) }),
     ),
     ...restartsInProgress(state).flatMap((each) => listed('restart', each, each)),
-    ...listed('witnessedKill', witnessedKill, witnessedKill),
+    ...witnessedKillsOf(state).flatMap((each) => listed('witnessedKill', each, each)),
     ...listed('replacement', retirement, retirement),
     ...listed('handover', handover, { ...handover?.turn, ...handover?.turn?.stop }),
     ...listed('refreshHold', isHolding(refreshHold) ? refreshHold : null),

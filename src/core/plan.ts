@@ -9,7 +9,7 @@
  * Of several candidates, the one that has failed longest goes first. If all are blocked, the plan has kind `hold` and
  * lists every block. A final check (`lastLook`) just before the kill cancels the eviction if the member has recovered.
  *
- * The order of priority is: operators' commands, failover, a handover (stopping members that AWS is about to take
+ * The order of priority is: operators' commands, the restart of a hung majority, failover, a handover (stopping members that AWS is about to take
  * away), the eviction in flight, a new eviction, graceful replacement. Firewall fences, snapshots, suspensions and
  * deregistrations (reversible/) are maintained alongside.
  */
@@ -48,13 +48,14 @@ import { beginEviction, planEviction } from './remediation/eviction.ts';
 import { maintainFences } from './remediation/fence.ts';
 import { advanceFinishingEvictions, isFinishing, releaseInFlightSlot } from './remediation/finishing.ts';
 import { planHandover, withoutHandover } from './remediation/handover.ts';
+import { blocksMajorityRestart, planMajorityRestart } from './remediation/majority-restart.ts';
 import { planReplacement } from './remediation/replacement.ts';
 import { planRestarts } from './remediation/restart.ts';
 import { withCrashRestarts } from './remediation/restart-begin.ts';
 import { planRegistrations } from './remediation/reversible/registrations.ts';
 import { planSuspensions } from './remediation/reversible/suspensions.ts';
 import { planTakeover } from './remediation/takeover.ts';
-import { planWitnessedKill } from './remediation/witnessed-kill.ts';
+import { awaitsTimedKill, planWitnessedKill } from './remediation/witnessed-kill.ts';
 import { blocksOfBackOff, withAttemptsOf, withBackOff, withoutOldAttempts } from './safety/back-off.ts';
 import { blocksNewFence } from './safety/ghost.ts';
 import { blocksFor, withPermit } from './safety/permit.ts';
@@ -142,6 +143,13 @@ const planFleet = (given: PlanContext): PlanAndState => {
   if (given.state.failover !== null) return planFailover(other, given.state.failover);
   if (hasTrafficLeft(given.observation.inventory)) return planRunningActions(other);
   const tick = withServing({ ...given, state: withCrashRestarts(given) });
+  const restart = planMajorityRestart(tick);
+  if (restart !== null) return restart;
+  const { plan, state } = planRecovery(tick);
+  return { state, plan: withBlocks(plan, plan.kind === 'hold' ? blocksMajorityRestart(tick) : []) };
+};
+
+const planRecovery = (tick: PlanContext): PlanAndState => {
   const lost = planQuorumLoss(tick);
   const begun = lost === null ? null : withFirstFailoverStep(tick, lost);
   if (begun?.plan.kind !== 'hold') return begun ?? planMembers(tick);
@@ -223,7 +231,7 @@ const planMember = (given: PlanContext): PlanAndState => {
   const evictable = nodes
     .filter((node) => isEvictable(node, observation.nowMs))
     .filter((node) => !isFinishing(tick, node) && !isInStartupGrace(tick, node))
-    .filter((node) => !hasStoppedOnRequest(tick, node))
+    .filter((node) => !hasStoppedOnRequest(tick, node) && !awaitsTimedKill(tick, node))
     .sort((a, b) => sinceMs(a) - sinceMs(b) || (a.instanceId < b.instanceId ? -1 : 1));
   const judged = evictable.map((node) => ({
     node,

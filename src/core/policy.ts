@@ -147,6 +147,8 @@ export interface Policy {
    * (remediation/witnessed-kill.ts).
    */
   readonly witnessedToleranceMs?: number;
+  /** Members that hang together are killed and restarted if the others hold all data (remediation/majority-restart.ts). */
+  readonly restartMajority?: true;
 }
 
 type Profile = 'careful' | 'balanced' | 'eager';

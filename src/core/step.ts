@@ -26,6 +26,7 @@ import { withExits } from './diagnosis/exits.ts';
 import { unprobedMembers } from './diagnosis/gone.ts';
 import { withHostReports } from './diagnosis/host-reports.ts';
 import { withOptionalReads } from './diagnosis/optional-reads.ts';
+import { withRedundancy } from './diagnosis/redundancy.ts';
 import { withSilences } from './diagnosis/silences.ts';
 import { withSilenceExcused } from './failover/sessions.ts';
 import { withFollowedGroup } from './group-by-tag.ts';
@@ -91,7 +92,9 @@ export const step = (policy: Policy, stored: State, given: Observation): StepRes
       observation,
     ),
   );
-  const situation = withFacts(withDataAccount(before, withRemedy(withExits(before, withHostReports(diagnosed)))));
+  const situation = withFacts(
+    withDataAccount(before, withRemedy(withExits(before, withHostReports(withRedundancy(before, diagnosed))))),
+  );
   const planned = planNext(situation);
   const { plan } = planned;
   const { state: queried, questions } = planHostQueries(situation, planned);
@@ -188,6 +191,7 @@ const summaryOf = (situation: Assessment, plan: Plan): Summary => {
     ...(restarting.length > 0 && { restarting }),
     mode: policy.mode,
     failover: policy.failover,
+    ...(policy.restartMajority && { restartMajority: true }),
     because: cluster.because,
     holds,
     ...(mayNeedOperator && { accepted: acceptedCommands(tickOf(situation)) }),

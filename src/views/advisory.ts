@@ -269,6 +269,12 @@ const unevaluatedOf = (state: State): Advisory | null => {
     : null;
 };
 
+/** Members that hung together are being restarted, and a member that holds their data is healthy. */
+export const isRestartingMajority = (state: State): boolean =>
+  activeGroupState(state).cluster === 'QuorumLost' &&
+  state.summary?.isRepairable === true &&
+  unfinishedRestarts(state).some(({ isOfMajority }) => isOfMajority);
+
 export const AWAITING_DROPPED_MEMBERS = 'waiting for the dropped members to rejoin';
 
 /** Whether the remaining members serve without quorum, and no missing member has given up its slot to a successor. */

@@ -89,7 +89,13 @@ export const manualPlanOf = async (
  * off: each needs a second step at the right moment, which nobody would take by hand.
  */
 const decide = (evaluation: FleetEvaluation): ManualDecision | null => {
-  const { deregisterAfterMs: _drain, restart: _restart, witnessedToleranceMs: _witness, ...rest } = evaluation.policy;
+  const {
+    deregisterAfterMs: _drain,
+    restart: _restart,
+    witnessedToleranceMs: _witness,
+    restartMajority: _majority,
+    ...rest
+  } = evaluation.policy;
   const policy = { ...rest, mode: 'act', failover: 'act' } as const;
   const observation = { ...withSuspendedProcesses(evaluation.observation), orders: [] };
   const decision = step(policy, evaluation.before, observation);

@@ -29,6 +29,7 @@ import {
   AWAITING_DROPPED_MEMBERS,
   awaitsDroppedMembers,
   INVESTIGATE,
+  isRestartingMajority,
   RETIRE,
   replaceSlow,
   SEE_TARGETS,
@@ -85,7 +86,11 @@ export const MESSAGE_TEXTS: Readonly<
     const repairSection = awaitsDroppedMembers(message.state) ? 'dropped-members' : 'missing-members';
     return {
       title: 'quorum lost',
-      section: isRepairable ? repairSection : 'quorum-lost',
+      section: isRestartingMajority(message.state)
+        ? 'majority-is-restarted'
+        : isRepairable
+          ? repairSection
+          : 'quorum-lost',
       why,
       users: isRepairable ? 'are served by the remaining members' : 'requests may fail or hang',
       ...(message.state.incident?.loss === undefined && { besides: describeDataAtRisk(input, message.state) }),

@@ -22,6 +22,7 @@ export const FIRST_STEPS = {
   'crash-loop': "read the service's log at the time of a crash, and check the last release",
   'slow-starts': "read an instance's boot log. If it only needs longer, raise policy.startupGrace",
   'dropped-members': "check the dropped members' hosts. If their processes hang, watch the remaining members' heap",
+  'majority-is-restarted': 'leave the healthy members alone: they hold the only copy until the others have rejoined',
   'member-runs-alone': "look for discovery errors in the member's log",
   'running-out-of-memory': 'roll the last release back, or add members if the cluster holds more data than before',
   'repeated-silences': 'check the garbage collection log and the heap size, and then the CPU and the network',

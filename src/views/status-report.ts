@@ -1,13 +1,14 @@
 /** The machine-readable form of `status`, and its verdict. */
 
 import { confirmedImpacts, impactOf } from '../core/alerting/impact.ts';
-import { backupCountOf } from '../core/model/backup-count.ts';
+import { knownBackupCountOf } from '../core/model/backup-count.ts';
 import { clusterHasQuorum } from '../core/model/diagnosis.ts';
 import { oppositeGroup } from '../core/model/observed/identity.ts';
 import { activeGroupState, evictionsOf, type State } from '../core/model/state.ts';
 import type { ClusterCondition } from '../core/model/stored/group.ts';
 import { awaitsTermination, remediationsOf } from '../core/operations.ts';
 import { canaryCaveat, describeProtectedInstances } from './caveats.ts';
+import { majorityRestartOf } from './majority-restart.ts';
 import { type FleetStatus, isStale } from './status.ts';
 import { type ReportVerdict, verdictOfCluster } from './verdict.ts';
 
@@ -113,7 +114,8 @@ export const statusReport = (status: FleetStatus) => {
     retained: state?.retained ?? null,
     ...(state?.following && { following: state.following }),
     vault: state?.vault ?? null,
-    backupCount: state === null || backupCountOf(state, nowMs).isAssumed ? null : state.backupCount,
+    backupCount: state === null ? null : knownBackupCountOf(state, nowMs),
+    majorityRestart: state === null ? null : majorityRestartOf(state, nowMs),
     fences: state?.fences ?? [],
     orders,
     pause,

@@ -57,12 +57,13 @@ export const sendHostCommand = async (
 /** The host's response is one word, on the last line of the command's output. */
 export const askHost = async (
   parts: FleetParts,
-  { kind, target: { instanceId }, port }: HostQuery,
+  { kind, target: { instanceId }, port, about }: HostQuery,
   abortSignal: AbortSignal,
 ): Promise<Result> => {
   const parameters = {
     InstanceId: instanceId,
     ...reachedMemberParameters(parts.fleet.member, port),
+    ...(about === 'backups' && { Cluster: parts.fleet.member.cluster }),
   };
   const hostCommand = { document: 'ask-host', hosts: [instanceId], parameters, words: [kind] } as const;
   return await sendCompatibly(parts, hostCommand, ['Port', 'Reached'], abortSignal);
@@ -133,6 +134,8 @@ const commandSpecOf = (fleet: Fleet, act: HostAction): HostCommandSpec => {
           // rejects the parameter. The command must then never be resent without it, because the kill would be
           // unconditional.
           ...(act.ifSilentAtMs !== undefined && { IfSilentAt: Math.ceil(act.ifSilentAtMs) }),
+          ...(act.sentAtMs !== undefined && { SentAt: Math.floor(act.sentAtMs) }),
+          ...(act.evenIfBusy && { EvenIfBusy: 'yes' }),
         },
       };
     case 'stop':

@@ -1,7 +1,9 @@
 /** Formats the backup count that Quorate's messages rely on, with its age, or why it is unknown. */
-import { backupCountOf, withBackupReading } from '../../core/model/backup-count.ts';
+
+import { knownBackupCountOf, withBackupReading } from '../../core/model/backup-count.ts';
 import type { State } from '../../core/model/state.ts';
 import { quorateCommand } from '../../core/shell.ts';
+import { majorityRestartOf } from '../../views/majority-restart.ts';
 import { labelled, span } from '../shared/layout.ts';
 import type { DetailedStatus } from './incidents.ts';
 
@@ -14,14 +16,23 @@ export const backupLines = (
   if (reading === undefined) return [];
   // The control loop takes up a new reading only in its next invocation.
   const state = withBackupReading(stored, reading);
-  const { count, isAssumed } = backupCountOf(state, nowMs);
+  const known = knownBackupCountOf(state, nowMs);
   const age = (atMs: number): string => `${span(nowMs - atMs)} ago`;
-  if (state.backupCount !== undefined && !isAssumed) {
-    return labelled('backups', `${count} synchronous, read ${age(state.backupCount.atMs)}`);
-  }
+  if (known !== null) return labelled('backups', `${known.count} synchronous, read ${age(known.atMs)}`);
   const unknown = (why: string): readonly string[] =>
     labelled('backups', `unknown, assuming one: ${why}; to read it: ${quorateCommand('doctor', flags)}`);
   if (reading === null) return unknown('not read yet');
   if (reading.count === null) return unknown(`${reading.why} (${age(reading.atMs)})`);
   return unknown(state.backupCount ? `last read ${age(reading.atMs)}` : 'every member has changed since it was read');
+};
+
+export const majorityLines = (state: State, nowMs: number): readonly string[] => {
+  const restart = majorityRestartOf(state, nowMs);
+  if (restart === null) return [];
+  return labelled(
+    'majority',
+    restart.isReady
+      ? `restarted in place if up to ${restart.copies - 1} members hang together`
+      : `would not be restarted in place: ${restart.why}`,
+  );
 };

@@ -27,7 +27,7 @@ import { type FleetStatus, isStale } from '../../views/status.ts';
 import { statusCaveats } from '../../views/status-report.ts';
 import { labelled, span } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
-import { backupLines } from './backup-lines.ts';
+import { backupLines, majorityLines } from './backup-lines.ts';
 import { paintCondition, paintMember } from './colours.ts';
 import { countLines } from './count-lines.ts';
 import { lastDoctorLines } from './doctor-lines.ts';
@@ -75,6 +75,7 @@ export const statusLines = (info: DetailedStatus, flags: string, terminal: Termi
     ...suspendedLines(state),
     ...snapshotLines(state, nowMs),
     ...backupLines(info, state, flags),
+    ...majorityLines(state, nowMs),
     ...shadowLines(info.shadow),
     ...(info.doctor === undefined ? [] : lastDoctorLines(info.doctor, nowMs, flags)),
     ...state.fences.flatMap(fenceLines),

@@ -73,13 +73,14 @@ const fleetLines = (fleet: Fleet, terminal: Terminal): readonly string[] => {
   ];
 };
 
-const describeRemediation = ({ deregisterAfterMs, restart }: Policy): string =>
+const describeRemediation = ({ deregisterAfterMs, restart, restartMajority }: Policy): string =>
   [
     ...(deregisterAfterMs === undefined
       ? []
       : [`deregister after ${deregisterAfterMs === 0 ? 'one failed probe' : formatDuration(deregisterAfterMs)}`]),
     'kill',
     restart === true ? 'restart, and replace if that fails' : 'replace',
+    ...(restartMajority === true ? ['also for a hung majority'] : []),
   ].join(', ');
 
 /** Matches the example file's placeholder ids, which `deploy` rejects. */

@@ -217,3 +217,6 @@ export const isAskingForBackups = ({ nodes, resync, backups }: GroupState): bool
     members.every(({ failingSinceMs }) => failingSinceMs === null);
   return resync !== null || (backups?.askingSinceMs != null && canConfirm);
 };
+
+export const areBackupsInSync = (group: GroupState): boolean =>
+  group.resync === null && backupsOf(group).askingSinceMs === null && backupsOf(group).members.length > 1;

@@ -18,6 +18,8 @@ export type Action = MemberAction | GroupAction | HostQuery;
 export interface HostQuery {
   readonly kind: 'ask';
   readonly target: InstanceRef;
+  /** Asks for the member's backup configuration instead. */
+  readonly about?: 'backups';
   /**
    * The port at which the probers reached the member's current process; 0 means the configured `member.port`. The
    * controller fills this in just before the call.
@@ -50,6 +52,10 @@ export type MemberAction =
        * unresponsive and no garbage collection or dump is running.
        */
       readonly ifSilentAtMs?: number;
+      /** With `ifSilentAtMs`: the controller's time, which keeps a host with a wrong clock from killing early. */
+      readonly sentAtMs?: number;
+      /** With `ifSilentAtMs`: the member has had its whole tolerance by then, so only a dump spares it. */
+      readonly evenIfBusy?: true;
     }
   /**
    * Asks the host to start the member's service. The service must have failed, or have been taken down by the kill or

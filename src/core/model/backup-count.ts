@@ -1,5 +1,7 @@
-/** How many backups the sessions have. The count informs messages, and never makes an action bolder. */
+/** How many backups the sessions have. This count informs messages. No action rests on it, but on diagnosis/redundancy.ts. */
+
 import * as v from 'valibot';
+import { backupConfigOf } from './backup-config.ts';
 import { InstanceId } from './observed/identity.ts';
 import { activeGroupState, type State } from './state.ts';
 import { type DataOf, Integer, Ms } from './stored/fields.ts';
@@ -15,10 +17,21 @@ export interface BackupCount {
   readonly isAssumed: boolean;
 }
 
-export const backupCountOf = ({ backupCount }: Pick<State, 'backupCount'>, nowMs: number): BackupCount =>
-  backupCount === undefined || nowMs - backupCount.atMs > MAX_AGE_MS
-    ? { count: DEFAULT_BACKUPS, isAssumed: true }
-    : { count: backupCount.count, isAssumed: false };
+export const backupCountOf = (state: State, nowMs: number): BackupCount => {
+  const known = knownBackupCountOf(state, nowMs);
+  return known === null ? { count: DEFAULT_BACKUPS, isAssumed: true } : { count: known.count, isAssumed: false };
+};
+
+/** Doctor's count for the session maps, or else the lowest count that a running process has for any map. */
+export const knownBackupCountOf = (state: State, nowMs: number): NonNullable<State['backupCount']> | null => {
+  const { backupCount } = state;
+  if (backupCount !== undefined && nowMs - backupCount.atMs <= MAX_AGE_MS) return backupCount;
+  const [lowest] = Object.values(activeGroupState(state).nodes)
+    .map((node) => backupConfigOf(node, nowMs))
+    .filter((config) => typeof config !== 'string')
+    .toSorted((a, b) => a.backups - b.backups);
+  return lowest === undefined ? null : { count: lowest.backups, atMs: lowest.readAtMs };
+};
 
 /** What the hosts reported at one time: the count and the members that it was read from, or why it is unknown. */
 export const BackupReading = v.union([

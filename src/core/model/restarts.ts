@@ -18,13 +18,15 @@ export const isRestarting = (state: Restarts, instanceId: InstanceId): boolean =
   unfinishedRestarts(state).some(isSame({ instanceId }));
 
 /**
- * Whether the member was restarted after crashing together with others, and backups have not been in sync since. Such a
+ * Whether the member was restarted after failing together with others, and backups have not been in sync since. Such a
  * member has no data yet, so it does not count towards quorum. Otherwise it could provide the quorum for killing a
  * survivor, which holds the only copy of the remaining data.
  */
 export const isEmptyAfterCrashes = (state: State, instanceId: InstanceId): boolean => {
   const { backups } = state.sides[state.active];
-  const crashed = (state.restarts ?? []).filter(({ cause }) => cause === 'crashed' || cause === 'rebooted');
+  const crashed = (state.restarts ?? []).filter(
+    ({ cause, isOfMajority }) => cause === 'crashed' || cause === 'rebooted' || isOfMajority === true,
+  );
   const own = crashed.find(isSame({ instanceId }));
   return (
     own !== undefined &&

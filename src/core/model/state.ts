@@ -61,6 +61,8 @@ export const StoredFleetState = v.looseObject({
   retireAfterMs: v.optional(Ms, 0),
   restarts: v.exactOptional(v.array(Restart)),
   witnessedKill: v.exactOptional(WitnessedKill),
+  /** The same records for members that hang together. Earlier versions would take one in `witnessedKill` for an eviction. */
+  majorityKills: v.exactOptional(v.array(WitnessedKill)),
   silences: v.exactOptional(Silences),
   /**
    * The lowest synchronous backup count of the session maps, and when it was read from the hosts. Absent: it is unknown,

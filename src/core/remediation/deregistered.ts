@@ -10,7 +10,7 @@ import { isEvictable } from '../model/diagnosis.ts';
 import { instanceIn } from '../model/observation.ts';
 import { isSame, targetOf } from '../model/observed/identity.ts';
 import { isLeaving } from '../model/observed/lifecycle.ts';
-import { isRestarting } from '../model/restarts.ts';
+import { isRestarting, restartOf } from '../model/restarts.ts';
 import { activeGroupState, evictionsOf, hostOf } from '../model/state.ts';
 import type { DeregisteredMember } from '../model/stored/reversible-changes.ts';
 import { blocksDestruction } from '../safety/gate.ts';
@@ -25,8 +25,7 @@ export const trackRestarts = (tick: PlanContext): PlanContext => {
     .filter((node) => ![...evictionsOf(state), ...state.aside].some(isSame(node)))
     .filter(({ instanceId }) => state.retirement?.instanceId !== instanceId)
     .flatMap((node) => {
-      const isOutside =
-        isOutsideCluster(tick, node) || (isRestarting(state, node.instanceId) && tick.facts.cluster.canServe);
+      const isOutside = isOutsideCluster(tick, node) || isOutForRestart(tick, node);
       if (isOutside && blocksDeregistration(tick, node.instanceId).length === 0) return [restartRecordOf(tick, node)];
       return mayDrainEarly(tick, node) ? [{ ...restartRecordOf(tick, node), isEarly: true }] : [];
     });
@@ -36,6 +35,15 @@ export const trackRestarts = (tick: PlanContext): PlanContext => {
   });
   return { ...tick, state: { ...state, aside: [...known, ...added] } };
 };
+
+/**
+ * Whether the member is deregistered while it restarts. Without quorum, its health check is needed as evidence for a
+ * failover, unless the survivors are known to hold all data.
+ */
+export const isOutForRestart = ({ state, facts }: PlanContext, { instanceId }: Member): boolean =>
+  isRestarting(state, instanceId) &&
+  (facts.cluster.canServe ||
+    (restartOf(state, instanceId)?.isOfMajority === true && facts.cluster.majority.length > 0));
 
 export const restartRecordOf = (tick: PlanContext, node: Member): DeregisteredMember => ({
   ...targetOf(node),

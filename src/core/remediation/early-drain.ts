@@ -35,8 +35,11 @@ export const mayDrainEarly = (tick: PlanContext, node: Member): boolean => {
   // eviction will not need that health check, either to confirm the failure or to skip the cooldown after an earlier
   // kill.
   const isCoolingDown = state.kills.some(({ atMs }) => startedAtMs - atMs < policy.cooldownMs);
+  // Peers cannot be asked about a member that they have dropped, but the drop confirms the failure.
+  const isDropped = !facts.isListed && tick.facts.cluster.canServe;
   const isConfirmed =
     facts.isCutOff ||
+    isDropped ||
     (failing.every(({ reached }) => reached) &&
       !isCoolingDown &&
       peerVerdict(instanceId, rounds, tick.cluster.core) !== 'reached');

@@ -5,14 +5,16 @@
  *   while the member fails   so that a JVM that is out of memory is evicted at once, and a failed service is not awaited
  *   after an exit            to tell a crash from a requested restart (diagnosis/exits.ts)
  *   every few minutes        for healthy members whose metrics do not report the heap after collections (forecast/memory.ts)
+ *   for each new process     its backup configuration, with `policy.restartMajority` (diagnosis/redundancy.ts)
  *
- * diagnosis/host-reports.ts records the answers.
+ * diagnosis/host-reports.ts records the other answers.
  */
 
 import { exitsOf } from '../diagnosis/exits.ts';
 import { EMPTY_MEMORY_HISTORY, isMetered } from '../diagnosis/forecast/memory.ts';
 import { HOST_ANSWER_MS, reportCountsFromMs } from '../diagnosis/host-reports.ts';
 import type { Assessment, HostQuery, Member, PlanAndState } from '../model/actions.ts';
+import { backupConfigOf, CONFIG_READ_EVERY_MS } from '../model/backup-config.ts';
 import type { Diagnosis } from '../model/diagnosis.ts';
 import { instanceIn, type Observation } from '../model/observation.ts';
 import { type InstanceId, isSame, targetOf } from '../model/observed/identity.ts';
@@ -51,17 +53,24 @@ export const planHostQueries = (
   const { asked: known = [], ...state } = planned.state;
   const tick = { ...situation, state: planned.state };
   const isBlocked = blocksAnyAction(situation).length > 0;
-  const counted = isBlocked ? [] : dueForMemorySample(situation, state);
+  const isSampling = !isBlocked && isCalm(situation, state);
+  const counted = isSampling ? dueForMemorySample(situation, state) : [];
   const due = isBlocked ? [] : [...nodes.filter((node) => isDue(tick, node)), ...counted];
-  const asking = due.map((node): HostRecord => {
+  const unread = isSampling ? dueForBackupConfig(tick).filter((node) => !due.some(isSame(node))) : [];
+  const asking = [...due, ...unread].map((node): HostRecord => {
     const before = known.find(isSame(node));
     return { ...before, ...targetOf(node), askedAtMs: nowMs, commandId: null, isExhausted: false };
   });
   const left = known.filter((host) => isRecordNeeded(tick, host) && !asking.some(isSame(host)));
   const asked = [...left, ...asking].map((host) => withKill(host, planned));
   return {
-    state: asked.length === 0 ? state : { ...withSampleTimes(state, counted, nowMs), asked },
-    questions: asking.map((host) => ({ kind: 'ask', target: targetOf(host) })),
+    state:
+      asked.length === 0 ? state : { ...withConfigTimes(withSampleTimes(state, counted, nowMs), unread, nowMs), asked },
+    questions: asking.map((host) => ({
+      kind: 'ask',
+      target: targetOf(host),
+      ...(unread.some(isSame(host)) && { about: 'backups' }),
+    })),
   };
 };
 
@@ -147,17 +156,43 @@ const needsHostReport = (tick: Assessment, node: Member): boolean => {
 /** The interval between memory samples. A leak that takes hours is forecast within half an hour. */
 const SAMPLE_INTERVAL_MS = 300_000;
 /**
- * The most hosts that are asked for a memory sample in one tick, because SSM accepts only a few commands per second.
+ * The most hosts that are asked for a sample in one tick, because SSM accepts only a few commands per second.
  */
 const SAMPLES_PER_TICK_MAX = 5;
 
-/** The members without usable heap metrics that are due for a sample. None is sampled during an incident. */
+/** Healthy members are not queried during an incident. */
+const isCalm = ({ nodes }: Assessment, state: State): boolean =>
+  nodes.every(({ suspicion }) => suspicion === null) && evictionsOf(state).length === 0 && state.failover === null;
+
+/** The members whose backup configuration is to be read: a new process at once, and again after a while. */
+const dueForBackupConfig = ({ policy, state, observation, nodes }: Assessment): readonly Diagnosis[] => {
+  if (policy.restartMajority !== true) return [];
+  const { nowMs } = observation;
+  return nodes
+    .filter(({ instanceId, facts }) => {
+      const node = activeGroupState(state).nodes[instanceId];
+      const host = hostOf(state, instanceId);
+      const isAnswerAwaited = host?.commandId != null && nowMs - host.askedAtMs < QUERY_GIVEN_UP_MS;
+      if (node === undefined || !facts.isHealthy || isAnswerAwaited || !mayQueryHost(observation, instanceId))
+        return false;
+      const { askedAtMs = -Infinity, readAtMs } = node.backupConfig ?? {};
+      const isRead = readAtMs === askedAtMs && typeof backupConfigOf(node, nowMs) !== 'string';
+      return askedAtMs < node.uuidSinceMs || nowMs - askedAtMs >= (isRead ? CONFIG_READ_EVERY_MS : SAMPLE_INTERVAL_MS);
+    })
+    .slice(0, SAMPLES_PER_TICK_MAX);
+};
+
+const withConfigTimes = (state: State, asked: readonly Diagnosis[], askedAtMs: number): State =>
+  asked.reduce((next, { instanceId }) => {
+    const known = activeGroupState(next).nodes[instanceId]?.backupConfig;
+    return withNode(next, instanceId, { backupConfig: { ...known, askedAtMs } });
+  }, state);
+
+/** The members without usable heap metrics that are due for a sample. */
 const dueForMemorySample = ({ observation, nodes }: Assessment, state: State): readonly Diagnosis[] => {
   const { nowMs } = observation;
   const known = activeGroupState(state).nodes;
-  const isCalm =
-    nodes.every(({ suspicion }) => suspicion === null) && evictionsOf(state).length === 0 && state.failover === null;
-  if (!isCalm) return [];
+
   return nodes
     .filter(({ instanceId, condition }) => {
       const { worksSinceMs = null, filling = EMPTY_MEMORY_HISTORY } = known[instanceId] ?? {};

@@ -18,6 +18,7 @@ import { failingApplications } from '../model/observed/probes.ts';
 import { isUnfinished, withRestarts } from '../model/restarts.ts';
 import { activeGroupState, hostOf, type State, withCommandResult } from '../model/state.ts';
 import type { Restart } from '../model/stored/restart.ts';
+import { blocksKept } from '../safety/operator-intent.ts';
 import { blocksFor } from '../safety/permit.ts';
 import { COMMAND_EXPIRY_MS, commandResult, stopAction } from './host-commands.ts';
 import { isHostFit, mayFormOwnCluster } from './restart-begin.ts';
@@ -134,7 +135,9 @@ const start = (tick: PlanContext, restart: Restart): Progress => {
   const isFenced = tick.state.fences.some(isSame(restart));
   if (nowMs >= phaseSinceMs + START_MS)
     return fail(tick, restart, isFenced ? 'its peers did not lift their fence' : 'its host did not start it');
-  if (commandId !== null || isFenced || mayFormOwnCluster(tick)) return { restart };
+  // The start of a protected member would be refused, and with it every other start of this tick.
+  const isKept = blocksKept(tick.observation.inventory, restart.instanceId).length > 0;
+  if (commandId !== null || isFenced || isKept || mayFormOwnCluster(tick)) return { restart };
   return {
     restart,
     act: { kind: 'start', target: targetOf(restart), fence, notAfterMs: nowMs + COMMAND_EXPIRY_MS },

@@ -1,15 +1,20 @@
 /**
- * The short tolerance of the profile `fast`. It applies to a sole silent member while backups are in sync, and only if a witness agrees:
+ * Kills that a host carries out only if it finds its member silent too. They are sent ahead of time, because SSM takes
+ * seconds. The profile `fast` uses them for a sole silent member while backups are in sync:
  *
- *   its host    The kill is sent at the first failed round, because SSM takes seconds. The host waits until the tolerance ends, and kills
- *               only a process that is silent then, with no collection or dump running.
- *   its peers   No prober can connect to the host, and no peer gets an answer from it. The usual eviction begins early.
+ *   after 3 s        Sent at the first failed round. The host spares a process that is busy, as in a garbage collection.
+ *   after 10 s       The timed kill. If the host has declined, it is asked again just before the whole tolerance ends.
+ *                    It then spares only a process that is being dumped.
  *
- * Without a witness the usual tolerance applies.
+ * A member has at most one such kill outstanding, and gets no other kill meanwhile. If the host does not kill it, the
+ * usual eviction applies. majority-restart.ts sends timed kills to several members at once.
+ *
+ * For a host that no prober can connect to, the peers are the witness, and the usual eviction begins after 3 s.
  */
 
-import { backupsOf } from '../diagnosis/backups.ts';
+import { areBackupsInSync } from '../diagnosis/backups.ts';
 import {
+  type Action,
   type ActionOutcome,
   actionPlan,
   idlePlan,
@@ -18,18 +23,18 @@ import {
   type PlanContext,
 } from '../model/actions.ts';
 import { isSame, targetOf } from '../model/observed/identity.ts';
-import { activeGroupState, type State } from '../model/state.ts';
-import { type GroupState, hasRecentFailures } from '../model/stored/group.ts';
+import { withRestart } from '../model/restarts.ts';
+import { activeGroupState, hostOf, type State } from '../model/state.ts';
+import { hasRecentFailures } from '../model/stored/group.ts';
 import type { WitnessedKill } from '../model/stored/restart.ts';
+import { withWitnessedKills, witnessedKillsOf } from '../model/witnessed-kills.ts';
 import type { Policy } from '../policy.ts';
 import { blocksFor } from '../safety/permit.ts';
-import { withKill } from '../safety/rate-limit.ts';
+import { withKillOf } from '../safety/rate-limit.ts';
 import { areOthersHealthy } from './early-drain.ts';
 import { beginEvictionAfterKill } from './eviction.ts';
 import { commandResult } from './host-commands.ts';
-
-const areBackupsInSync = (side: GroupState): boolean =>
-  side.resync === null && backupsOf(side).askingSinceMs === null && backupsOf(side).members.length > 1;
+import { newRestart } from './restart-begin.ts';
 
 /**
  * Returns the policy for this tick, with the shorter tolerance if exactly one member is failing and neither the probers
@@ -54,55 +59,93 @@ export const withWitnessedTolerance = (policy: Policy, state: State): Policy => 
 };
 
 /**
- * How long after the end of the short tolerance the kill command stays valid. A host that receives it later refuses it,
- * because the state of the other members may have changed meanwhile.
+ * How long after its time the kill stays valid. A host that receives it later refuses it, because the state of the
+ * other members may have changed meanwhile.
  */
 const EXPIRY_MS = 3_000;
+/**
+ * How long before the end of the tolerance a timed kill is sent. That covers one tick, SSM's usual 1.5 s and the host's
+ * checks. It is no longer, because nothing can recall the kill.
+ */
+const LEAD_MS = 3_500;
+
+/** The other profiles wait for the probers' last round, and their hosts then decide at once. */
+export const timedKillLeadMs = ({ witnessedToleranceMs }: Policy): number =>
+  witnessedToleranceMs === undefined ? 0 : LEAD_MS;
 
 /**
- * Sends a conditional kill to the host of a member that has just stopped responding, or follows up on one that was
- * sent.
+ * Sends a conditional kill to the host of a sole silent member, or follows up on those that were sent.
  *
  * @returns `null` if there is nothing to send or to follow up
  */
 export const planWitnessedKill = (tick: PlanContext): PlanAndState | null => {
   const { policy, state, nodes } = tick;
-  if (state.witnessedKill !== undefined) return follow(tick, state.witnessedKill);
-  const { witnessedToleranceMs } = policy;
-  const node = witnessedToleranceMs === undefined ? undefined : nodes.find((each) => isDue(tick, each));
-  if (node?.suspicion == null) return null;
-  const failingSinceMs = node.suspicion.sinceMs;
-  const ifSilentAtMs = failingSinceMs + (witnessedToleranceMs ?? 0);
-  const order = { fence: state.fence + 1, notAfterMs: ifSilentAtMs + EXPIRY_MS };
-  const witnessedKill = { ...targetOf(node), ...order, failingSinceMs, commandId: null };
-  const target = targetOf(node);
-  return actionPlan(
-    tick,
-    { ...state, fence: order.fence, witnessedKill },
-    [{ kind: 'kill', target, ...order, startedBeforeMs: failingSinceMs, ifSilentAtMs }],
-    'its host is to kill it if it stays silent',
-  );
+  if (witnessedKillsOf(state).length > 0) return followWitnessedKills(tick);
+  if (policy.witnessedToleranceMs === undefined) return null;
+  const [due] = nodes.flatMap((node) => {
+    const timing = timingOf(tick, node);
+    return timing !== null && mayKillAlone(tick, node) ? [{ node, timing }] : [];
+  });
+  if (due === undefined) return null;
+  const { record, act } = conditionalKill(tick, due.node, due.timing);
+  const next = { ...state, fence: record.fence, witnessedKill: record };
+  return actionPlan(tick, next, [act], 'its host is to kill it if it stays silent');
 };
 
-/**
- * Whether to send the conditional kill for this member now. It is sent only once, in the first probe round in which the
- * member does not respond.
- */
-const isDue = (tick: PlanContext, node: Member): boolean => {
-  const { state, observation } = tick;
-  const { instanceId, suspicion, facts } = node;
-  const { streaks = {} } = activeGroupState(state).nodes[instanceId] ?? {};
+interface Timing {
+  readonly atMs: number;
+  readonly isTimed: boolean;
+}
+
+/** When the host is to decide; `null`: no kill is due in this tick. */
+const timingOf = (tick: PlanContext, node: Member): Timing | null => {
+  const { policy, observation } = tick;
+  const { suspicion } = node;
+  if (suspicion === null) return null;
+  const { sinceMs, ripeAtMs } = suspicion;
+  if (sinceMs >= observation.startedAtMs) return { atMs: sinceMs + (policy.witnessedToleranceMs ?? 0), isTimed: false };
+  const leftMs = ripeAtMs - observation.nowMs;
+  return leftMs > 0 && leftMs <= LEAD_MS && !hasHadTimedKill(tick, node) ? { atMs: ripeAtMs, isTimed: true } : null;
+};
+
+/** Whether a kill was sent in this failure that was still valid when the tolerance ended. A host is asked only once. */
+export const hasHadTimedKill = ({ state }: PlanContext, { instanceId, suspicion }: Member): boolean =>
+  (hostOf(state, instanceId)?.killDeadlineMs ?? 0) >= (suspicion?.ripeAtMs ?? 0) + EXPIRY_MS;
+
+const mayKillAlone = (tick: PlanContext, node: Member): boolean => {
+  const { state } = tick;
   return (
-    facts.isSilent &&
-    (suspicion?.sinceMs ?? 0) >= observation.startedAtMs &&
-    Object.values(streaks).filter(({ reached }) => reached).length >= 2 &&
+    node.facts.isSilentForBothProbers &&
     state.evictions.every(({ evictedAtMs }) => evictedAtMs !== null) &&
     (state.retirement ?? state.failover ?? state.handover ?? null) === null &&
     areBackupsInSync(activeGroupState(state)) &&
     areOthersHealthy(tick, node) &&
-    blocksFor(tick, { kind: 'kill', purpose: 'eviction', instanceId }).length === 0
+    blocksFor(tick, { kind: 'kill', purpose: 'eviction', instanceId: node.instanceId }).length === 0
   );
 };
+
+/** Builds a conditional kill with the next fencing token, and its record. */
+export const conditionalKill = (
+  { state, observation: { nowMs } }: PlanContext,
+  node: Member,
+  { atMs, isTimed }: Timing,
+): { readonly record: WitnessedKill; readonly act: Action } => {
+  const target = targetOf(node);
+  const failingSinceMs = node.suspicion?.sinceMs ?? nowMs;
+  const order = { fence: state.fence + 1, notAfterMs: atMs + EXPIRY_MS };
+  const condition = { ifSilentAtMs: atMs, sentAtMs: nowMs, ...(isTimed && { evenIfBusy: true as const }) };
+  return {
+    record: { ...target, ...order, failingSinceMs, commandId: null, ...(isTimed && { isTimed }) },
+    act: { kind: 'kill', target, ...order, startedBeforeMs: failingSinceMs, ...condition },
+  };
+};
+
+/** Whether the member's host may still carry out a timed kill. */
+export const awaitsTimedKill = ({ state, observation }: PlanContext, member: Pick<Member, 'instanceId'>): boolean =>
+  witnessedKillsOf(state).some(
+    (each) =>
+      isSame(member)(each) && each.isTimed === true && each.commandId !== null && observation.nowMs < each.notAfterMs,
+  );
 
 /**
  * How long after the kill command expires Quorate still waits for its result. SSM usually reports in 1.5 s, but may be
@@ -111,31 +154,48 @@ const isDue = (tick: PlanContext, node: Member): boolean => {
 const REPORT_MS = 30_000;
 
 /**
- * Handles the host's answer to the conditional kill. If the host killed the process, an eviction begins with its kill
- * step already done. If it did not, or no answer came in time, the record is dropped.
+ * Handles the hosts' answers. A record is dropped when its host has answered, or no answer came in time.
+ *
+ * @returns `null` if all answers are still awaited
  */
-const follow = (tick: PlanContext, known: WitnessedKill): PlanAndState | null => {
-  const { policy, nodes, observation } = tick;
-  const { nowMs } = observation;
-  const { witnessedKill: _, ...state } = tick.state;
-  const result = commandResult(tick, known.commandId);
-  const node = nodes.find(isSame(known));
-  const isEvicted = state.evictions.some(isSame(known));
-  if (result?.status === 'succeeded' && node !== undefined && !isEvicted) {
-    const begun = beginEvictionAfterKill({ ...tick, state }, node, {
-      ...known,
-      detail: result.detail,
-    });
-    const eviction = begun.state.evictions.find(isSame(known));
-    return eviction ? { ...begun, state: withKill(policy, begun.state, eviction, nowMs) } : begun;
-  }
-  const isOver = isEvicted || result?.status === 'failed' || nowMs >= known.notAfterMs + REPORT_MS;
-  return isOver ? idlePlan(tick, state) : null;
+export const followWitnessedKills = (tick: PlanContext): PlanAndState | null => {
+  const ended = witnessedKillsOf(tick.state).filter(
+    (known) =>
+      ['succeeded', 'failed'].includes(commandResult(tick, known.commandId)?.status ?? '') ||
+      tick.state.evictions.some(isSame(known)) ||
+      tick.observation.nowMs >= known.notAfterMs + REPORT_MS,
+  );
+  return ended.length === 0
+    ? null
+    : idlePlan(
+        tick,
+        ended.reduce((state, known) => afterAnswer({ ...tick, state }, known), tick.state),
+      );
 };
 
-export const withWitnessedOutcome = (state: State, outcome: ActionOutcome): State => {
-  const { witnessedKill: known } = state;
-  return known?.fence === outcome.fence && outcome.kind === 'kill'
-    ? { ...state, witnessedKill: { ...known, commandId: outcome.commandId } }
-    : state;
+/**
+ * A killed member gets an eviction whose kill step is done. That needs a quorum to see it leave, so with
+ * `policy.restartMajority` a member that has failed together with others is restarted directly.
+ */
+const afterAnswer = (given: PlanContext, known: WitnessedKill): State => {
+  const { policy, nodes, observation } = given;
+  const state = withWitnessedKills(given.state, (each) => (each === known ? [] : [each]));
+  const result = commandResult(given, known.commandId);
+  const node = nodes.find(isSame(known));
+  if (result?.status !== 'succeeded' || node === undefined || state.evictions.some(isSame(known))) return state;
+  const tick = { ...given, state };
+  const isOfMajority =
+    known !== given.state.witnessedKill || (policy.restartMajority === true && !tick.facts.cluster.canServe);
+  const about = { fence: known.fence, cause: 'killed', phase: 'start', orderId: null };
+  const next = isOfMajority
+    ? withRestart(state, { ...newRestart(tick, node, about), isOfMajority })
+    : beginEvictionAfterKill(tick, node, { ...known, detail: result.detail }).state;
+  return withKillOf(policy, next, known, observation.nowMs);
 };
+
+export const withWitnessedOutcome = (state: State, outcome: ActionOutcome): State =>
+  outcome.kind === 'kill'
+    ? withWitnessedKills(state, (each) => [
+        each.fence === outcome.fence && isSame(each)(outcome) ? { ...each, commandId: outcome.commandId } : each,
+      ])
+    : state;

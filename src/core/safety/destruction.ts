@@ -20,8 +20,17 @@ export type MemberKind = 'kill' | 'fence' | 'stop' | 'replace' | 'terminate';
  * - `handover`: a member is stopped before AWS takes its instance away.
  * - `takeover`: Auto Scaling is told to replace an instance that EC2 has already terminated.
  * - `restart`: an operator has commanded a graceful restart.
+ * - `majority`: members that hang together are killed, to be restarted on their hosts.
  */
-export type Purpose = 'eviction' | 'nextStep' | 'failover' | 'replacement' | 'handover' | 'takeover' | 'restart';
+export type Purpose =
+  | 'eviction'
+  | 'nextStep'
+  | 'failover'
+  | 'replacement'
+  | 'handover'
+  | 'takeover'
+  | 'restart'
+  | 'majority';
 
 interface MemberDestruction {
   readonly kind: MemberKind;
@@ -108,6 +117,7 @@ const purposeOf = (before: State, planned: State, instanceId: InstanceId): Purpo
   if (failover !== null && !PHASES_ALLOWING_EVICTION.includes(failover.phase)) return 'failover';
   const eviction = planned.evictions.find(isSame({ instanceId }));
   if (eviction === undefined && planned.witnessedKill?.instanceId === instanceId) return 'eviction';
+  if (eviction === undefined && planned.majorityKills?.some(isSame({ instanceId })) === true) return 'majority';
   if (eviction === undefined && isRestarting(planned, instanceId)) return 'restart';
   if (eviction === undefined && planned.handover?.turn?.instanceId === instanceId) return 'handover';
   if (eviction === undefined) return retirement === null ? null : 'replacement';

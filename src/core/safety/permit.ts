@@ -4,6 +4,7 @@
  * blocks one. All rules for an action are evaluated, even after one has blocked it, so that "why did Quorate not act?"
  * gets a complete answer. The rules read the facts of this tick (facts/facts.ts), and docs/safety.md describes them.
  */
+
 import {
   type Action,
   type Assessment,
@@ -36,6 +37,7 @@ import { blocksUselessKill } from './restart-grace.ts';
 import { blocksAnyAction } from './rules.ts';
 import { blocksSilentLastCopy, blocksUntilRechecked } from './silent-member.ts';
 import { blocksDroppedMember, mayStallSurvivors } from './stale-member.ts';
+import { blocksWithoutSurvivingCopy } from './surviving-copy.ts';
 
 type Rule = (situation: Assessment, member: MemberFacts, removal: Removal) => readonly SafetyBlock[];
 type GroupRule = (situation: Assessment, destruction: GroupDestruction) => readonly SafetyBlock[];
@@ -122,6 +124,7 @@ const RESTART: readonly Rule[] = [
   notKept,
   blocksByGate,
 ];
+const MAJORITY: readonly Rule[] = [blocksOverRateLimit, owned, notKept, blocksWithoutSurvivingCopy];
 const ISOLATION: readonly Rule[] = [owned, notKept, rechecked, gateOfIsolation];
 const IN_FAILOVER: readonly Rule[] = [owned, notKept, rechecked, gateInFailover];
 
@@ -131,7 +134,7 @@ const IN_FAILOVER: readonly Rule[] = [owned, notKept, rechecked, gateInFailover]
  * tick is late (insufficient evidence, I2), or during `quorate pause` or shadow mode (operator control, I5).
  */
 const MEMBER_RULES: Readonly<Record<MemberKind, Partial<Record<Purpose, readonly Rule[]>>>> = {
-  kill: { eviction: EVICTION, nextStep: NEXT_STEP, failover: ISOLATION, replacement: [gate] },
+  kill: { eviction: EVICTION, nextStep: NEXT_STEP, failover: ISOLATION, replacement: [gate], majority: MAJORITY },
   fence: { eviction: EVICTION, nextStep: NEXT_STEP, replacement: [gate] },
   // A graceful stop must pass the gate too, because systemd turns it into a kill when its own timeout expires.
   stop: {
@@ -219,7 +222,10 @@ export const withPermit = (tick: PlanContext, planned: PlanAndState): PlanAndSta
     ...blocksSeveralResponsive(
       tick,
       planned,
-      onMembers.map(({ act }) => act),
+      // A member counts as responsive until its tolerance has ended, and no host kills it before that.
+      onMembers
+        .filter(({ destruction }) => !('purpose' in destruction && destruction.purpose === 'majority'))
+        .map(({ act }) => act),
     ),
   ]);
   const { nextCheckAtMs } = tick;

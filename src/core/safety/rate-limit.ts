@@ -101,16 +101,28 @@ const blocksFailedLaunch = (
 
 /** Adds the kill of an eviction to the history for the rate limit, unless it is already recorded. */
 export const withKill = (policy: Policy, state: State, eviction: Eviction, nowMs: number): State => {
-  const { instanceId, startedAtMs, failingSinceMs } = eviction;
-  const keptMs = Math.max(policy.seatBudgetWindowMs, policy.fleetBudgetWindowMs, policy.cooldownMs);
+  const { instanceId, startedAtMs } = eviction;
   const rung = evictionStepOf(eviction, 'kill');
-  // A kill older than `keptMs` was recorded earlier and may have expired from the history, so it must not be added
+  // An old kill was recorded earlier and may have expired from the history, so it must not be added
   // again.
-  if (rung === undefined || nowMs - rung.startedAtMs >= keptMs) return state;
+  if (rung === undefined || nowMs - rung.startedAtMs >= historyMsOf(policy)) return state;
   if (state.kills.some((each) => each.instanceId === instanceId && each.atMs >= startedAtMs)) return state;
+  return withKillOf(policy, state, eviction, nowMs);
+};
+
+const historyMsOf = (policy: Policy): number =>
+  Math.max(policy.seatBudgetWindowMs, policy.fleetBudgetWindowMs, policy.cooldownMs);
+
+/** Adds the kill of a member to the history for the rate limit. */
+export const withKillOf = (
+  policy: Policy,
+  state: State,
+  { instanceId, failingSinceMs }: Pick<Eviction, 'instanceId' | 'failingSinceMs'>,
+  nowMs: number,
+): State => {
   const seat = activeGroupState(state).seats.find((each) => each.instanceId === instanceId)?.seat ?? null;
   const kill = { atMs: nowMs, seat, instanceId, failingSinceMs };
-  const recent = state.kills.filter(({ atMs }) => nowMs - atMs < keptMs);
+  const recent = state.kills.filter(({ atMs }) => nowMs - atMs < historyMsOf(policy));
   const memory = activeGroupState(state).nodes[instanceId];
   if (memory === undefined || hasJoined(memory)) return { ...state, kills: [...recent, kill] };
   // A second eviction of the same instance does not count as another failed launch.

@@ -151,8 +151,10 @@ const WitnessedKillResult = v.object({
 });
 
 /** Returns the event for the host's answer to a kill-if-silent request: whether or not the host killed the member. */
-const witnessEvents = ({ atMs, state, observation }: RecordedTick): readonly TimelineEvent[] => {
-  const request = state['witnessedKill'];
+const witnessEvents = (tick: RecordedTick): readonly TimelineEvent[] =>
+  [tick.state['witnessedKill'], tick.state['majorityKills']].flat().flatMap((request) => answerEvents(tick, request));
+
+const answerEvents = ({ atMs, observation }: RecordedTick, request: unknown): readonly TimelineEvent[] => {
   if (!v.is(WitnessedKillRequest, request)) return [];
   const { instanceId, commandId } = request;
   return [observation['commands']].flat().flatMap((killResult): readonly TimelineEvent[] => {

@@ -54,6 +54,8 @@ const runDocument = async (document: DocumentName, given: DocumentParameters = {
     StartedBefore: `${nowMs}`,
     CaptureMs: '0',
     IfSilentAt: '0',
+    SentAt: '0',
+    EvenIfBusy: 'no',
     StopMs: '20000',
     ...given,
   };

@@ -47,6 +47,9 @@ const run = async (document: DocumentName, commit = CURRENT) => {
     SSM_StartedBefore: `${nowMs + 1_000}`,
     SSM_CaptureMs: '0',
     SSM_IfSilentAt: '0',
+    SSM_SentAt: '0',
+    SSM_EvenIfBusy: 'no',
+    SSM_Cluster: '-',
     SSM_StopMs: '20000',
   });
   expect(stderr).toBe('');

@@ -6,9 +6,11 @@ import { activeGroupState, type State } from '../../../src/core/model/state.ts';
 import type { MemberState } from '../../../src/core/model/stored/group.ts';
 import { hasFirstVersion, loopOfLastRelease } from '../failover/first-version.ts';
 import { event, FAULTS, once, processFault, serviceFault, threadFault } from '../stories/faults.ts';
+import { endingOf } from '../stories/play.ts';
 import { story } from '../stories/story.ts';
 import { drive, type Played, type Script } from '../world/drive.ts';
 import { at, type Trouble } from '../world/faults.ts';
+import { SET_UP } from '../world/fleet.ts';
 import { NEVER } from '../world/node.ts';
 import { EQUAL_WITHIN_MS } from '../world/twin.ts';
 
@@ -103,10 +105,47 @@ const STATES: readonly (readonly [string, Partial<Script>, readonly Trouble[], (
   ],
 ];
 
+const BOTH_HANG = [hang(1), hang(2)];
+
+const SET_UP_STATES: readonly (readonly [string, readonly Trouble[], (state: State) => boolean])[] = [
+  [
+    'a timed kill is sent',
+    [processFault({ kind: 'pause', lastsMs: 60_000 })(2)],
+    ({ witnessedKill }) => witnessedKill?.isTimed === true,
+  ],
+  ['the kills of a majority are sent', BOTH_HANG, ({ majorityKills }) => majorityKills !== undefined],
+  ['a majority is started', BOTH_HANG, ({ restarts }) => restarts?.[0]?.phase === 'start'],
+  ['a majority joins', BOTH_HANG, ({ restarts }) => restarts?.[0]?.phase === 'join'],
+  ['a majority has rejoined', BOTH_HANG, ({ restarts }) => restarts?.[0]?.phase === 'rejoined'],
+  [
+    'one is killed and one hangs',
+    [hang(1), hang(2, 2)],
+    ({ restarts, majorityKills }) => restarts !== undefined && majorityKills !== undefined,
+  ],
+  [
+    'a backup count is being read',
+    [serviceFault('restart', 0)(2)],
+    (state) =>
+      anyMember(
+        state,
+        ({ backupConfig: config }) => config?.readAtMs !== undefined && config.readAtMs < config.askedAtMs,
+      ),
+  ],
+];
+
 describe.skipIf(!hasFirstVersion)('a rollback', () => {
   let released: typeof runLoop;
   beforeAll(async () => {
     released = await loopOfLastRelease(inject('scratch'));
+  });
+
+  it.each(SET_UP_STATES)('leaves no member down while %s', async (_, faults, isDue) => {
+    const rollback = once(
+      ({ state }) => state !== null && isDue(state),
+      event(0, (stage) => stage.deploy(released)),
+    );
+    const played = await drive(story('', 15, { ...SET_UP, failover: 'tell' }, [...faults, rollback]).script);
+    expect([endingOf(played), played.users.lostShare]).toEqual([{ active: 'blue', serving: 3, left: [] }, 0]);
   });
 
   it.each(STATES)('while %s', async (_, fleet, faults, isDue) => {

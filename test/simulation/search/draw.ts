@@ -32,5 +32,23 @@ export const drawStory = (searchSeed: number, number: number): RandomStory => {
   const [story] = fc.sample(number % 2 === 0 ? ordinary : wide, { seed, numRuns: 1, unbiased: true });
   const troubles = story!.troubles.toSorted((a, b) => a.at - b.at);
   // The copy gives every object the usual prototype, which fast-check leaves out now and then.
-  return structuredClone({ kind: story!.kind, fleet: { ...story!.fleet, seed }, troubles });
+  return structuredClone(withMajorityRestart({ kind: story!.kind, fleet: { ...story!.fleet, seed }, troubles }, seed));
+};
+
+/**
+ * Turns `restartMajority` on in two of three fleets that allow it. In one of the two, the second fault follows the first
+ * within seconds, which is when the setting matters.
+ */
+const withMajorityRestart = (story: RandomStory, seed: number): RandomStory => {
+  const { profile, policy } = story.fleet;
+  const isAllowed = (profile === 'fast' || policy?.restart === true) && policy?.prefer !== 'data';
+  if (!isAllowed || seed % 3 === 0) return story;
+  const fleet = { ...story.fleet, policy: { ...policy, restartMajority: true as const } };
+  const [first, second, ...later] = story.troubles;
+  if (seed % 3 === 1 || first === undefined || second === undefined) return { ...story, fleet };
+  return {
+    ...story,
+    fleet,
+    troubles: [first, { ...second, at: Math.min(second.at, first.at + (seed % 4_000)) }, ...later],
+  };
 };

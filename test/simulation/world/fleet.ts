@@ -134,3 +134,16 @@ export const UNTIDY = {
   applicationLagMs: 20_000,
   healthCheck: DEFAULT_CHECK,
 } as const satisfies Partial<Fleet>;
+
+/** The set-up of docs/tuning.md, under the conditions of the lab's `--production`. */
+export const SET_UP = {
+  ...PRODUCTION,
+  drainMs: 60_000,
+  heartbeatMs: 60_000,
+  ssmMs: [1_500, 1_500],
+  backupCount: 2,
+  restartsAlways: true,
+  healthCheck: FASTEST_CHECK,
+  profile: 'fast',
+  policy: { restartMajority: true },
+} as const satisfies Partial<Fleet>;

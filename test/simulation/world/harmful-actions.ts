@@ -1,8 +1,10 @@
 /** Checks each action against the ground truth, regardless of what the controller believed. */
+
 import type { Action } from '../../../src/core/model/actions.ts';
 import { MIN_MEMBERS_FOR_QUORUM, quorumOf } from '../../../src/core/model/diagnosis.ts';
 import { isUnfinished } from '../../../src/core/model/restarts.ts';
 import { activeGroupState, evictionsOf, type State } from '../../../src/core/model/state.ts';
+import { witnessedKillsOf } from '../../../src/core/model/witnessed-kills.ts';
 import { instanceOf, POLICY } from '../../support/core/observations.ts';
 import type { Strain } from './faults.ts';
 import { UNSEEN_MS } from './guarantee.ts';
@@ -63,7 +65,7 @@ export const harmOf = (truth: Truth, act: Action, record: State | null): Violati
   if (isAside === true && act.kind === 'register') return null;
   // For a restart or a conditional kill (which the host verifies), only the pause rule is checked here. guarantee.ts
   // checks what these actions destroy.
-  const own = [...(record?.restarts ?? []).filter(isUnfinished), record?.witnessedKill];
+  const own = [...(record?.restarts ?? []).filter(isUnfinished), ...(record === null ? [] : witnessedKillsOf(record))];
   const isOwn = own.some((each) => each?.instanceId === target.instanceId);
   if (isOwn && (act.kind !== 'kill' || act.ifSilentAtMs !== undefined) && act.kind !== 'replace')
     return duringPause(truth);

@@ -3,7 +3,7 @@
 import type { Action, HostQuery, MemberAction } from '../../../src/core/model/actions.ts';
 import type { CommandStatus } from '../../../src/core/model/observed/commands.ts';
 import { seededDraw } from './draw.ts';
-import type { Size } from './fleet.ts';
+import type { Fleet, Size } from './fleet.ts';
 import { isHostUp, isStopped, isWorking, NEVER, type Node } from './node.ts';
 import type { Truth } from './world.ts';
 
@@ -50,6 +50,20 @@ const serviceOf = (node: Node, { countsRestarts = true, isUnitOneshot = false }:
   if (node.ranUntilMs < node.hostUpAtMs) return 'inactive unstarted';
   return node.hasExited ? 'inactive exited' : 'inactive';
 };
+
+/** What member-config.sh prints. */
+const configOf = (node: Node, size: Size, { hidesBackupCount }: Fleet): string =>
+  hidesBackupCount || !isWorking(node)
+    ? 'config unread'
+    : `config backups=${size.backupCount ?? 1} groups=${size.placesByZone ? 'ZONE_AWARE' : 'no'}`;
+
+const SPARED = 27;
+
+/** The host spares a process that answers there. Without `evenIfBusy` it also spares a pause, which models a garbage collection. */
+const isSpared = (node: Node, act: HostAct): boolean =>
+  act.kind === 'kill' &&
+  act.ifSilentAtMs !== undefined &&
+  (node.process !== 'hung' || (node.pauseUntilMs !== NEVER && act.evenIfBusy !== true));
 
 export class Hosts {
   #waiting: readonly Command[] = [];
@@ -115,6 +129,7 @@ export class Hosts {
       group.kill(node, nowMs);
       return succeeded('killed pid 7');
     }
+    if (act.kind === 'ask' && act.about === 'backups') return succeeded(configOf(node, group.size, this.#truth.fleet));
     if (act.kind === 'ask') return succeeded(serviceOf(node, group.size, nowMs));
     if (nowMs > act.notAfterMs) return { status: 'failed', detail: 'refused: late', exitCode: LATE };
     if (act.kind === 'fence' || act.kind === 'lift') {
@@ -132,18 +147,7 @@ export class Hosts {
       group.start(node, nowMs);
       return succeeded('started');
     }
-    // The host refuses a conditional kill unless the process is permanently hung. A temporary pause models a garbage
-    // collection, which the host can detect.
-    if (
-      act.kind === 'kill' &&
-      act.ifSilentAtMs !== undefined &&
-      (node.process !== 'hung' || node.pauseUntilMs !== NEVER)
-    )
-      return {
-        status: 'failed',
-        detail: 'refused: it answers, or is collecting garbage',
-        exitCode: 15,
-      };
+    if (isSpared(node, act)) return { status: 'failed', detail: 'spared: it answers, or is busy', exitCode: SPARED };
     // A stop fails while any member is unresponsive or stalled. Otherwise it acts like a kill, because Hazelcast's
     // default shutdown hook does not migrate the member's data.
     if (act.kind === 'stop' && isRunning && !group.data.members.every(isWorking)) {

@@ -93,6 +93,9 @@ export const createHost = async (
         Reached: 'yes',
         CaptureMs: '0',
         IfSilentAt: '0',
+        SentAt: '0',
+        EvenIfBusy: 'no',
+        Cluster: '-',
         StopMs: '10000',
         ...overrides,
       };

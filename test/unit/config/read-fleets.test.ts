@@ -118,6 +118,10 @@ describe('the lighter remedies', () => {
     ['policy: { restart: true }', { restart: true, deregisterAfterMs: 3_000 }],
     ['policy: { restart: off, deregisterAfter: off }', {}],
     ['profile: careful', {}],
+    [
+      'policy: { restart: true, restartMajority: true }',
+      { restart: true, restartMajority: true, deregisterAfterMs: 3_000 },
+    ],
     ['profile: careful\n    policy: { deregisterAfter: 8s }', { deregisterAfterMs: 8_000 }],
     [`policy: { ${FRUGAL} }`, {}],
     [NETWORK, {}],
@@ -134,6 +138,12 @@ describe('the lighter remedies', () => {
     ['policy: { restart: false }\n    profile: fast', /:3: .*restart: found false beside .* remove/],
     [`policy: { ${FRUGAL} }\n    profile: fast`, /:3: .*tickEvery: found 1m beside profile fast/],
     [`policy: { deregisterAfter: 3s }\n    ${NETWORK}`, /Network Load Balancer.*allowed: off/],
+    ['policy: { restartMajority: true }', /restartMajority: found true without restart: true/],
+    [
+      'policy: { restart: true, restartMajority: true }\n    prefer: data',
+      /restartMajority: found true beside prefer: data/,
+    ],
+    [`policy: { ${FRUGAL}, restart: true, restartMajority: true }`, /restartMajority: found true beside tickEvery: 1m/],
     ['policy: { deregisterAfter: 3h }', /less than the silence tolerance \(10s\), or off/],
     ['policy: { deregisterAfter: 3 }', /found 3; allowed: a duration .*, or off/],
     ['policy: { deregisterAfter: false }', /found false; allowed: a duration .*, or off/],

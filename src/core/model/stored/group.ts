@@ -212,6 +212,26 @@ export const MemoryTrend = v.looseObject({
 });
 export type MemoryTrend = DataOf<typeof MemoryTrend>;
 
+/** What a member's host has reported about its backup configuration (model/backup-config.ts). */
+const BackupConfig = v.looseObject({
+  /** When the host was last asked. */
+  askedAtMs: Ms,
+  /** When the question was asked that `answer` belongs to. */
+  readAtMs: v.exactOptional(Ms),
+  /** The host's words after `config` (infra/host/member-config.sh). */
+  answer: v.exactOptional(v.string()),
+});
+
+/** The cluster when it was last healthy, with its backups in sync and their count known (diagnosis/redundancy.ts). */
+const Redundancy = v.looseObject({
+  /** The data is on the processes that ran on these instances at `sinceMs`. */
+  holders: v.array(InstanceId),
+  sinceMs: Ms,
+  /** On how many members each entry of each map is stored. */
+  copies: Count,
+});
+export type Redundancy = DataOf<typeof Redundancy>;
+
 const MemberState = v.looseObject({
   address: Address,
   firstSeenMs: Ms,
@@ -249,6 +269,7 @@ const MemberState = v.looseObject({
    * row, because that row is written every 5 s.
    */
   filling: v.exactOptional(MemoryTrend),
+  backupConfig: v.exactOptional(BackupConfig),
   /** The period in which the cluster listed a second member at this address. */
   neighbour: v.exactOptional(v.nullable(v.looseObject({ sinceMs: Ms, untilMs: Ms }))),
   /** The uuid with which the member was in the majority partition; `null`: it never was. */
@@ -306,6 +327,7 @@ export const GroupState = v.looseObject({
   clusterSinceMs: Ms,
   resync: v.optional(v.nullable(Resync), null),
   backups: v.exactOptional(Backups),
+  redundancy: v.exactOptional(Redundancy),
   /** `null` while the cluster has quorum, or while no prober can see it. */
   loss: v.optional(v.nullable(Loss), null),
   /**

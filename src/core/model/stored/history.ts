@@ -4,7 +4,7 @@
  */
 import * as v from 'valibot';
 import { InstanceId } from '../observed/identity.ts';
-import type { DataOf } from './fields.ts';
+import { type DataOf, OptionalTrue } from './fields.ts';
 
 const Ms = v.number();
 const MsOrNull = v.nullable(Ms);
@@ -138,6 +138,8 @@ export const Summary = v.looseObject({
   mode: v.string(),
   /** `Policy.failover`: `act` or `tell`. */
   failover: v.string(),
+  /** `Policy.restartMajority`. */
+  restartMajority: OptionalTrue,
   /** The reason for the cluster's condition. */
   because: v.string(),
   /** The safety rules that blocked the next action. */

@@ -4,7 +4,7 @@
  */
 import * as v from 'valibot';
 import { Address, InstanceId } from '../observed/identity.ts';
-import { type DataOf, Integer, Ms } from './fields.ts';
+import { type DataOf, Integer, Ms, OptionalTrue } from './fields.ts';
 
 /**
  * The restart of a member on its own host (remediation/restart.ts). The record is kept for an hour. If the member fails
@@ -31,6 +31,8 @@ export const Restart = v.looseObject({
    * not. This is no phase of its own, because earlier versions would take an unknown phase for `drain`.
    */
   servingDueAtMs: v.exactOptional(Ms),
+  /** The member was killed together with others (remediation/majority-restart.ts). */
+  isOfMajority: OptionalTrue,
   /** Why the restart failed. */
   detail: v.exactOptional(v.string()),
 });
@@ -47,6 +49,8 @@ export const WitnessedKill = v.looseObject({
   failingSinceMs: Ms,
   notAfterMs: Ms,
   commandId: v.nullable(v.string()),
+  /** The host decides when the whole tolerance ends, and kills a busy process too. Absent: it decides after the short one. */
+  isTimed: OptionalTrue,
 });
 export type WitnessedKill = DataOf<typeof WitnessedKill>;
 

@@ -25,12 +25,12 @@ import { instanceIn, inventoryOf } from '../../model/observation.ts';
 import { type InstanceId, type InstanceRef, isSame, targetOf } from '../../model/observed/identity.ts';
 import { isLeaving } from '../../model/observed/lifecycle.ts';
 import { isDeregistered } from '../../model/observed/traffic.ts';
-import { isRestarting, unfinishedRestarts } from '../../model/restarts.ts';
+import { unfinishedRestarts } from '../../model/restarts.ts';
 import { activeGroupState, evictionsOf, type State } from '../../model/state.ts';
 import { type Failover, PREPARING_PHASES } from '../../model/stored/failover.ts';
 import type { DeregisteredMember } from '../../model/stored/reversible-changes.ts';
 import { ownershipProblems } from '../../safety/ownership.ts';
-import { isOutsideCluster, restartRecordOf } from '../deregistered.ts';
+import { isOutForRestart, isOutsideCluster, restartRecordOf } from '../deregistered.ts';
 import { areOthersHealthy, isStableAgain, mayDrainEarly } from '../early-drain.ts';
 
 const REASONS = {
@@ -51,7 +51,7 @@ const claimOn = (
   { isKilled, isEarly }: DeregisteredMember,
 ): keyof typeof REASONS | null => {
   if (isKilled === true && tick.state.failover !== null) return 'killed';
-  if (isRestarting(tick.state, node.instanceId) && tick.facts.cluster.canServe) return 'restarting';
+  if (isOutForRestart(tick, node)) return 'restarting';
   if (tick.state.handover?.turn?.instanceId === node.instanceId) return 'leaving';
   if (isEarly === true && mayDrainEarly(tick, node) && !awaitsSuspension(tick)) return 'suspect';
   // A member outside the cluster is deregistered only while the cluster can serve. Without quorum, the load balancer's

@@ -66,6 +66,10 @@ const memberFacts = (
   const findings = findingsOf(instanceId, rounds);
   const isRunning = mayBeRunning(diagnosed, instanceId, memory);
   const suspicion = node?.suspicion ?? null;
+  const isSilent =
+    suspicion?.evidence === 'silence' &&
+    isRunning &&
+    findings.some(({ judgement }) => judgement.says === 'fails' && judgement.evidence === 'silence');
   const slot = activeGroupState(state).seats.find((each) => each.instanceId === instanceId);
   return {
     instanceId,
@@ -81,10 +85,10 @@ const memberFacts = (
         : null,
     isUnstable: isInMajority && nowMs - (worksSinceMs ?? nowMs) < policy.stableAfterMs,
     failingProbers,
-    isSilent:
-      suspicion?.evidence === 'silence' &&
-      isRunning &&
-      findings.some(({ judgement }) => judgement.says === 'fails' && judgement.evidence === 'silence'),
+    isSilent,
+    isSilentForBothProbers:
+      isSilent &&
+      Object.values(memory.streaks).filter(({ reached, quietSinceMs }) => reached && quietSinceMs === null).length >= 2,
     wasRechecked: memory.rechecks !== undefined,
     isTooSlow: findings.length > 1 && severeLatencySuspicionOf(memory) !== null,
     servesReads: findings.some(({ work }) => work === 'done'),

@@ -36,6 +36,8 @@ export interface MemberFacts extends Pick<Diagnosis, 'instanceId' | 'address' | 
   readonly failingProbers: number;
   /** The process that was healthy accepts connections and answers nothing within the probe deadline. */
   readonly isSilent: boolean;
+  /** The member is silent, and two probers have reached its host during this failure and still get no answer. */
+  readonly isSilentForBothProbers: boolean;
   /**
    * The member has recently been probed with a long deadline (a recheck). If it answers most rechecks, it counts as
    * responsive.

@@ -5,7 +5,9 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { readdir, writeFile } from 'node:fs/promises';
+import { connect } from 'node:net';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, describe, expect, it } from 'vitest';
 import { hasTool } from '../../../support/host/has-tool.ts';
 import { createHost, type Host, type Ran, type Victim, victimOf } from '../../../support/host/victim.ts';
@@ -17,8 +19,10 @@ import { once as madeOnce } from '../../../support/package/once.ts';
  */
 const MEMBER = `
   class Member {
+    static java.io.OutputStream dump;
     public static void main(String[] task) throws Exception {
       var server = new java.net.ServerSocket(0, 50, java.net.InetAddress.getByName("127.0.0.1"));
+      if (task[0].equals("hold")) (dump = new java.io.FileOutputStream(task[1].replace(".hprof", ".bin"))).write("JAVA PROFILE 1.0.2".getBytes());
       System.out.println(server.getLocalPort());
       while (task[0].equals("answer")) server.accept().close();
       while (task[0].equals("collect")) System.gc();
@@ -36,6 +40,10 @@ const compiled = (): string =>
     execFileSync('javac', ['-J-XX:TieredStopAtLevel=1', 'Member.java'], { cwd: folder });
     return null;
   }).folder;
+
+/** A `date` whose present time is wrong by whole seconds. */
+const shiftedDate = (aheadMs: number): string =>
+  `#!/bin/bash\nif [ $# = 1 ]; then exec /bin/date -d '${aheadMs / 1_000} seconds' "$1"; fi\nexec /bin/date "$@"\n`;
 
 const canRun = process.platform === 'linux' && ['ss', 'flock', 'javac'].every(hasTool);
 
@@ -107,7 +115,53 @@ describe.skipIf(!canRun)('a kill that the host decides on (needs Linux, ss, floc
 
   it.each(['collect', 'dump'])('spares an unresponsive JVM that is busy: %s', async (task) => {
     await start(task);
-    await expectSpared(await kill(), /garbage collection is running|is busy|using the processor/);
+    await expectSpared(await kill(), /heap dump|garbage collection is running|is busy|using the processor/);
+  });
+
+  it('kills a busy JVM with EvenIfBusy', async () => {
+    await start('collect');
+    expect(await kill({ EvenIfBusy: 'yes' })).toMatchObject({ exitCode: 0, stderr: '' });
+  });
+
+  it('spares a JVM that responds, even with EvenIfBusy', async () => {
+    await start('answer');
+    await expectSpared(await kill({ EvenIfBusy: 'yes' }), /it answers/);
+  });
+
+  it('spares a JVM that writes a heap dump under any name, even with EvenIfBusy', async () => {
+    await start('hold');
+    member.process.kill('SIGSTOP');
+    await expectSpared(await kill({ EvenIfBusy: 'yes' }), /is writing a heap dump/);
+  });
+
+  const TOLERANCE_MS = 2_500;
+
+  it.each([
+    [5_000, true],
+    [2_000, false],
+    [-5_000, false],
+  ])('waits the whole tolerance if its clock is %i ms ahead (unread request: %s)', async (aheadMs, hasRequest) => {
+    await start('answer');
+    // A host whose clock is ahead takes a younger process for one that started after the fault.
+    await sleep(Math.max(0, aheadMs));
+    const startedBeforeMs = Date.now();
+    member.process.kill('SIGSTOP');
+    const request = hasRequest
+      ? connect(member.port, '127.0.0.1')
+          .on('error', () => {})
+          .end('GET')
+      : null;
+    await writeFile(join(host.root, 'bin', 'date'), shiftedDate(aheadMs), { mode: 0o755 });
+    const endedAtMs = member.ended.then(() => Date.now());
+
+    const times = {
+      StartedBefore: `${startedBeforeMs}`,
+      SentAt: `${Date.now()}`,
+      IfSilentAt: `${startedBeforeMs + TOLERANCE_MS}`,
+    };
+    expect(await kill({ ...times, EvenIfBusy: 'yes', CaptureMs: '0' })).toMatchObject({ exitCode: 0, stderr: '' });
+    expect(await endedAtMs).toBeGreaterThanOrEqual(startedBeforeMs + TOLERANCE_MS);
+    request?.destroy();
   });
 
   it('spares a frozen JVM that publishes no counters', async () => {

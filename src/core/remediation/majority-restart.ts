@@ -1,0 +1,106 @@
+/**
+ * With `policy.restartMajority`, members that hang together are killed and started again on their hosts. That keeps
+ * every map, which a failover does not. It applies where no eviction would begin for minutes: the others have no quorum,
+ * or have dropped the hung members. safety/surviving-copy.ts has the conditions.
+ *
+ * Each host gets a timed kill (witnessed-kill.ts), so it kills only a member that it finds silent too. Either all hosts
+ * are asked or none, because the survivors wait for as long as one member hangs.
+ */
+
+import {
+  actionPlan,
+  blockedBy,
+  idlePlan,
+  type Member,
+  type PlanAndState,
+  type PlanContext,
+  type SafetyBlock,
+} from '../model/actions.ts';
+import { quorumOf } from '../model/diagnosis.ts';
+import { isSame } from '../model/observed/identity.ts';
+import { isRestarting } from '../model/restarts.ts';
+import { activeGroupState } from '../model/state.ts';
+import { witnessedKillsOf } from '../model/witnessed-kills.ts';
+import { blocksFor } from '../safety/permit.ts';
+import { isHostFit } from './restart-begin.ts';
+import {
+  awaitsTimedKill,
+  conditionalKill,
+  followWitnessedKills,
+  hasHadTimedKill,
+  timedKillLeadMs,
+} from './witnessed-kill.ts';
+
+/** @returns `null` if there is nothing to send or to wait for */
+export const planMajorityRestart = (tick: PlanContext): PlanAndState | null => {
+  const { policy, state, observation } = tick;
+  const sent = state.majorityKills ?? [];
+  const followed = sent.length > 0 ? followWitnessedKills(tick) : null;
+  if (followed !== null) return followed;
+  const hung = hungTogether(tick);
+  const atMs = Math.max(observation.nowMs, ...hung.map(toleranceEndOf));
+  const unsent = hung.filter((node) => isUnasked(tick, node));
+  const isDue = unsent.length > 0 && atMs - observation.nowMs <= timedKillLeadMs(policy);
+  if (!isDue || blocksOfVictims(tick, hung).length > 0)
+    return sent.some((each) => awaitsTimedKill(tick, each)) ? idlePlan(tick, state) : null;
+  const kills = unsent.map((node) => conditionalKill(tick, node, { atMs, isTimed: true }));
+  const majorityKills = [...sent.filter((each) => !unsent.some(isSame(each))), ...kills.map(({ record }) => record)];
+  const reason = 'the others hold all data, so the host is to kill it if it stays silent';
+  return actionPlan(
+    tick,
+    { ...state, fence: state.fence + 1, majorityKills },
+    kills.map(({ act }) => act),
+    reason,
+  );
+};
+
+/** Why members that have hung together for their whole tolerance are not restarted. */
+export const blocksMajorityRestart = (tick: PlanContext): readonly SafetyBlock[] => {
+  const hung = hungTogether(tick);
+  const isOverdue = hung.every((node) => tick.observation.nowMs >= toleranceEndOf(node));
+  return isOverdue
+    ? blocksOfVictims(tick, hung)
+        .filter(({ rail }) => rail === 'I13')
+        .slice(0, 1)
+    : [];
+};
+
+const toleranceEndOf = ({ suspicion }: Member): number => suspicion?.ripeAtMs ?? Infinity;
+
+/** How long after the tolerance a kill that SSM did not accept is sent again. A failover is confirmed after that. */
+const RETRY_MS = 5_000;
+
+const isUnasked = (tick: PlanContext, node: Member): boolean => {
+  const known = witnessedKillsOf(tick.state).find(isSame(node));
+  return known?.commandId === null
+    ? known !== tick.state.witnessedKill && tick.observation.nowMs < toleranceEndOf(node) + RETRY_MS
+    : known === undefined && !hasHadTimedKill(tick, node);
+};
+
+/**
+ * The failing members whose processes may still run, if one of them is silent and several members have failed. Members
+ * that have crashed or were killed need no kill, but count as failed.
+ */
+const hungTogether = ({ policy, state, nodes, facts: { cluster } }: PlanContext): readonly Member[] => {
+  if (policy.restartMajority !== true || cluster.majority.length === 0) return [];
+  const failed = nodes.filter(({ suspicion, facts }) => suspicion !== null && facts.slot !== null);
+  const hung = failed.filter(({ instanceId, facts }) => facts.mayBeRunning && !isRestarting(state, instanceId));
+  const missing = activeGroupState(state).seats.length - cluster.majority.length;
+  const hasQuorum = cluster.majority.length >= quorumOf(activeGroupState(state).seats.length);
+  const isBeyondEviction = !hasQuorum || hung.every(({ facts }) => !facts.isListed);
+  const isEvicted = hung.some((node) => state.evictions.some(isSame(node)));
+  return missing > 1 && isBeyondEviction && !isEvicted && hung.some(({ facts }) => facts.isSilent) ? hung : [];
+};
+
+const blocksOfVictims = (tick: PlanContext, hung: readonly Member[]): readonly SafetyBlock[] =>
+  hung.flatMap(({ instanceId }) => [
+    ...blocksFor(tick, { kind: 'kill', purpose: 'majority', instanceId }),
+    ...(isHostFit(tick, instanceId)
+      ? []
+      : [
+          blockedBy(
+            'I13',
+            `the unresponsive members are not restarted together: ${instanceId} is impaired, leaving or without an SSM agent`,
+          ),
+        ]),
+  ]);

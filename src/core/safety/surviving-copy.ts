@@ -1,0 +1,65 @@
+/**
+ * The last-copy rule (I13) for members that hang together. They may be killed only if the other members hold a copy of
+ * every map entry, and can be relied on to keep it.
+ */
+import { intactHolders } from '../diagnosis/redundancy.ts';
+import { type Assessment, blockedBy, type SafetyBlock } from '../model/actions.ts';
+import { backupConfigOf } from '../model/backup-config.ts';
+import { instanceIn } from '../model/observation.ts';
+import type { InstanceId } from '../model/observed/identity.ts';
+import { standingOf } from '../model/observed/lifecycle.ts';
+import { activeGroupState } from '../model/state.ts';
+import { hasRecentFailures } from '../model/stored/group.ts';
+import type { MemberFacts } from './facts/facts.ts';
+
+/** A survivor takes over the primary copies and the requests of the others. In 1/10,000 of the heap, after a collection. */
+const HEAP_LEVEL_MAX = 8_000;
+
+export const blocksWithoutSurvivingCopy = (situation: Assessment, victim: MemberFacts): readonly SafetyBlock[] => {
+  const doubt = doubtAboutCopies(situation) ?? doubtAboutHang(situation, victim);
+  return doubt === null ? [] : [blockedBy('I13', `the unresponsive members are not restarted together: ${doubt}`)];
+};
+
+const doubtAboutCopies = (situation: Assessment): string | null => {
+  const { policy, state } = situation;
+  if (policy.restartMajority !== true || policy.prefer === 'data') return 'the fleets file does not allow it';
+  const { redundancy } = activeGroupState(state);
+  if (redundancy === undefined) return 'before the fault, the backup count was unknown or backups were not in sync';
+  const { holders, copies } = redundancy;
+  const survivors = intactHolders(situation, redundancy);
+  const lost = holders.length - survivors.length;
+  if (lost >= copies)
+    return `${lost} of ${holders.length} members have failed, and an entry is stored on only ${copies}`;
+  return survivors.map((id) => doubtAboutSurvivor(situation, id)).find((doubt) => doubt !== null) ?? null;
+};
+
+const doubtAboutSurvivor = ({ state, facts, nodes, observation }: Assessment, id: InstanceId): string | null => {
+  const [member, node, instance] = [
+    facts.members.get(id),
+    activeGroupState(state).nodes[id],
+    instanceIn(observation, id),
+  ];
+  if (member === undefined || node === undefined || instance === undefined) return `${id} cannot be evaluated`;
+  if (typeof backupConfigOf(node, observation.nowMs) === 'string') return `the backup count of ${id} is outdated`;
+  const isShort = nodes.some(({ instanceId, shortage }) => instanceId === id && shortage !== undefined);
+  if (isShort || (node.filling?.heap[0]?.full ?? 0) > HEAP_LEVEL_MAX) return `${id} is short of memory`;
+  if (standingOf(instance) !== 'serving' || instance.impairments.length > 0 || instance.isRetiring === true)
+    return `the instance ${id} is impaired or leaving`;
+  const isSteady =
+    member.isHealthy &&
+    member.condition === 'Healthy' &&
+    !member.isUnstable &&
+    member.failingProbers === 0 &&
+    node.late === undefined &&
+    !hasRecentFailures(node);
+  return isSteady ? null : `${id} has not been steadily healthy`;
+};
+
+/** A member that is starved of CPU answers a recheck. One that is cut off accepts no connection, or answers on its host. */
+const doubtAboutHang = ({ state }: Assessment, { instanceId, isSilentForBothProbers }: MemberFacts): string | null => {
+  const { rechecks, late } = activeGroupState(state).nodes[instanceId] ?? {};
+  if (!isSilentForBothProbers) return `${instanceId} may be cut off, or may still respond`;
+  return rechecks === undefined || rechecks.answers.includes('1') || late !== undefined
+    ? `${instanceId} may only be slow`
+    : null;
+};
