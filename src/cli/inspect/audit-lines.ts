@@ -20,12 +20,22 @@ export const auditLines = (report: AuditReport, terminal: Terminal): readonly st
     `${paint(terminal, 'bold', fleet)}  ${paint(terminal, colour, isKnown ? summary : 'cannot tell')}`,
     ...findings.flatMap((finding) => ['', ...findingLines(finding, terminal)]),
     ...restartLines(findings),
+    ...(isKnown ? setUpLines(report, terminal) : []),
     ...(isKnown ? report.recommendations : []).flatMap((each) => ['', ...findingLines(each, terminal, 'advice')]),
     ...(isKnown ? ['', ...caseLines(cases, terminal)] : []),
     ...(findings.length > 1 ? labelled('begin with', titleOf(first?.name ?? '')) : []),
     ...(unread.length === 0 ? [] : ['', isKnown ? 'not checked, and left out of the worst cases:' : 'not checked:']),
     ...unread.flatMap(({ what, why }) => labelled('', `${what}: ${why}`, 2)),
   ];
+};
+
+const setUpLines = ({ setUp }: AuditReport, terminal: Terminal): readonly string[] => {
+  const { length: done } = setUp.filter(({ status }) => status === 'done');
+  const heading = `${paint(terminal, 'bold', 'recommended set-up')}  ${done} of ${setUp.length} steps done`;
+  const steps = setUp.flatMap(({ goal, status, needs }) =>
+    labelled(status, needs === undefined ? goal : `${goal}; needs ${needs}`),
+  );
+  return ['', heading, ...(done === setUp.length ? [] : steps)];
 };
 
 const caseLines = (cases: readonly Case[], terminal: Terminal): readonly string[] => [
@@ -71,6 +81,9 @@ const TITLES: Readonly<Record<string, string>> = {
   'split-brain protection': 'split-brain protection that one eviction would trip',
   'wrong unit': 'member.service is not the unit of the member',
   'slow check': 'slow load balancer health check',
+  'second backup': 'a second backup',
+  'quick check': 'the quickest health check',
+  'restart majority': 'restart a hung majority in place',
 };
 
 const titleOf = (name: string): string => TITLES[name] ?? name;
@@ -82,7 +95,7 @@ const COLOURS: Readonly<Record<AuditFinding['severity'], Colour>> = {
 };
 
 const findingLines = (
-  { name, severity, read, costs, remedy, commands, flags, source }: AuditFinding,
+  { name, severity, read, costs, remedy, commands, flags, source, price }: AuditFinding,
   terminal: Terminal,
   label: string = severity,
 ): readonly string[] => [
@@ -92,6 +105,9 @@ const findingLines = (
   ...labelled('remedy', remedy),
   ...commands.flatMap(commandLines),
   ...flags.map(indented),
+  ...(price
+    ? [...labelled('memory', price.memory), ...labelled('money', price.money), ...labelled('risk', price.risk)]
+    : []),
   // A URL is never wrapped, because that would break it.
   ...(source.includes(' ') ? labelled('source', source) : [`source     ${source}`]),
 ];

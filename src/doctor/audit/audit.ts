@@ -1,16 +1,17 @@
 /** Evaluates the facts read about one fleet and builds the audit report. */
+
 import type { ReportVerdict } from '../../views/verdict.ts';
-import { type AuditEvaluation, type AuditFinding, type Cost, evaluateSettings } from './evaluate.ts';
+import { type AuditEvaluation, type Cost, evaluateSettings } from './evaluate.ts';
 import type { AuditFacts } from './facts.ts';
 import type { Unread } from './part.ts';
-import { recommendationsOf, toleranceFindings } from './remedies.ts';
+import { type SetUp, setUpOf } from './set-up.ts';
 import { settingsOf } from './settings.ts';
+import { toleranceFindings } from './tolerance.ts';
 
-export interface AuditReport extends AuditEvaluation {
+export interface AuditReport extends AuditEvaluation, SetUp {
   readonly fleet: string;
   readonly verdict: ReportVerdict;
-  /** Options worth turning on. They do not change the verdict. */
-  readonly recommendations: readonly AuditFinding[];
+
   readonly unread: readonly Unread[];
   /**
    * Whether the Auto Scaling group could be read. If not, the findings and worst cases rest on assumed settings, and
@@ -31,7 +32,7 @@ export const auditOf = (facts: AuditFacts): AuditReport => {
     verdict,
     cases,
     findings,
-    recommendations: recommendationsOf(facts),
+    ...setUpOf(facts, settings),
     unread,
     isGroupRead,
   };

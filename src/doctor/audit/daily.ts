@@ -46,5 +46,5 @@ const adviceOf = ({ fleet }: AuditReport, fresh: readonly AuditFinding[]): Advic
   };
 };
 
-const describeFinding = ({ name, read, costs, remedy, flags }: AuditFinding): string =>
-  `${name}: ${read}. Cost: ${costs.map((cost) => describeCost(cost, seconds)).join('; ')}. You: ${remedy}${flags.length > 0 ? ` (${flags.join(' ')})` : ''}.`;
+const describeFinding = ({ name, read, costs, remedy, flags, price }: AuditFinding): string =>
+  `${name}: ${read}. Cost: ${costs.map((cost) => describeCost(cost, seconds)).join('; ')}. You: ${remedy}${flags.length > 0 ? ` (${flags.join(' ')})` : ''}.${price ? ` Risk: ${price.risk}.` : ''}`;

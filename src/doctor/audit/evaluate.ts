@@ -40,6 +40,8 @@ export interface AuditFinding {
   /** JVM flags that apply the fix. */
   readonly flags: readonly string[];
   readonly source: string;
+  /** What the fix costs. Only a recommendation has this. */
+  readonly price?: { readonly memory: string; readonly money: string; readonly risk: string };
 }
 
 export interface Case extends WorstCase {

@@ -42,7 +42,7 @@ const SCALING = 'https://docs.aws.amazon.com/autoscaling/ec2/userguide';
 const BALANCING = 'https://docs.aws.amazon.com/elasticloadbalancing/latest/application';
 
 /** Hazelcast's default heartbeat timeout since 3.9, in seconds. It was 300 before. */
-const HEARTBEAT_S = 60;
+export const HEARTBEAT_S = 60;
 /**
  * The recommended deregistration delay, in seconds. It gives Quorate time to stop a member gracefully before Auto
  * Scaling terminates the instance: up to 15 s to notice the termination, up to 15 s for requests to drain, and then
@@ -50,7 +50,7 @@ const HEARTBEAT_S = 60;
  */
 const DEREGISTRATION_S = 60;
 const HEALTHY = 'target_group_health.unhealthy_state_routing.minimum_healthy_targets';
-/** The target group health check that docs/tuning.md recommends. */
+/** A slower health check is a finding. The set-up's own is quicker, but suits only health check type EC2 (set-up.ts). */
 const CHECK: TargetHealthCheck = { intervalS: 10, timeoutS: 5, failures: 3, successes: 2 };
 /**
  * The policy of the `careful` profile, which has the longest tolerances of all profiles. The audit reports any that are

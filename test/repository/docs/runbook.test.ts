@@ -1,11 +1,14 @@
 /** An operator can look up every name that Quorate prints: alert subjects, rules, conditions, steps and findings. */
+
 import { describe, expect, it } from 'vitest';
 import { KNOWN_FAILURES } from '../../../lab/user-judge/known-failures.ts';
 import { FAILOVER_PHASES } from '../../../src/core/model/stored/failover.ts';
 import { CLUSTER_CONDITIONS, NODE_CONDITIONS, namesOf } from '../../../src/core/model/stored/group.ts';
 import { ruleName } from '../../../src/core/safety/names.ts';
 import { RULES } from '../../../src/doctor/audit/findings.ts';
-import { REMEDY_FINDINGS } from '../../../src/doctor/audit/remedies.ts';
+import { STEP_NAMES } from '../../../src/doctor/audit/set-up.ts';
+import { SHORT_TOLERANCE } from '../../../src/doctor/audit/tolerance.ts';
+
 import { TRADE_OFFS } from '../../simulation/search/trade-offs.ts';
 import { rebuildCommands } from '../../support/runbook.ts';
 import { headingsOf, read, rowNamesIn, sectionOf } from './manual.ts';
@@ -37,7 +40,7 @@ describe('the manual', () => {
 
   it('has a row for every audit finding', () => {
     const rows = rowNamesIn(read('docs/audit.md'));
-    const names = [...RULES.map(({ name }) => name), ...Object.values(REMEDY_FINDINGS)];
+    const names = [...RULES.map(({ name }) => name), SHORT_TOLERANCE, ...STEP_NAMES];
     expect(names.filter((name) => !rows.includes(name))).toEqual([]);
   });
 

@@ -44,7 +44,7 @@ export const GROUP = {
 export const TARGETS = {
   arn: BLUE,
   name: 'api',
-  // The health check settings that docs/tuning.md recommends.
+  // The slowest health check that is no finding.
   check: { intervalS: 10, timeoutS: 5, failures: 3, successes: 2 },
   path: '/health',
   deregistrationS: 60,

@@ -1,0 +1,258 @@
+/**
+ * The steps to the recommended set-up (docs/tuning.md), in the order in which they are safe to take. A step is
+ * recommended only once what it relies on has been read and is in place. Steps are choices, so they change no verdict.
+ */
+
+import { areGroupsKnown } from '../../core/diagnosis/redundancy.ts';
+import { DEFAULT_BACKUPS } from '../../core/model/backup-count.ts';
+import { MIN_MEMBERS_FOR_QUORUM } from '../../core/model/diagnosis.ts';
+import { FAST } from '../../core/policy.ts';
+import { seconds } from '../../core/seconds.ts';
+import { shell } from '../../core/shell.ts';
+import type { AuditFinding } from './evaluate.ts';
+import type { AuditFacts, HostFacts } from './facts.ts';
+import { HEARTBEAT_S } from './findings.ts';
+import { applicationMaps, entryFor } from './maps.ts';
+import type { AuditedSettings } from './settings.ts';
+
+type Price = NonNullable<AuditFinding['price']>;
+
+export interface SetUpStep {
+  /** The state to reach. */
+  readonly goal: string;
+  /** `next`: it is recommended now. `later`: something else comes first. `unknown`: its setting was not read. */
+  readonly status: 'done' | 'next' | 'later' | 'unknown';
+  /** With `later`, what comes first. */
+  readonly needs?: string;
+}
+
+interface Fleet extends AuditFacts, Omit<AuditedSettings, 'unread'> {
+  /** The lowest synchronous backup count of all maps; `null`: it was not read from every running member. */
+  readonly backups: number | null;
+}
+
+interface Step {
+  /** The recommendation's row in docs/audit.md. */
+  readonly name: string;
+  readonly goal: string;
+  /** `null`: not read. */
+  readonly isDone: (fleet: Fleet) => boolean | null;
+  /** What must hold first, each with its description. */
+  readonly needs: (fleet: Fleet) => readonly (readonly [boolean, string])[];
+  readonly advice: (
+    fleet: Fleet,
+  ) => Pick<AuditFinding, 'read' | 'costs' | 'remedy'> & Partial<Pick<AuditFinding, 'commands'>>;
+  readonly price: Partial<Price> & Pick<Price, 'risk'>;
+}
+
+const BACKUPS = 2;
+const DAY_MS = 86_400_000;
+const QUIET_DAYS = 14;
+/** The quickest health check that a target group allows. */
+const QUICK_CHECK = { intervalS: 5, timeoutS: 2, failures: 2, successes: 2 } as const;
+
+const acts = ({ recovery }: Fleet) => [recovery.isDeployed && recovery.acts, 'a deployment in act mode'] as const;
+const restarts = ({ fleet }: Fleet) => [fleet.policy.restart === true, 'policy.restart'] as const;
+const hasBackups = ({ backups }: Fleet) => [(backups ?? 0) >= BACKUPS, 'two backups of every map'] as const;
+const hasThree = ({ recovery }: Fleet) => [recovery.members >= MIN_MEMBERS_FOR_QUORUM, 'three members'] as const;
+const silencesOf = ({ controller }: Fleet) => (controller.ok ? controller.value.silences : undefined);
+
+/** No member has recovered by itself from a silence that this tolerance would have ended with a kill. */
+const outlasts = (fleet: Fleet, toleranceMs: number) =>
+  [
+    (silencesOf(fleet)?.longestMs ?? Infinity) <= toleranceMs,
+    `a record without a silence of over ${seconds(toleranceMs)} in 30 days`,
+  ] as const;
+
+const STEPS: readonly Step[] = [
+  {
+    name: 'no restart',
+    goal: 'policy.restart: true',
+    isDone: (fleet) => restarts(fleet)[0],
+    needs: () => [],
+    advice: ({ fleet: { member } }) => ({
+      read: 'policy.restart is off',
+      costs: [{ effect: 'the cluster waits for a new instance to boot', when: 'a member hangs or crashes' }],
+      remedy: `set policy.restart: true and deploy${member.service === null ? ', if a container engine runs the member; doctor checks that' : ''}`,
+    }),
+    price: { risk: 'a fault of the host itself strikes a second time before the instance is replaced' },
+  },
+  {
+    name: 'second backup',
+    goal: 'two backups of every map',
+    isDone: ({ backups }) => (backups === null ? null : backups >= BACKUPS),
+    needs: (fleet) => [hasThree(fleet)],
+    advice: ({ backups }) => ({
+      read: `the lowest backup-count is ${backups}, including maps without a configuration`,
+      costs: [{ effect: 'sessions are lost', when: 'two members fail together' }],
+      remedy: `set backup-count to ${BACKUPS} for the map default and for every other map, and restart the members one at a time`,
+    }),
+    price: {
+      memory: 'half as much again for maps that have one backup',
+      money: 'each write crosses one more Availability Zone',
+      risk: 'each write waits for both backups',
+    },
+  },
+  {
+    name: 'health check type',
+    goal: 'health check type EC2',
+    isDone: ({ recovery }) => !recovery.believesBalancer,
+    needs: (fleet) => [acts(fleet)],
+    advice: ({ names }) => ({
+      read: 'the group has the health check type ELB',
+      costs: [
+        {
+          effect: 'Auto Scaling may terminate members that hold the only copies',
+          when: 'all targets fail while Quorate cannot act',
+        },
+      ],
+      remedy: "set the group's health check type to EC2",
+      commands: [
+        shell`aws autoscaling update-auto-scaling-group --auto-scaling-group-name ${names.group} --health-check-type EC2 --region ${names.region}`,
+      ],
+    }),
+    price: { risk: 'while Quorate is paused or down, nothing replaces an instance whose application has failed' },
+  },
+  {
+    name: 'quick check',
+    goal: 'the quickest health check',
+    isDone: ({ targetGroups, recovery: { check } }) =>
+      targetGroups.ok ? check.intervalS <= QUICK_CHECK.intervalS && check.failures <= QUICK_CHECK.failures : null,
+    needs: ({ recovery }) => [
+      [!recovery.believesBalancer, 'health check type EC2'],
+      [!recovery.asksCluster, 'a health check path that depends on one member alone'],
+    ],
+    advice: ({ descriptions, names }) => ({
+      read: descriptions.check ?? '',
+      costs: [
+        {
+          effect: 'failed members get requests for longer',
+          when: 'Quorate does not drain them, as when two fail together',
+        },
+      ],
+      remedy: `check every ${QUICK_CHECK.intervalS} s, with a timeout of ${QUICK_CHECK.timeoutS} s and both thresholds at ${QUICK_CHECK.failures}`,
+      commands: [
+        shell`aws elbv2 modify-target-group --target-group-arn ${names.checked} --health-check-interval-seconds ${QUICK_CHECK.intervalS} --health-check-timeout-seconds ${QUICK_CHECK.timeoutS} --unhealthy-threshold-count ${QUICK_CHECK.failures} --healthy-threshold-count ${QUICK_CHECK.successes} --region ${names.region}`,
+      ],
+    }),
+    price: { risk: 'a target whose health page is slow for 7 s gets no requests for about 10 s' },
+  },
+  {
+    name: 'profile fast',
+    goal: 'profile: fast',
+    isDone: ({ fleet }) => fleet.policy.witnessedToleranceMs !== undefined,
+    needs: (fleet) => [
+      hasBackups(fleet),
+      outlasts(fleet, FAST.witnessedToleranceMs),
+      [(silencesOf(fleet)?.quietMs ?? 0) >= QUIET_DAYS * DAY_MS, `${QUIET_DAYS} recorded days without a silence`],
+    ],
+    advice: (fleet) => ({
+      read: `no member has been silent and recovered by itself for ${Math.floor((silencesOf(fleet)?.quietMs ?? 0) / DAY_MS)} days`,
+      costs: [
+        {
+          effect: `requests wait for ${seconds(fleet.fleet.policy.silenceToleranceMs)} of tolerance instead of ${seconds(FAST.witnessedToleranceMs)}`,
+          when: 'a member hangs',
+        },
+      ],
+      remedy: 'set profile: fast and deploy. It needs a unit or container that can restart the member',
+    }),
+    price: {
+      money: 'about $4 a month for three members; quorate check --cost has your figure',
+      risk: 'a network outage of over 3 s on one host restarts its member, and a pause of 2 s takes a member out of the load balancer for 12 s',
+    },
+  },
+  {
+    name: 'restart majority',
+    goal: 'policy.restartMajority: true',
+    isDone: ({ fleet }) => fleet.policy.restartMajority === true,
+    needs: (fleet) => [
+      [fleet.fleet.policy.prefer !== 'data', 'prefer: mitigation'],
+      restarts(fleet),
+      hasThree(fleet),
+      hasBackups(fleet),
+      [
+        fleet.hosts.ok &&
+          fleet.hosts.value.every(
+            ({ settings }) => settings['lite'] === undefined && areGroupsKnown(settings['zones'] ?? 'no'),
+          ),
+        'no lite members, and partition groups by member, host or zone',
+      ],
+      outlasts(fleet, fleet.fleet.policy.silenceToleranceMs),
+    ],
+    advice: () => ({
+      read: 'policy.restartMajority is off, and every map has two backups',
+      costs: [{ effect: 'requests fail until a failover or the heartbeat timeout', when: 'two members hang together' }],
+      remedy: 'set policy.restartMajority: true and deploy',
+    }),
+    price: {
+      risk: 'if the survivor fails in the seconds after the kills, all data is lost, although the hung members might have recovered. Queues and CP data are not checked',
+    },
+  },
+  {
+    name: 'short heartbeat timeout',
+    goal: `a heartbeat timeout of ${HEARTBEAT_S} s`,
+    isDone: ({ descriptions, recovery }) =>
+      descriptions.heartbeatS === undefined ? null : recovery.heartbeatS === HEARTBEAT_S,
+    // A longer timeout is a finding. A shorter one is all that ends a hang until Quorate does.
+    needs: (fleet) => [
+      [fleet.recovery.heartbeatS < HEARTBEAT_S, 'the remedy for the long heartbeat timeout'],
+      acts(fleet),
+    ],
+    advice: ({ descriptions }) => ({
+      read: descriptions.heartbeatS ?? '',
+      costs: [
+        {
+          effect: 'the cluster splits, and writes are lost when it merges',
+          when: 'a pause or a network outage outlasts the timeout',
+        },
+      ],
+      remedy: `set hazelcast.max.no.heartbeat.seconds to ${HEARTBEAT_S}, and restart the members one at a time`,
+    }),
+    price: { risk: `while Quorate is paused or down, a hang lasts ${HEARTBEAT_S} s` },
+  },
+];
+
+export const STEP_NAMES: readonly string[] = STEPS.map(({ name }) => name);
+
+export interface SetUp {
+  readonly setUp: readonly SetUpStep[];
+  /** The steps that are due now. */
+  readonly recommendations: readonly AuditFinding[];
+}
+
+export const setUpOf = (facts: AuditFacts, settings: Omit<AuditedSettings, 'unread'>): SetUp => {
+  const fleet = { ...facts, ...settings, backups: lowestBackupCount(facts) };
+  const judged = STEPS.map((step) => ({ step, progress: progressOf(step, fleet) }));
+  return {
+    setUp: judged.map(({ step: { goal }, progress }) => ({ goal, ...progress })),
+    recommendations: judged
+      .filter(({ progress }) => progress.status === 'next')
+      .map(({ step: { name, advice, price } }) => ({
+        name,
+        severity: 'low',
+        commands: [],
+        flags: [],
+        ...advice(fleet),
+        price: { memory: 'none', money: 'none', ...price },
+        source: 'docs/tuning.md, "Recommended settings"',
+      })),
+  };
+};
+
+const progressOf = ({ isDone, needs }: Step, fleet: Fleet): Omit<SetUpStep, 'goal'> => {
+  const done = isDone(fleet);
+  if (done !== false) return { status: done === null ? 'unknown' : 'done' };
+  const missing = needs(fleet).find(([holds]) => !holds);
+  return missing === undefined ? { status: 'next' } : { status: 'later', needs: missing[1] };
+};
+
+const lowestBackupCount = ({ hosts, group }: AuditFacts): number | null => {
+  if (!hosts.ok || !group.ok || hosts.value.length < Math.max(1, group.value.instances.length)) return null;
+  const isRead = ({ settings, hasUnreadMaps }: HostFacts): boolean =>
+    settings['configuration'] === 'member' && !hasUnreadMaps;
+  const countsOn = (host: HostFacts): readonly number[] => [
+    entryFor('default', host.maps)?.syncBackups ?? DEFAULT_BACKUPS,
+    ...applicationMaps(host).map(({ syncBackups }) => syncBackups),
+  ];
+  return hosts.value.every(isRead) ? Math.min(...hosts.value.flatMap(countsOn)) : null;
+};
