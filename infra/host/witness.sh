@@ -114,7 +114,7 @@ require_idle_until() { # ms since the epoch
 
 # Returns at IfSilentAt, with the lock taken. Everything slow comes before the last wait, so that the signal follows at once.
 witness() {
-  local arrived_ms at_ms cpu_before
+  local arrived_ms at_ms cpu_before capture_ms
   arrived_ms=$(now_ms)
   check_fence "$SSM_InstanceId"
   require_sight
@@ -130,6 +130,10 @@ witness() {
   [ -n "$told" ] || spare 'it has ended'
   [ "$(owner state)" = running ] || spare "$(owner name) is being stopped, or its state cannot be told"
   require_silence_until 0
+  # The evidence must not delay the kill by more than its default time.
+  capture_ms=$((at_ms - watch_ms - $(now_ms)))
+  [ "$capture_ms" -ge 500 ] || capture_ms=500
+  [ "$((10#$SSM_CaptureMs))" -le "$capture_ms" ] || SSM_CaptureMs=$capture_ms
   # A thread dump would make the JVM busy, so evidence is read only from outside while that matters.
   if [ "$SSM_EvenIfBusy" = yes ]; then capture_within; else is_passive=yes capture_within; fi
   [ "$at_ms" -ge "$((probed_at_ms + watch_ms))" ] || at_ms=$((probed_at_ms + watch_ms))

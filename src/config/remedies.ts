@@ -8,6 +8,9 @@ import { toRouting } from './routing.ts';
 import type { ValidationRule } from './routing-problems.ts';
 import type { UnlocatedProblem } from './yaml-source.ts';
 
+/** The names that the parameter `Cluster` of infra/host/ask-host.yml accepts. */
+const READABLE_CLUSTER = /^[A-Za-z0-9][\w:.@-]*$/;
+
 const isLowCost = (tickEveryMs: number): boolean => tickEveryMs >= 60_000;
 
 /**
@@ -59,6 +62,11 @@ export const remedyProblems = (
       restartMajority && !isFast && restart !== true,
       ['restartMajority'],
       'found true without restart: true, so the members would stay down; add restart: true, or remove this line',
+    ],
+    [
+      restartMajority && !READABLE_CLUSTER.test(entry.member.cluster),
+      ['restartMajority'],
+      'found true, but hosts can read the backup count only if member.cluster has just letters, digits and :_.@-; remove this line',
     ],
     [
       restartMajority && isLowCost(tickEveryMs),

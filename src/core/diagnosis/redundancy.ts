@@ -55,6 +55,7 @@ export const intactHolders = (
 
 const redundancyAfter = (known: Redundancy | undefined, diagnosed: Diagnosed): Redundancy | undefined => {
   const { cluster, observation } = diagnosed;
+  if (hasBrokenLink(diagnosed)) return undefined;
   const kept = known !== undefined && isUndisturbed(known, diagnosed) ? known : undefined;
   const isIntact = kept !== undefined && intactHolders(diagnosed, kept).length === kept.holders.length;
   if (!isSettled(diagnosed)) return isIntact ? undefined : kept;
@@ -62,6 +63,15 @@ const redundancyAfter = (known: Redundancy | undefined, diagnosed: Diagnosed): R
   if (copies === null) return undefined;
   return isIntact && kept.copies === copies ? kept : { sinceMs: observation.nowMs, holders: cluster.core, copies };
 };
+
+/**
+ * Backups cannot stay in sync while two healthy members do not reach each other. One round is not enough to show that,
+ * because a member may begin to hang between its probe and the peer check.
+ */
+const hasBrokenLink = ({ state, cluster: { core } }: Diagnosed): boolean =>
+  activeGroupState(state).cuts.some(
+    ({ via, to, sinceMs, seenAtMs }) => core.includes(via) && core.includes(to) && seenAtMs > sinceMs,
+  );
 
 /** No data can have moved to a member that the record does not cover: none has joined, and no time went unobserved. */
 const isUndisturbed = (known: Redundancy, diagnosed: Diagnosed): boolean => {

@@ -20,7 +20,7 @@ import { quorumOf } from '../model/diagnosis.ts';
 import { isSame } from '../model/observed/identity.ts';
 import { isRestarting } from '../model/restarts.ts';
 import { activeGroupState } from '../model/state.ts';
-import { witnessedKillsOf } from '../model/witnessed-kills.ts';
+import { withWitnessedKills, witnessedKillsOf } from '../model/witnessed-kills.ts';
 import { blocksFor } from '../safety/permit.ts';
 import { isHostFit } from './restart-begin.ts';
 import {
@@ -40,15 +40,17 @@ export const planMajorityRestart = (tick: PlanContext): PlanAndState | null => {
   const hung = hungTogether(tick);
   const atMs = Math.max(observation.nowMs, ...hung.map(toleranceEndOf));
   const unsent = hung.filter((node) => isUnasked(tick, node));
-  const isDue = unsent.length > 0 && atMs - observation.nowMs <= timedKillLeadMs(policy);
+  const isComplete = hung.every((node) => unsent.includes(node) || awaitsTimedKill(tick, node));
+  const isDue = unsent.length > 0 && isComplete && atMs - observation.nowMs <= timedKillLeadMs(policy);
   if (!isDue || blocksOfVictims(tick, hung).length > 0)
     return sent.some((each) => awaitsTimedKill(tick, each)) ? idlePlan(tick, state) : null;
   const kills = unsent.map((node) => conditionalKill(tick, node, { atMs, isTimed: true }));
-  const majorityKills = [...sent.filter((each) => !unsent.some(isSame(each))), ...kills.map(({ record }) => record)];
+  const kept = withWitnessedKills(state, (each) => (unsent.some(isSame(each)) ? [] : [each]));
+  const majorityKills = [...(kept.majorityKills ?? []), ...kills.map(({ record }) => record)];
   const reason = 'the others hold all data, so the host is to kill it if it stays silent';
   return actionPlan(
     tick,
-    { ...state, fence: state.fence + 1, majorityKills },
+    { ...kept, fence: state.fence + 1, majorityKills },
     kills.map(({ act }) => act),
     reason,
   );
@@ -71,10 +73,12 @@ const toleranceEndOf = ({ suspicion }: Member): number => suspicion?.ripeAtMs ??
 const RETRY_MS = 5_000;
 
 const isUnasked = (tick: PlanContext, node: Member): boolean => {
+  const { nowMs } = tick.observation;
   const known = witnessedKillsOf(tick.state).find(isSame(node));
-  return known?.commandId === null
-    ? known !== tick.state.witnessedKill && tick.observation.nowMs < toleranceEndOf(node) + RETRY_MS
-    : known === undefined && !hasHadTimedKill(tick, node);
+  if (known === undefined) return !hasHadTimedKill(tick, node);
+  return known.isTimed === true
+    ? known.commandId === null && nowMs < toleranceEndOf(node) + RETRY_MS
+    : nowMs >= known.notAfterMs;
 };
 
 /**

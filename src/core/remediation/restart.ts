@@ -133,7 +133,8 @@ const start = (tick: PlanContext, restart: Restart): Progress => {
   // A fence stays in the state until every peer has confirmed its lift. A member that started before that would join
   // only some of its peers.
   const isFenced = tick.state.fences.some(isSame(restart));
-  if (nowMs >= phaseSinceMs + START_MS)
+  // The members of a majority wait longer, because a new instance could not join a silent survivor either.
+  if (nowMs >= phaseSinceMs + (restart.isOfMajority ? restartGraceOf(tick, restart) : START_MS))
     return fail(tick, restart, isFenced ? 'its peers did not lift their fence' : 'its host did not start it');
   // The start of a protected member would be refused, and with it every other start of this tick.
   const isKept = blocksKept(tick.observation.inventory, restart.instanceId).length > 0;

@@ -31,6 +31,7 @@ import { withWitnessedKills, witnessedKillsOf } from '../model/witnessed-kills.t
 import type { Policy } from '../policy.ts';
 import { blocksFor } from '../safety/permit.ts';
 import { withKillOf } from '../safety/rate-limit.ts';
+import { hasSurvivingCopy } from '../safety/surviving-copy.ts';
 import { areOthersHealthy } from './early-drain.ts';
 import { beginEvictionAfterKill } from './eviction.ts';
 import { commandResult } from './host-commands.ts';
@@ -132,7 +133,8 @@ export const conditionalKill = (
 ): { readonly record: WitnessedKill; readonly act: Action } => {
   const target = targetOf(node);
   const failingSinceMs = node.suspicion?.sinceMs ?? nowMs;
-  const order = { fence: state.fence + 1, notAfterMs: atMs + EXPIRY_MS };
+  // A timed kill that is sent late still needs its time to reach the host.
+  const order = { fence: state.fence + 1, notAfterMs: (isTimed ? Math.max(atMs, nowMs + LEAD_MS) : atMs) + EXPIRY_MS };
   const condition = { ifSilentAtMs: atMs, sentAtMs: nowMs, ...(isTimed && { evenIfBusy: true as const }) };
   return {
     record: { ...target, ...order, failingSinceMs, commandId: null, ...(isTimed && { isTimed }) },
@@ -174,8 +176,7 @@ export const followWitnessedKills = (tick: PlanContext): PlanAndState | null => 
 };
 
 /**
- * A killed member gets an eviction whose kill step is done. That needs a quorum to see it leave, so with
- * `policy.restartMajority` a member that has failed together with others is restarted directly.
+ * A killed member gets an eviction whose kill step is done. That needs a quorum to see it leave, so a member that has failed together with others is restarted directly, if the survivors are known to hold all data.
  */
 const afterAnswer = (given: PlanContext, known: WitnessedKill): State => {
   const { policy, nodes, observation } = given;
@@ -184,8 +185,7 @@ const afterAnswer = (given: PlanContext, known: WitnessedKill): State => {
   const node = nodes.find(isSame(known));
   if (result?.status !== 'succeeded' || node === undefined || state.evictions.some(isSame(known))) return state;
   const tick = { ...given, state };
-  const isOfMajority =
-    known !== given.state.witnessedKill || (policy.restartMajority === true && !tick.facts.cluster.canServe);
+  const isOfMajority = known !== given.state.witnessedKill || (!tick.facts.cluster.canServe && hasSurvivingCopy(tick));
   const about = { fence: known.fence, cause: 'killed', phase: 'start', orderId: null };
   const next = isOfMajority
     ? withRestart(state, { ...newRestart(tick, node, about), isOfMajority })

@@ -16,9 +16,11 @@ import type { MemberFacts } from './facts/facts.ts';
 const HEAP_LEVEL_MAX = 8_000;
 
 export const blocksWithoutSurvivingCopy = (situation: Assessment, victim: MemberFacts): readonly SafetyBlock[] => {
-  const doubt = doubtAboutCopies(situation) ?? doubtAboutHang(situation, victim);
+  const doubt = doubtAboutCopies(situation) ?? doubtAboutSurvivors(situation) ?? doubtAboutHang(situation, victim);
   return doubt === null ? [] : [blockedBy('I13', `the unresponsive members are not restarted together: ${doubt}`)];
 };
+
+export const hasSurvivingCopy = (situation: Assessment): boolean => doubtAboutCopies(situation) === null;
 
 const doubtAboutCopies = (situation: Assessment): string | null => {
   const { policy, state } = situation;
@@ -26,12 +28,14 @@ const doubtAboutCopies = (situation: Assessment): string | null => {
   const { redundancy } = activeGroupState(state);
   if (redundancy === undefined) return 'before the fault, the backup count was unknown or backups were not in sync';
   const { holders, copies } = redundancy;
-  const survivors = intactHolders(situation, redundancy);
-  const lost = holders.length - survivors.length;
-  if (lost >= copies)
-    return `${lost} of ${holders.length} members have failed, and an entry is stored on only ${copies}`;
-  return survivors.map((id) => doubtAboutSurvivor(situation, id)).find((doubt) => doubt !== null) ?? null;
+  const lost = holders.length - intactHolders(situation, redundancy).length;
+  return lost < copies
+    ? null
+    : `${lost} of ${holders.length} members have failed, and an entry is stored on only ${copies}`;
 };
+
+const doubtAboutSurvivors = (situation: Assessment): string | null =>
+  situation.cluster.core.map((id) => doubtAboutSurvivor(situation, id)).find((doubt) => doubt !== null) ?? null;
 
 const doubtAboutSurvivor = ({ state, facts, nodes, observation }: Assessment, id: InstanceId): string | null => {
   const [member, node, instance] = [

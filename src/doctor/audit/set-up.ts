@@ -197,6 +197,7 @@ const STEPS: readonly Step[] = [
     needs: (fleet) => [
       [fleet.recovery.heartbeatS < HEARTBEAT_S, 'the remedy for the long heartbeat timeout'],
       acts(fleet),
+      [fleet.fleet.policy.restartMajority === true, 'policy.restartMajority'],
     ],
     advice: ({ descriptions }) => ({
       read: descriptions.heartbeatS ?? '',
@@ -208,7 +209,9 @@ const STEPS: readonly Step[] = [
       ],
       remedy: `set hazelcast.max.no.heartbeat.seconds to ${HEARTBEAT_S}, and restart the members one at a time`,
     }),
-    price: { risk: `while Quorate is paused or down, a hang lasts ${HEARTBEAT_S} s` },
+    price: {
+      risk: `a hang lasts up to ${HEARTBEAT_S} s while Quorate is paused or down, or a safety rule blocks the kill`,
+    },
   },
 ];
 

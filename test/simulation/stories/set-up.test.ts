@@ -46,6 +46,10 @@ describe('a timed kill', () => {
     expect(departuresOf(await playSetUp({}, [pause(9.8)(2)]))).toEqual([]);
   });
 
+  it('spares a member that has answered since it was sent', async () => {
+    expect(departuresOf(await playSetUp({}, [pause(7.2)(2), pause(3)(2, 8.7)]))).toEqual([]);
+  });
+
   it('is not sent with another profile', async () => {
     expect(killsOf(await playSetUp(BALANCED, [pause(30)(2)]))).toEqual(['plain i-2']);
   });
@@ -53,7 +57,7 @@ describe('a timed kill', () => {
   it('is followed by the usual eviction if it never reaches the host', async () => {
     const played = await playSetUp({}, [pause(60)(2), { at: at(6), what: 'agentDown', nodes: [1], lastsMs: 90_000 }]);
     expect(killsOf(played).slice(0, 3)).toEqual(['idle i-2', 'timed i-2', 'plain i-2']);
-    expect(secondOf(played, 'fence')).toBeLessThan(20);
+    expect(secondOf(played, 'fence')).toBeLessThan(22);
   });
 
   const kept = (atS: number): Trouble => ({ at: at(atS), what: 'kept', nodes: [1], lastsMs: 60_000 });
@@ -89,6 +93,9 @@ describe('members that hang together', () => {
     ['eight seconds apart', {}, [hang(1), hang(2, 8)]],
     ['when SSM throttles the first kills', {}, [failingAction('kill', 'deferred', 2), ...bothHang()]],
     ['once a survivor that has paused is steady again', { failover: 'tell' }, [...bothHang(), pause(3)(3, 3)]],
+    ['when SSM throttles the kill of the first', {}, [failingAction('kill', 'deferred', 1), hang(1), hang(2, 2)]],
+    ['with the profile balanced and a slow SSM', { ...BALANCED, ssmMs: [4_000, 4_000] }, bothHang()],
+    ['although the survivor then pauses for 100 s', { failover: 'tell' }, [...bothHang(), pause(100)(3, 11)]],
     ['after a deployment', {}, [{ at: at(), what: 'rolling', bootMs: 15_000 }, ...bothHang(240)]],
   ])('are restarted in place %s', async (_, fleet, troubles) => {
     const played = await playSetUp(fleet, troubles);
@@ -151,7 +158,7 @@ describe('members that hang together', () => {
       [serviceFault('restart', 0)(3), ...bothHang(45)],
       'not in sync',
     ],
-    ['if the survivor has just paused', {}, [...bothHang(), pause(3)(3, 3), pause(3)(3, 12)], 'steadily healthy'],
+    ['if the survivor keeps pausing', {}, [...bothHang(), processFault({ kind: 'waves', pauseMs: 2_000, everyMs: 8_000 })(3, 2)], 'steadily healthy'],
     ['if the survivor has a Spot notice', {}, [{ at: at(), what: 'spot', nodes: [2] }, ...bothHang(15)], null],
     [
       'if one has no SSM agent',
@@ -160,6 +167,12 @@ describe('members that hang together', () => {
       'without an SSM agent',
     ],
     ['if one is kept', {}, [{ at: at(), what: 'kept', nodes: [0], lastsMs: 600_000 }, ...bothHang(20)], null],
+    [
+      'if the survivor was cut from them before',
+      {},
+      [{ at: at(), what: 'severed', nodes: [2], lastsMs: 60_000 }, ...bothHang(5)],
+      'not in sync',
+    ],
     ['if they are starved', {}, [starved(1), starved(2)], null],
     ['if they are cut off', {}, [offline(1), offline(2)], null],
     ['if one hangs and one is cut off', {}, [hang(1), offline(2)], 'may be cut off'],
@@ -181,6 +194,15 @@ describe('members that hang together', () => {
     const fleet = { ...SET_UP, failover: 'tell', skipsCalmTicks: true, adapt: withoutReadings(0) } as const;
     const played = await drive(story('', 186, fleet, bothHang(185 * 60)).script);
     expect(killsOf(played).filter((kill) => kill.startsWith('timed'))).toEqual([]);
+  });
+
+  it('are treated as without the setting if a single kill has landed, and there is one backup', async () => {
+    const troubles = [hang(1), pause(25)(2, 2)];
+    const [withSetting, without] = [
+      await playSetUp({ backupCount: 1 }, troubles),
+      await playSetUp({ backupCount: 1, policy: {} }, troubles),
+    ];
+    expect(actionsOf(withSetting)).toEqual(actionsOf(without));
   });
 
   it('are spared by their hosts after pauses of 9 s', async () => {

@@ -27,6 +27,7 @@ interface Command {
   readonly commandId: string;
   readonly node: Node;
   readonly act: HostAct;
+  readonly arrivesAtMs: number;
   /** When the host runs the command: on arrival, or at the end of the wait of a conditional kill. */
   readonly dueAtMs: number;
   readonly sentAtMs: number;
@@ -59,11 +60,22 @@ const configOf = (node: Node, size: Size, { hidesBackupCount }: Fleet): string =
 
 const SPARED = 27;
 
-/** The host spares a process that answers there. Without `evenIfBusy` it also spares a pause, which models a garbage collection. */
-const isSpared = (node: Node, act: HostAct): boolean =>
+/** The host spares a process that has answered since the command arrived. Without `evenIfBusy` it also spares a pause, which models a garbage collection. */
+const isSpared = ({ node, act, arrivesAtMs }: Command): boolean =>
   act.kind === 'kill' &&
   act.ifSilentAtMs !== undefined &&
-  (node.process !== 'hung' || (node.pauseUntilMs !== NEVER && act.evenIfBusy !== true));
+  (node.process !== 'hung' ||
+    node.spells.some(([, endMs]) => endMs > arrivesAtMs) ||
+    (node.pauseUntilMs !== NEVER && act.evenIfBusy !== true));
+
+/** As in witness.sh, the host deducts SSM's delivery only as far as the member's present silence shows it. */
+const decisionTimeOf = ({ node, act, arrivesAtMs, dueAtMs }: Command): number => {
+  if (act.kind !== 'kill' || act.ifSilentAtMs === undefined || act.sentAtMs === undefined || node.process !== 'hung')
+    return dueAtMs;
+
+  const byUnreadMs = (node.badSinceMs ?? arrivesAtMs) + act.ifSilentAtMs - act.startedBeforeMs;
+  return Math.min(byUnreadMs, arrivesAtMs + act.ifSilentAtMs - act.sentAtMs);
+};
 
 export class Hosts {
   #waiting: readonly Command[] = [];
@@ -88,7 +100,7 @@ export class Hosts {
     const [minMs, maxMs] = groups[node.side].size.ssmMs ?? SSM_MS;
     const arrivesAtMs = nowMs + minMs + this.#draw(maxMs - minMs + 1);
     const dueAtMs = Math.max(arrivesAtMs, (act.kind === 'kill' && act.ifSilentAtMs) || 0);
-    this.#waiting = [...this.#waiting, { commandId, node, act, sentAtMs: nowMs, dueAtMs, isUseless }];
+    this.#waiting = [...this.#waiting, { commandId, node, act, sentAtMs: nowMs, arrivesAtMs, dueAtMs, isUseless }];
   }
 
   /** When the next command after `nowMs` arrives at its host. */
@@ -115,6 +127,8 @@ export class Hosts {
       if (nowMs < dueAtMs || !isHostUp(node, nowMs) || this.#truth.afflicts('agentDown', node)) {
         return nowMs < sentAtMs + DELIVERY_MS ? command : [];
       }
+      const decidesAtMs = decisionTimeOf(command);
+      if (nowMs < decidesAtMs) return { ...command, dueAtMs: decidesAtMs };
       const status = this.#run(command, nowMs);
       const { dyingMs = 0, ssmReportMs = REPORT_MS } = this.#truth.groups[node.side].size;
       if (status === 'dying') return { ...command, isDying: true, dueAtMs: nowMs + dyingMs };
@@ -123,7 +137,8 @@ export class Hosts {
     });
   }
 
-  #run({ node, act, isUseless, isDying }: Command, nowMs: number): CommandStatus | 'dying' {
+  #run(command: Command, nowMs: number): CommandStatus | 'dying' {
+    const { node, act, isUseless, isDying } = command;
     const group = this.#truth.groups[node.side];
     if (isDying) {
       group.kill(node, nowMs);
@@ -147,7 +162,7 @@ export class Hosts {
       group.start(node, nowMs);
       return succeeded('started');
     }
-    if (isSpared(node, act)) return { status: 'failed', detail: 'spared: it answers, or is busy', exitCode: SPARED };
+    if (isSpared(command)) return { status: 'failed', detail: 'spared: it answers, or is busy', exitCode: SPARED };
     // A stop fails while any member is unresponsive or stalled. Otherwise it acts like a kill, because Hazelcast's
     // default shutdown hook does not migrate the member's data.
     if (act.kind === 'stop' && isRunning && !group.data.members.every(isWorking)) {
