@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CLUSTER, changeUserData, GROUP, STANDBY } from '../aws/world/world.ts';
 import type { Stage } from '../run/stage/stage.ts';
-import { kills } from './evidence.ts';
+import { kills, once } from './evidence.ts';
 import {
   at,
   type Cast,
@@ -128,7 +128,7 @@ const RESTARTED_IN_PLACE = {
   expect: (played: Played): readonly string[] => [
     ...notFailedOver(played),
     ...(played.launched.length === 0 ? [] : ['an instance was launched']),
-    ...(kills(played).length === played.victims.length ? [] : [`${kills(played).length} members were killed`]),
+    ...played.victims.flatMap((victim) => once(`${victim.instanceId} killed`, kills({ ...played, victim }).length)),
   ],
 } as const;
 

@@ -28,7 +28,7 @@ export interface ObserveContext {
    * The rechecks (slow second probes of unresponsive members, see rechecks.ts) that have ended since the last committed
    * tick. Absent if there are none.
    */
-  readonly rechecks?: readonly Round[];
+  readonly rechecks?: () => readonly Round[];
   /** Reads the load balancer's request and error counts. If absent, they are not read. */
   readonly counts?: CountsPoller;
   /** What to read for a failover. If absent, the state determines that. */

@@ -91,12 +91,12 @@ const runTicks = async (deps: Deps, options: LoopOptions): Promise<LoopResult> =
       // their responses.
       const isAwaited = isSingleTick && !rechecks.isPending;
       const waitedMs = isAwaited ? await timed(clock, () => rechecks.ask(context, state)) : 0;
-      const now = { pause, orders, rechecks: rechecks.answered, dueAtMs: dueAtMs + waitedMs };
+      const now = { pause, orders, rechecks: () => rechecks.take(), dueAtMs: dueAtMs + waitedMs };
       const tickResult = await tick({ ...context, ...now }, { ...currentRow, state });
       leasedRow = tickResult.leasedRow;
       hasWriteConflict = leasedRow === null;
       lastState = leasedRow?.state ?? lastState;
-      if (!hasWriteConflict) rechecks.markCommitted(now.rechecks);
+      if (!hasWriteConflict) rechecks.markCommitted();
       if (!isSingleTick && !hasSuccessor) void rechecks.ask(context, lastState);
       [dueAtMs] = await Promise.all([sendReport(deps, tickResult.report), memoryTrends.note(lastState)]);
     } catch (error) {

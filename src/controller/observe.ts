@@ -63,7 +63,7 @@ export const observe = async (context: ObserveContext, stored: State): Promise<O
   ]);
   const state = withFollowedGroup(stored, inventory);
   const startedAtMs = deps.clock.nowMs();
-  const questions = questionsFor(activeGroupState(state), inventory, startedAtMs);
+  const questions = questionsFor(activeGroupState(state), inventory, startedAtMs, policy);
   const { probeDeadlineMs } = policy;
   const [rounds, firstResults, move, vault] = await Promise.all([
     cache.look(context, state.active, targetsOf(inventory, activeGroupState(state)), {
@@ -91,7 +91,7 @@ export const observe = async (context: ObserveContext, stored: State): Promise<O
     nowMs: deps.clock.nowMs(),
     inventory,
     rounds,
-    rechecks: context.rechecks ?? [],
+    rechecks: context.rechecks?.() ?? [],
     commands,
     pause,
     orders,

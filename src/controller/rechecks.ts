@@ -18,6 +18,7 @@ const RECHECK_PROBES = { turn: 0, confirm: {}, isLast: true, crossings: [], safe
 
 export class RecheckRunner {
   #answered: readonly Round[] = [];
+  #taken: readonly Round[] = [];
   #askedAtMs = -Infinity;
   #turn = 0;
   #open = 0;
@@ -30,9 +31,10 @@ export class RecheckRunner {
     return this.#open > 0 || this.#answered.length > 0;
   }
 
-  /** The rounds that have ended, and that no tick has committed. */
-  get answered(): readonly Round[] {
-    return this.#answered;
+  /** The rounds that have ended, and that no tick has committed. A tick takes them after its own probe round. */
+  take(): readonly Round[] {
+    this.#taken = this.#answered;
+    return this.#taken;
   }
 
   /**
@@ -65,7 +67,7 @@ export class RecheckRunner {
   }
 
   /** Forgets the rounds that a tick has committed. After a write conflict they stay, and the next tick gets them again. */
-  markCommitted(rounds: readonly Round[]): void {
-    this.#answered = this.#answered.filter((round) => !rounds.includes(round));
+  markCommitted(): void {
+    this.#answered = this.#answered.filter((round) => !this.#taken.includes(round));
   }
 }

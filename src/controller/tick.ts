@@ -56,7 +56,7 @@ export interface TickContext {
   readonly policy: Policy;
   readonly deps: Deps;
   readonly cache: InventoryCache;
-  readonly rechecks?: Observation['rounds'];
+  readonly rechecks?: () => Observation['rounds'];
   readonly counts?: CountsPoller;
   /** When this tick was scheduled to begin. */
   readonly dueAtMs: number;

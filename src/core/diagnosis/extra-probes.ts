@@ -12,6 +12,7 @@ import { activeGroupState, type State } from '../model/state.ts';
 import { type FailoverPhase, PREPARING_PHASES } from '../model/stored/failover.ts';
 import type { GroupState } from '../model/stored/group.ts';
 import { operationsOf } from '../operations.ts';
+import type { Policy } from '../policy.ts';
 import { isAskingForBackups } from './backups.ts';
 
 /** What a tick must read in addition to the active group. */
@@ -65,7 +66,13 @@ const LINKS_MAX = 20;
  */
 const WATCHED_LINKS_MEMBERS_MAX = 6;
 
-export const questionsFor = (state: GroupState, inventory: Fallible<Inventory>, nowMs: number): ExtraProbes => {
+/** @param policy with the profile `fast`, more links are checked, so that the first failed round already has the peers' verdict */
+export const questionsFor = (
+  state: GroupState,
+  inventory: Fallible<Inventory>,
+  nowMs: number,
+  { witnessedToleranceMs }: Partial<Policy> = {},
+): ExtraProbes => {
   const turn = Math.floor(nowMs / TURN_MS);
   const core = membersOf(state, inventory);
   return {
@@ -76,7 +83,10 @@ export const questionsFor = (state: GroupState, inventory: Fallible<Inventory>, 
       ),
     ),
     isLast: false,
-    crossings: [...peerChecksForSuspects(state, core), ...rotatingLinkChecks(state, core, turn)],
+    crossings: [
+      ...peerChecksForSuspects(state, core),
+      ...rotatingLinkChecks(state, core, turn, witnessedToleranceMs === undefined ? LINKS_AT_ONCE : LINKS_MAX),
+    ],
     safety: isAskingForBackups(state),
   };
 };
@@ -138,11 +148,12 @@ const rotatingLinkChecks = (
   { symptomsSinceMs, cuts }: GroupState,
   core: readonly InstanceRef[],
   turn: number,
+  usualCount: number,
 ): ExtraProbes['crossings'] => {
   const isSuspected = symptomsSinceMs !== null || cuts.length > 0;
   if (!isSuspected && core.length > WATCHED_LINKS_MEMBERS_MAX) return [];
   const links = core.flatMap((via) => core.filter((to) => to.instanceId !== via.instanceId).map((to) => ({ via, to })));
-  const count = isSuspected ? LINKS_MAX : LINKS_AT_ONCE;
+  const count = isSuspected ? LINKS_MAX : usualCount;
   if (links.length <= count) return links;
   const first = (turn * count) % links.length;
   return [...links, ...links].slice(first, first + count);

@@ -449,7 +449,11 @@ export const islandSince = (
     // exception is a member that the majority partition does not list and whose application fails.
     (!list.some((address) => addresses.includes(address)) || failingOutside.includes(instance.instanceId)) &&
     !isJoining(policy, member, nowMs);
-  return isApart ? (memory.strayingSinceMs ?? nowMs) : null;
+  // A lone survivor is joined by several members at once. Its new list may be confirmed a round later than theirs.
+  const isJoined =
+    memory.lastView?.some((address) => addresses.includes(address)) === true &&
+    !list.some((address) => addresses.includes(address));
+  return isApart ? (memory.strayingSinceMs ?? (isJoined ? null : nowMs)) : null;
 };
 
 const LATE = { cause: 'answers only after seconds', evidence: 'stuck' } as const;

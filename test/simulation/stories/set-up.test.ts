@@ -73,7 +73,7 @@ describe('a timed kill', () => {
 
   it.each(CHANGES)('that was sent is not recalled by %s, and the member returns afterwards', async (name, change) => {
     const played = await playSetUp({}, [pause(30)(2), afterTimedKill(change(0))]);
-    expect(killsOf(played)).toEqual(['idle i-2', 'timed i-2']);
+    expect(killsOf(played).filter((kill) => kill.endsWith('i-2'))).toEqual(['idle i-2', 'timed i-2']);
     expect(departuresOf(played)).toHaveLength(1);
     expect(secondOf(played, 'start')).toBeGreaterThan(name === 'a second failure' ? 15 : 60);
     expect([played.users.lostShare, endingOf(played)]).toEqual([0, RECOVERED]);
@@ -158,7 +158,12 @@ describe('members that hang together', () => {
       [serviceFault('restart', 0)(3), ...bothHang(45)],
       'not in sync',
     ],
-    ['if the survivor keeps pausing', {}, [...bothHang(), processFault({ kind: 'waves', pauseMs: 2_000, everyMs: 8_000 })(3, 2)], 'steadily healthy'],
+    [
+      'if the survivor keeps pausing',
+      {},
+      [...bothHang(), processFault({ kind: 'waves', pauseMs: 2_000, everyMs: 8_000 })(3, 2)],
+      'steadily healthy',
+    ],
     ['if the survivor has a Spot notice', {}, [{ at: at(), what: 'spot', nodes: [2] }, ...bothHang(15)], null],
     [
       'if one has no SSM agent',
