@@ -9,11 +9,12 @@ import { activeGroupState } from '../model/state.ts';
 import type { MemberFacts } from './facts/facts.ts';
 
 export const blocksDuringReplication = (
-  { policy, state, observation }: Assessment,
+  { policy, state, observation, facts }: Assessment,
   { instanceId, condition, suspicion, isCutOff }: MemberFacts,
 ): readonly SafetyBlock[] => {
   // `resync` is set by the diagnosis when a member leaves, and also by planners when they add or remove a member.
-  const { resync } = activeGroupState(state);
+  const resync =
+    activeGroupState(state).resync ?? (facts.cluster.hasUnconfirmedLoss ? { sinceMs: observation.nowMs } : null);
   const evidence = suspicion?.evidence;
   const cannotHandOver = evidence === 'silence' || evidence === 'stuck' || isCutOff;
   if (cannotHandOver && policy.prefer === 'mitigation') return [];

@@ -59,7 +59,9 @@ export const wideStory = (name: string, settings: Settings, troubles: readonly T
   const { repairsAfterMs = REPAIRS_AFTER_MS, ...fleet } = settings;
   const quietFromMs = lastEndOf(troubles);
   const healAtMs = quietFromMs + repairsAfterMs;
-  const minutes = (healAtMs + RECOVERY_MS - T0) / MINUTE_MS;
+  // Members may have to be replaced in two turns, and `RECOVERY_MS` allows only for the usual boot.
+  const slowBootsMs = 2 * Math.max(0, (fleet.bootMs ?? 0) - PRODUCTION.bootMs);
+  const minutes = (healAtMs + RECOVERY_MS + slowBootsMs - T0) / MINUTE_MS;
   return story(name, minutes, { ...defaultsFor(fleet), healAtMs, quietFromMs, ...fleet }, troubles);
 };
 

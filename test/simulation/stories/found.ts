@@ -7,7 +7,7 @@ import { T0 } from '../../support/core/observations.ts';
 import { ordinaryStory, wideStory } from '../search/stories.ts';
 import type { Trouble } from '../world/faults.ts';
 import { at } from '../world/faults.ts';
-import { type Fleet, HEALTHY_FLEET } from '../world/fleet.ts';
+import { FASTEST_CHECK, type Fleet, HEALTHY_FLEET } from '../world/fleet.ts';
 import { NEVER } from '../world/node.ts';
 import { temptedScript } from '../world/random-stories.ts';
 import { FAULTS, processFault } from './faults.ts';
@@ -370,6 +370,19 @@ export const FOUND: readonly Story[] = [
     'the last of two members is kept until a new one has its backups',
     { nodes: 2, policy: { prefer: 'data' }, profile: 'fast' },
     [processFault({ kind: 'pause', lastsMs: 12_000 })(2, 228), processFault({ kind: 'zombie', goodIn10: 3 })(1, 238)],
+  ),
+  wideStory(
+    'a loss counts for backup sync before its second member list',
+    { nodes: 5, policy: { prefer: 'data' }, ssmMs: [6_000, 6_000], ticksRarely: true },
+    [processFault({ kind: 'zombie', goodIn10: 0 })(4, 20), processFault({ kind: 'zombie', goodIn10: 0 })(3, 124)],
+  ),
+  ordinaryStory(
+    'a member in a crash loop stays out although another is down',
+    { nodes: 6, hasElbChecks: true, resyncMs: 45_000, healthCheck: FASTEST_CHECK, profile: 'fast' },
+    [
+      processFault({ kind: 'crashLoop', upMs: -5_000 })(1, 15),
+      processFault({ kind: 'crashLoop', upMs: 40_000 })(2, 26),
+    ],
   ),
   wideStory('a fenced instance that is started again rejoins if it cannot be replaced', { nodes: 5, profile: 'fast' }, [
     FAULTS['host-gone'](1, 20),

@@ -154,13 +154,19 @@ const reconcile = (tick: PlanContext, record: DeregisteredMember, isBusy: boolea
 };
 
 /**
- * Whether to delay registering a member that has recovered, but may fail again: it was deregistered early, or has
- * crashed twice. It waits until it has been stable for a while, unless other members are unhealthy and it is needed.
+ * Whether to delay registering a member that has recovered, but may fail again. One that was deregistered early waits
+ * until it has been stable for a while, unless other members are unhealthy and it is needed. One that has crashed twice
+ * is far more likely to fail, so it waits for as long as the members that get the requests are healthy.
  */
 const isDamped = (tick: PlanContext, node: Member, { isEarly, failingSinceMs }: DeregisteredMember): boolean =>
-  ((isEarly === true && !isStableAgain(tick, node, failingSinceMs)) ||
-    isNextCrashDue(tick.state, node.instanceId, tick.observation.nowMs)) &&
-  areOthersHealthy(tick, node);
+  (isEarly === true && !isStableAgain(tick, node, failingSinceMs) && areOthersHealthy(tick, node)) ||
+  (isNextCrashDue(tick.state, node.instanceId, tick.observation.nowMs) && areTargetsHealthy(tick, node));
+
+const areTargetsHealthy = (tick: PlanContext, node: Member): boolean => {
+  const nodes = tick.nodes.filter((each) => each.facts.isListed && each.instanceId !== node.instanceId);
+  const isServed = nodes.some(({ instanceId }) => instanceIn(tick.observation, instanceId)?.target === 'healthy');
+  return areOthersHealthy(isServed ? { ...tick, nodes } : tick, node);
+};
 
 /**
  * Whether the record can be dropped without registering the member again: it is being evicted, or its instance is

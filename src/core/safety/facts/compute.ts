@@ -18,7 +18,15 @@ import { backupCoverOf, syncedMembers } from './backup-cover.ts';
 import { isCutOff, isIndependentlyConfirmed } from './confirmation.ts';
 import { hangsOutsideCluster, quorumThatDropped, runsOutsideCluster } from './dropped-member.ts';
 import type { MemberFacts } from './facts.ts';
-import { hasJoined, holdsUpSplit, isFailedLaunch, isGone, isOneOfTwo, reachesNoPeer } from './membership.ts';
+import {
+  hasJoined,
+  hasUnconfirmedLoss,
+  holdsUpSplit,
+  isFailedLaunch,
+  isGone,
+  isOneOfTwo,
+  reachesNoPeer,
+} from './membership.ts';
 
 export const withFacts = (diagnosed: Diagnosed): Assessment => {
   const { state, nodes, cluster, observation } = diagnosed;
@@ -45,6 +53,7 @@ export const withFacts = (diagnosed: Diagnosed): Assessment => {
         isRepairable: isRepairable(diagnosed),
         synced: syncedMembers(diagnosed, members),
         covered: backupsOf(side).covered,
+        hasUnconfirmedLoss: hasUnconfirmedLoss(diagnosed),
       },
     },
   };

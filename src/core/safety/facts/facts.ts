@@ -147,6 +147,8 @@ export interface ClusterFacts extends Pick<ClusterDiagnosis, 'condition' | 'beca
    * to be in sync.
    */
   readonly synced: readonly SyncedMember[];
+  /** A member has left every healthy member's latest list, but the next round has yet to confirm that. */
+  readonly hasUnconfirmedLoss: boolean;
   /**
    * The members that left the cluster one at a time while backups were in sync, so that none of their data was lost.
    */

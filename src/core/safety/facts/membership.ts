@@ -119,3 +119,12 @@ export const reachesNoPeer = ({ policy, state, cluster, observation }: Diagnosed
   if (peers.length === 0 || !peers.every((id) => cut.includes(id))) return false;
   return ![instanceId, ...peers].some((id) => hasRecentFailures(nodes[id] ?? { owed: {} }));
 };
+
+export const hasUnconfirmedLoss = ({ state, cluster: { core } }: Diagnosed): boolean => {
+  const { nodes } = activeGroupState(state);
+  const isOmitted = (address: string): boolean => core.every((id) => nodes[id]?.lastView?.includes(address) === false);
+  return (
+    core.length > 0 &&
+    Object.values(nodes).some(({ listedSinceMs, address }) => listedSinceMs !== null && isOmitted(address))
+  );
+};
