@@ -124,7 +124,7 @@ export const notFailedOver = ({ stage }: Played): readonly string[] => [
 /** With `policy.restartMajority` and two backups, each hung member is killed once and started again, and nothing is launched. */
 const RESTARTED_IN_PLACE = {
   restarts: true,
-  isOver: (stage: Stage): boolean => leftovers(stage).length === 0,
+  isOver: isSettled,
   expect: (played: Played): readonly string[] => [
     ...notFailedOver(played),
     ...(played.launched.length === 0 ? [] : ['an instance was launched']),

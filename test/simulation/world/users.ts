@@ -14,6 +14,9 @@ const TIMEOUT_MS = 2_000;
 /** A partial stall blocks one of four partition threads, as on a host with four cores. */
 const PARTIAL_SHARE = 0.25;
 
+/** The share of requests that write, as for the lab's users. A write waits for each of its backups too. */
+const WRITE_SHARE = 0.15;
+
 const MINUTE_MS = 60_000;
 /** The delays that the README's guarantee allows for reading the load balancer's metrics and its target health. */
 const METRICS_LAG_MS = 2 * MINUTE_MS;
@@ -225,9 +228,13 @@ export class Users {
     const owners = truth.groups[target.side].listOf(target, nowMs).filter(({ isLite }) => !isLite);
     if (isUseless || owners.length === 0 || truth.failsApplication(target, 'users', ignored)) return 1;
     const own = this.#unresponsiveShare(target);
-    const waiting = owners.map((owner) => {
+    const silent = owners.reduce((sum, owner) => sum + this.#unresponsiveShare(owner), 0);
+const { backupCount = 1 } = truth.groups[target.side].size;
+const waiting = owners.map((owner) => {
       const unresponsive = owner === target ? 0 : this.#unresponsiveShare(owner);
-      return truth.connects(target, owner) ? Math.max(unresponsive, stalledShare(owner)) : 1;
+      const atOwner = truth.connects(target, owner) ? Math.max(unresponsive, stalledShare(owner)) : 1;
+const silentPeers = (silent - this.#unresponsiveShare(owner)) / Math.max(1, owners.length - 1);
+return atOwner + (1 - atOwner) * WRITE_SHARE * Math.min(1, backupCount * silentPeers);
     });
     return own + ((1 - own) * waiting.reduce((sum, each) => sum + each, 0)) / owners.length;
   }
