@@ -25,14 +25,17 @@ const CUSTOM_PROPERTIES = `
     <property name="hazelcast.shutdownhook.policy">GRACEFUL</property>
     <property name="our.secret">hunter2</property>`;
 
-const readMember = async (cluster: string): Promise<string> => {
+const run = async (document: 'read-member' | 'ask-host', cluster: string): Promise<string> => {
   const env = {
     PATH: process.env['PATH'],
     SSM_Service: 'none.service',
     SSM_Port: `${PORT}`,
     SSM_Cluster: cluster,
+    SSM_Reached: 'yes',
+    SSM_InstanceId: 'i-1',
+    AWS_SSM_INSTANCE_ID: 'i-1',
   };
-  const { stdout } = await promisify(execFile)('bash', ['-c', scriptOf('read-member')], { env });
+  const { stdout } = await promisify(execFile)('bash', ['-c', scriptOf(document)], { env });
   return stdout;
 };
 
@@ -48,7 +51,7 @@ describe.skipIf(isMissing).each(selectedClientReleases(['5.7.0']))('a member of 
   });
 
   it('reports its configuration, and no secret', async () => {
-    const output = await readMember(CLUSTER);
+    const output = await run('read-member', CLUSTER);
     const { settings, maps, protections, failure } = readHostText('i-1', output);
 
     expect(failure).toBeNull();
@@ -74,8 +77,16 @@ describe.skipIf(isMissing).each(selectedClientReleases(['5.7.0']))('a member of 
     expect(output.length).toBeLessThan(2_500);
   });
 
+  it('tells the host query its lowest synchronous backup count, or that it is unread', async () => {
+    const ask = async (name: string): Promise<string> => await run('ask-host', name);
+    expect([await ask(CLUSTER), await ask('other')]).toEqual([
+      'config backups=0 groups=ZONE_AWARE\n',
+      'config unread\n',
+    ]);
+  });
+
   it('reports nothing to a client of another cluster', async () => {
-    const { settings, maps } = readHostText('i-1', await readMember('other'));
+    const { settings, maps } = readHostText('i-1', await run('read-member', 'other'));
     expect([settings['configuration'], maps]).toEqual([undefined, []]);
     expect(settings['MaxHeapSize']).toBe('160m');
   });

@@ -48,7 +48,7 @@ const runDocument = async (document: DocumentName, given: DocumentParameters = {
     Service: 'none',
     Port: '5703',
     Reached: 'yes',
-    Cluster: 'dev',
+    Cluster: document === 'ask-host' ? '-' : 'dev',
     Fence: '7',
     NotAfter: `${nowMs + 60_000}`,
     StartedBefore: `${nowMs}`,

@@ -1,0 +1,33 @@
+/** How a host reduces a member's configuration to one line. test/e2e/hazelcast/read-member.test.ts asks a real member. */
+import { execFileSync } from 'node:child_process';
+import { expect, it } from 'vitest';
+
+const SCRIPT = `set -u; SSM_Port=1; . infra/host/member-config.sh; ss() { :; }; configuration_of_member() { echo "$XML"; }; backup_config`;
+
+const map = (name: string, count: number | string, more = ''): string =>
+  `<map name="${name}"><backup-count>${count}</backup-count>${more}</map>`;
+const whole = (...parts: readonly string[]): string => `<hazelcast>${parts.join('')}</hazelcast>`;
+const DEFAULT = map('default', 2);
+
+it.skipIf(process.platform !== 'linux').each([
+  ['two backups everywhere', whole(DEFAULT, map('sessions', 3)), 'backups=2 groups=no'],
+  ['a wildcard in place of default', whole(map('*', 2)), 'backups=2 groups=no'],
+  ['maps without a configuration', whole(map('sessions', 2)), 'backups=1 groups=no'],
+  ['one map with fewer', whole(DEFAULT, map('my cache', 0)), 'backups=0 groups=no'],
+  [
+    'an asynchronous backup',
+    whole(map('default', 1, '<async-backup-count>1</async-backup-count>')),
+    'backups=1 groups=no',
+  ],
+  ["Hazelcast's own maps", whole(DEFAULT, map('__jet.jobs', 1)), 'backups=2 groups=no'],
+  ['zones', whole(DEFAULT, '<partition-group enabled="true" group-type="ZONE_AWARE"/>'), 'backups=2 groups=ZONE_AWARE'],
+  ['a data member', whole(DEFAULT, '<lite-member enabled="false"/>'), 'backups=2 groups=no'],
+  ['a lite member', whole(DEFAULT, '<lite-member enabled="true"/>'), 'lite'],
+  ['a count that is no number', whole(map('default', '?')), 'unread'],
+  ['a truncated answer', `<hazelcast>${DEFAULT}`, 'unread'],
+  ['no answer', '', 'unread'],
+])('reports %s', (_, XML, answer) => {
+  expect(execFileSync('bash', ['-c', SCRIPT], { env: { ...process.env, XML }, encoding: 'utf8' })).toBe(
+    `config ${answer}\n`,
+  );
+});
