@@ -176,7 +176,8 @@ export const followWitnessedKills = (tick: PlanContext): PlanAndState | null => 
 };
 
 /**
- * A killed member gets an eviction whose kill step is done. That needs a quorum to see it leave, so a member that has failed together with others is restarted directly, if the survivors are known to hold all data.
+ * A killed member gets an eviction whose kill step is done. That needs a quorum to see it leave, so a member that has
+ * failed together with others is restarted directly, if the survivors are known to hold all data.
  */
 const afterAnswer = (given: PlanContext, known: WitnessedKill): State => {
   const { policy, nodes, observation } = given;

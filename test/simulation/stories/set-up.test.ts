@@ -136,6 +136,20 @@ describe('members that hang together', () => {
             : await deps.actuator.ask!(query, ...rest),
       },
     });
+  /** The metrics of i-3 report that 85 % of its heap is in use after a collection. */
+  const withFullHeap = (deps: Deps): Deps => ({
+    ...deps,
+    observers: deps.observers.map((prober) => ({
+      ...prober,
+      look: async (...request) => {
+        const round = await prober.look(...request);
+        if (!('sights' in round) || round.sights['i-3'] === undefined) return round;
+        const value = { metaspace: null, heapAfterGc: { usedBytes: 850e6, maxBytes: 1e9 } };
+        const survivor = { ...round.sights['i-3'], memory: { answer: 'ok', value, tookMs: 1 } } as const;
+        return { ...round, sights: { ...round.sights, 'i-3': survivor } };
+      },
+    })),
+  });
   const starved = threadFault({ delayMs: 5_000, replyMs: 3_000, lastsMs: 60_000 });
   const offline = processFault({ kind: 'offline', lastsMs: 18_000 });
 
@@ -164,6 +178,7 @@ describe('members that hang together', () => {
       [...bothHang(), processFault({ kind: 'waves', pauseMs: 2_000, everyMs: 8_000 })(3, 2)],
       'steadily healthy',
     ],
+    ['if the survivor is short of memory', { adapt: withFullHeap }, bothHang(), 'i-3 is short of memory'],
     ['if the survivor has a Spot notice', {}, [{ at: at(), what: 'spot', nodes: [2] }, ...bothHang(15)], null],
     [
       'if one has no SSM agent',
