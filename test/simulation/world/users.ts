@@ -229,12 +229,12 @@ export class Users {
     if (isUseless || owners.length === 0 || truth.failsApplication(target, 'users', ignored)) return 1;
     const own = this.#unresponsiveShare(target);
     const silent = owners.reduce((sum, owner) => sum + this.#unresponsiveShare(owner), 0);
-const { backupCount = 1 } = truth.groups[target.side].size;
-const waiting = owners.map((owner) => {
+    const { backupCount = 1 } = truth.groups[target.side].size;
+    const waiting = owners.map((owner) => {
       const unresponsive = owner === target ? 0 : this.#unresponsiveShare(owner);
       const atOwner = truth.connects(target, owner) ? Math.max(unresponsive, stalledShare(owner)) : 1;
-const silentPeers = (silent - this.#unresponsiveShare(owner)) / Math.max(1, owners.length - 1);
-return atOwner + (1 - atOwner) * WRITE_SHARE * Math.min(1, backupCount * silentPeers);
+      const silentPeers = (silent - this.#unresponsiveShare(owner)) / Math.max(1, owners.length - 1);
+      return atOwner + (1 - atOwner) * WRITE_SHARE * Math.min(1, backupCount * silentPeers);
     });
     return own + ((1 - own) * waiting.reduce((sum, each) => sum + each, 0)) / owners.length;
   }
