@@ -153,8 +153,8 @@ describe('members that hang together', () => {
   const starved = threadFault({ delayMs: 5_000, replyMs: 3_000, lastsMs: 60_000 });
   const offline = processFault({ kind: 'offline', lastsMs: 18_000 });
 
-  it.each<readonly [string, Partial<Script>, readonly Trouble[], string?]>([
-    ['without the setting', { policy: {} }, bothHang()],
+  it.each<readonly [string, Partial<Script>, readonly Trouble[], string | null]>([
+    ['without the setting', { policy: {} }, bothHang(), null],
     ['with prefer: data', { policy: { restartMajority: true, prefer: 'data' } }, bothHang(), 'does not allow it'],
     ['with one backup', { backupCount: 1 }, bothHang(), 'stored on only 2'],
     ['if three of five hang', { nodes: 5 }, [...bothHang(), hang(3)], '3 of 5 members have failed'],
@@ -179,25 +179,25 @@ describe('members that hang together', () => {
       'steadily healthy',
     ],
     ['if the survivor is short of memory', { adapt: withFullHeap }, bothHang(), 'i-3 is short of memory'],
-    ['if the survivor has a Spot notice', {}, [{ at: at(), what: 'spot', nodes: [2] }, ...bothHang(15)]],
+    ['if the survivor has a Spot notice', {}, [{ at: at(), what: 'spot', nodes: [2] }, ...bothHang(15)], null],
     [
       'if one has no SSM agent',
       {},
       [{ at: at(), what: 'agentDown', nodes: [0], lastsMs: 600_000, isReported: true }, ...bothHang(70)],
       'without an SSM agent',
     ],
-    ['if one is kept', {}, [{ at: at(), what: 'kept', nodes: [0], lastsMs: 600_000 }, ...bothHang(20)]],
+    ['if one is kept', {}, [{ at: at(), what: 'kept', nodes: [0], lastsMs: 600_000 }, ...bothHang(20)], null],
     [
       'if the survivor was cut from them before',
       {},
       [{ at: at(), what: 'severed', nodes: [2], lastsMs: 60_000 }, ...bothHang(5)],
       'not in sync',
     ],
-    ['if they are starved', {}, [starved(1), starved(2)]],
-    ['if they are cut off', {}, [offline(1), offline(2)]],
+    ['if they are starved', {}, [starved(1), starved(2)], null],
+    ['if they are cut off', {}, [offline(1), offline(2)], null],
     ['if one hangs and one is cut off', {}, [hang(1), offline(2)], 'may be cut off'],
-    ['if they are cut from their peer', {}, [{ at: at(), what: 'severed', nodes: [0, 1], lastsMs: 40_000 }]],
-  ])('get no timed kill %s', async (_, fleet, troubles, why = '') => {
+    ['if they are cut from their peer', {}, [{ at: at(), what: 'severed', nodes: [0, 1], lastsMs: 40_000 }], null],
+  ])('get no timed kill %s', async (_, fleet, troubles, why) => {
     const untilMs = Math.max(...troubles.map((each) => each.at)) + 19_000;
     const played = await drive({
       ...story('', 7, { ...SET_UP, failover: 'tell', ...fleet }, troubles).script,
@@ -207,7 +207,7 @@ describe('members that hang together', () => {
     const reasons = played.reports
       .flatMap(({ plan }) => ('holds' in plan ? (plan.holds ?? []) : []))
       .map(({ reason }) => reason);
-    expect(reasons.join()).toContain(why);
+    expect(reasons.join()).toContain(why ?? '');
   });
 
   it('get no timed kill with a count that is hours old', async () => {
