@@ -21,7 +21,7 @@ settings_in() {
       return match($0, "[ \t]" name "=(\"[^\"]*\"|\047[^\047]*\047)") ? substr($0, RSTART + length(name) + 3, RLENGTH - length(name) - 4) : ""
     }
     function attribute(name) { return quoted(name) == "" ? "" : word(quoted(name)) }
-    # A name may contain any character, so it is percent-encoded. A name with a placeholder is unknown.
+    # A name may contain any character, so it is percent-encoded. A name with an unresolved variable is unknown.
     function encoded(name,    at, letter, all) {
       if (name == "" || length(name) > 200 || name ~ /[$][{]/) return "?"
       for (at = 1; at <= length(name); at++) {

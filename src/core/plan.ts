@@ -9,9 +9,9 @@
  * Of several candidates, the one that has failed longest goes first. If all are blocked, the plan has kind `hold` and
  * lists every block. A final check (`lastLook`) just before the kill cancels the eviction if the member has recovered.
  *
- * The order of priority is: operators' commands, the restart of a hung majority, failover, a handover (stopping members that AWS is about to take
- * away), the eviction in flight, a new eviction, graceful replacement. Firewall fences, snapshots, suspensions and
- * deregistrations (reversible/) are maintained alongside.
+ * The order of priority is: operators' commands, the restart of a hung majority, failover, a handover (stopping members
+ * that AWS is about to take away), the eviction in flight, a new eviction, graceful replacement. Firewall fences,
+ * snapshots, suspensions and deregistrations (reversible/) are maintained alongside.
  */
 
 import { decideOperatorCommand } from './commands.ts';

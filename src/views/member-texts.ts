@@ -38,7 +38,6 @@ export const leftDownText = (
     const block = holds.find(isSame({ instanceId: id }));
     return block === undefined ? describeMember(id) : `${id}: ${block.override?.cause ?? block.reason}`;
   }),
-
   quorate: 'neither starts nor replaces it',
 });
 

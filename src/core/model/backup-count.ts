@@ -1,4 +1,4 @@
-/** How many backups the sessions have. This count informs messages. No action rests on it, but on diagnosis/redundancy.ts. */
+/** How many backups the sessions have. Only messages use this count; actions use diagnosis/redundancy.ts. */
 
 import * as v from 'valibot';
 import { backupConfigOf } from './backup-config.ts';

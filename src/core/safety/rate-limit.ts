@@ -103,8 +103,7 @@ const blocksFailedLaunch = (
 export const withKill = (policy: Policy, state: State, eviction: Eviction, nowMs: number): State => {
   const { instanceId, startedAtMs } = eviction;
   const rung = evictionStepOf(eviction, 'kill');
-  // An old kill was recorded earlier and may have expired from the history, so it must not be added
-  // again.
+  // An old kill was recorded earlier and may have expired from the history, so it must not be added again.
   if (rung === undefined || nowMs - rung.startedAtMs >= historyMsOf(policy)) return state;
   if (state.kills.some((each) => each.instanceId === instanceId && each.atMs >= startedAtMs)) return state;
   return withKillOf(policy, state, eviction, nowMs);

@@ -11,7 +11,6 @@ import { toleranceFindings } from './tolerance.ts';
 export interface AuditReport extends AuditEvaluation, SetUp {
   readonly fleet: string;
   readonly verdict: ReportVerdict;
-
   readonly unread: readonly Unread[];
   /**
    * Whether the Auto Scaling group could be read. If not, the findings and worst cases rest on assumed settings, and
