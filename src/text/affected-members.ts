@@ -10,3 +10,12 @@ export const conditionOf = ({ condition, askedBy }: Affected): string =>
 
 /** Whether the member recovered because Quorate restarted it, and not by itself. */
 export const isOnlyRestarted = ({ fate, restart }: Affected): boolean => fate === 'recovered' && restart === 'rejoined';
+
+/** The most instance ids that fit a message's subject beside its text. */
+export const NAMED_MEMBERS_MAX = 3;
+
+/** Lists instance ids, or the first of them and how many more there are. */
+export const listMembers = (instanceIds: readonly string[]): string =>
+  instanceIds.length > NAMED_MEMBERS_MAX
+    ? `${instanceIds[0]} and ${instanceIds.length - 1} more`
+    : instanceIds.join(', ');

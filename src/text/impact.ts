@@ -8,6 +8,7 @@ import type { IdleMember } from '../core/diagnosis/no-traffic.ts';
 import type { OptionalRead } from '../core/diagnosis/optional-reads.ts';
 import type { DataLoss, Impact, Incident, Summary, Suspect } from '../core/model/stored/history.ts';
 import { seconds } from '../core/seconds.ts';
+import { listMembers } from './affected-members.ts';
 
 export const IMPACT_TEXTS: Readonly<Record<ImpactKind, string>> = {
   blind: 'Quorate cannot see the cluster',
@@ -31,7 +32,7 @@ export const describeImpactNow = (impact: Impact, summary: Summary | undefined):
   const { kind, instanceIds, seenAtMs } = impact;
   if (kind === 'unrouted') return describeUnrouted(impact);
   if (!isOutage(impact))
-    return kind === 'requests' ? `the application fails on ${instanceIds.join(', ')}` : describeImpact(kind);
+    return kind === 'requests' ? `the application fails on ${listMembers(instanceIds)}` : describeImpact(kind);
   if (kind === 'member' && !areRequestsFailing(summary)) return 'a member is unhealthy';
   return seenAtMs === summary?.atMs ? describeImpact(kind) : 'requests failed recently';
 };

@@ -20,6 +20,7 @@ import { isLeftToAutoScaling } from '../core/remediation/reversible/protection.t
 import { ruleName } from '../core/safety/names.ts';
 import { seconds } from '../core/seconds.ts';
 import { quorateCommand, shell, withComment } from '../core/shell.ts';
+import { listMembers } from '../text/affected-members.ts';
 import {
   describeIdleMember,
   describeImpactNow,
@@ -174,7 +175,7 @@ const idleOf = ({ state, nowMs }: WatchedStatus): Advisory | null => {
 
 const crashLoopOf = ({ summary }: State): Advisory | null => {
   const ids = (summary?.crashLoops ?? []).map(({ instanceId }) => instanceId);
-  return ids.length === 0 ? null : { now: `crash loop on ${ids.join(', ')}`, you: INVESTIGATE };
+  return ids.length === 0 ? null : { now: `crash loop on ${listMembers(ids)}`, you: INVESTIGATE };
 };
 
 const deploymentOf = ({ following }: State): Advisory | null =>
@@ -234,7 +235,7 @@ const restartingOf = (state: State): Advisory | null => {
     ({ rail, untilMs }) => rail === 'I15' || (rail === 'I2' && untilMs !== null),
   );
   return ids.length > 0 && isOnlyWaiting && inFlightOf(state) === null
-    ? { now: `restarting ${ids.join(', ')}`, you: null }
+    ? { now: `restarting ${listMembers(ids)}`, you: null }
     : null;
 };
 

@@ -4,6 +4,7 @@ import type { Message } from '../core/alerting/message.ts';
 import { type InstanceId, isSame } from '../core/model/observed/identity.ts';
 import type { State } from '../core/model/state.ts';
 import type { CrashLoopObstacle } from '../core/remediation/crash-loop.ts';
+import { listMembers } from '../text/affected-members.ts';
 import { INVESTIGATE } from './advisory.ts';
 import type { MessageText } from './message-parts.ts';
 
@@ -18,7 +19,7 @@ export const crashLoopText = ({ summary }: State, victims: readonly InstanceId[]
   const loops = (summary?.crashLoops ?? []).filter(({ instanceId }) => victims.includes(instanceId));
   const obstacle = CRASH_LOOP_OBSTACLES[loops[0]?.obstacle ?? ''] ?? 'a graceful replacement is blocked or has failed';
   return {
-    title: `crash loop on ${victims.join(', ')}`,
+    title: `crash loop on ${listMembers(victims)}`,
     section: 'crash-loop',
     why: loops.map(({ instanceId }) => `the process of ${instanceId} has ended at least 3 times in 10 min`),
     users: 'some requests may fail at each crash',
@@ -32,7 +33,7 @@ export const leftDownText = (
   { victims, holds }: Message,
   describeMember: (id: InstanceId) => string,
 ): Omit<MessageText, 'users'> => ({
-  title: `${victims.join(', ')} ${victims.length === 1 ? 'is' : 'are'} still down`,
+  title: `${listMembers(victims)} ${victims.length === 1 ? 'is' : 'are'} still down`,
   section: 'member-is-down',
   why: victims.map((id) => {
     const block = holds.find(isSame({ instanceId: id }));

@@ -14,6 +14,7 @@ import { activeGroupState, evictionsOf, type State } from '../core/model/state.t
 import type { NodeCondition } from '../core/model/stored/group.ts';
 import { ruleName } from '../core/safety/names.ts';
 import { seconds } from '../core/seconds.ts';
+import { listMembers } from '../text/affected-members.ts';
 import {
   describeData,
   describeImpactNow,
@@ -171,7 +172,7 @@ export const MESSAGE_TEXTS: Readonly<
   discovery: (input, { victims, state }) => {
     const isOut = victims.every((id) => state.aside.some((each) => each.instanceId === id && each.isOut));
     return {
-      title: `${victims.join(', ')} did not find the cluster`,
+      title: `${listMembers(victims)} did not find the cluster`,
       section: 'member-runs-alone',
       why: [
         ...victims.map((id) => describeMemberStatus(input, id)),
@@ -324,7 +325,7 @@ export const MESSAGE_TEXTS: Readonly<
     };
   },
   restart: (input, { planned, victims }) => ({
-    title: `${verb(input, 'restarting', 'would restart')} ${victims.join(', ')}`,
+    title: `${verb(input, 'restarting', 'would restart')} ${listMembers(victims)}`,
     section: 'progress-messages',
     why: unfinishedRestarts(planned).map(({ instanceId, cause }) => {
       if (cause === 'rebooted')
@@ -430,7 +431,7 @@ export const MESSAGE_TEXTS: Readonly<
     };
   },
   memory: (input, { victims }) => ({
-    title: `${victims.join(', ')} is running out of memory`,
+    title: `${listMembers(victims)} is running out of memory`,
     section: 'progress-messages',
     why: victims.map((id) => describeMemberStatus(input, id)),
     users: 'are served',
@@ -451,7 +452,7 @@ export const MESSAGE_TEXTS: Readonly<
     const severed = input.nodes.filter(({ condition }) => condition === 'Severed');
     if (severed.length === 0 && isFullyRecovered(input, state)) {
       return {
-        title: `the application fails on ${input.symptoms.join(', ')}`,
+        title: `the application fails on ${listMembers(input.symptoms)}`,
         section: 'requests-are-failing',
         why: ['it has failed for 10 min, although every member is healthy'],
         users: 'are served by the others',
@@ -497,7 +498,7 @@ const describeUnreachedResponse = (input: MessageInput, message: Message): strin
 };
 
 const describeUnexplainedFailures = (symptoms: readonly string[], state: State): string => {
-  if (symptoms.length > 0) return `the application fails on ${symptoms.join(', ')}, although every member is healthy`;
+  if (symptoms.length > 0) return `the application fails on ${listMembers(symptoms)}, although every member is healthy`;
   return activeGroupState(state).usersFail == null
     ? 'members answer late or only some of the time, without exceeding a tolerance'
     : 'the load balancer reports no healthy target, although every member is healthy';
@@ -516,7 +517,7 @@ const describeResponse = ({ atMs, nodes }: MessageInput, { state, holds }: Messa
   }
   const restarts = unfinishedRestarts(state).map(({ instanceId }) => instanceId);
   if (restarts.length > 0 && holds.every(({ rail }) => rail === 'I15' || rail === 'I2'))
-    return `is restarting ${restarts.join(', ')}`;
+    return `is restarting ${listMembers(restarts)}`;
   const eviction = evictionsOf(state).findLast(({ evictedAtMs }) => evictedAtMs === null);
   // If the only blocks come from the back-off rule (I16), the eviction is waiting to retry a step, so it is described
   // as in progress and not as blocked.

@@ -15,6 +15,7 @@ import { keptSuspended } from '../core/remediation/reversible/protection.ts';
 import { seconds } from '../core/seconds.ts';
 import { quorateCommand, shell } from '../core/shell.ts';
 import { isoSecond } from '../incidents/report/units.ts';
+import { NAMED_MEMBERS_MAX } from '../text/affected-members.ts';
 import { describeData, describeLoss, describeOutage, lossHeadline, READ_NAMES } from '../text/impact.ts';
 import { printable } from '../text/printable.ts';
 import { advisoryOf, describeAdvice, INVESTIGATE, RETIRE } from './advisory.ts';
@@ -180,6 +181,13 @@ const wasReplaced = (state: State, id: string, sinceMs: number): boolean =>
   Object.values(activeGroupState(state).nodes).some(({ firstSeenMs }) => firstSeenMs >= sinceMs) ||
   (state.incident?.members ?? []).some(({ instanceId, fate }) => instanceId === id && fate === 'evicted');
 
+const OUTCOMES = {
+  restarted: { one: 'was restarted', many: 'were restarted' },
+  recovered: { one: 'has recovered', many: 'have recovered' },
+  replaced: { one: 'was replaced by a new instance', many: 'were replaced by new instances' },
+  left: { one: 'has left the cluster', many: 'have left the cluster' },
+} as const;
+
 const recoveryLines = (input: MessageInput, message: Message, flags: string): readonly string[] => {
   const { sinceMs, victims, state } = message;
   const { atMs, cluster, nodes, isScaledToZero = false } = input;
@@ -193,18 +201,26 @@ const recoveryLines = (input: MessageInput, message: Message, flags: string): re
   const left = nodes.filter(({ condition }) => condition !== 'Healthy');
   // If a failover left the old group running, its members are not reported below as replaced.
   const isOldGroupRunning = state.retained !== undefined && state.retained.sinceMs >= sinceMs;
+  const outcomeOf = (id: string): (typeof OUTCOMES)[keyof typeof OUTCOMES] => {
+    if (!nodes.some(({ instanceId, condition }) => instanceId === id && condition === 'Healthy'))
+      return wasReplaced(state, id, sinceMs) ? OUTCOMES.replaced : OUTCOMES.left;
+    return (restartOf(state, id)?.startedAtMs ?? 0) >= sinceMs ? OUTCOMES.restarted : OUTCOMES.recovered;
+  };
   return [
     `${isScaledToZero ? 'The group was scaled to 0' : cluster.because}.${took}`,
     `Data: ${isScaledToZero ? 'an empty group holds no sessions' : describeDataStatus(state)}.`,
     ...(failure === undefined ? [] : [`Failover: failed and was rolled back: ${failure}.`]),
-    ...(isScaledToZero || isOldGroupRunning ? [] : victims).map((id) =>
-      nodes.some(({ instanceId, condition }) => instanceId === id && condition === 'Healthy')
-        ? `${id} ${(restartOf(state, id)?.startedAtMs ?? 0) >= sinceMs ? 'was restarted' : 'has recovered'}.`
-        : `${id} ${wasReplaced(state, id, sinceMs) ? 'was replaced by a new instance' : 'has left the cluster'}.`,
+    ...[...Map.groupBy(isScaledToZero || isOldGroupRunning ? [] : victims, outcomeOf)].flatMap(([outcome, ids]) =>
+      ids.length > NAMED_MEMBERS_MAX
+        ? `${ids.length} members ${outcome.many}.`
+        : ids.map((id) => `${id} ${outcome.one}.`),
     ),
     // Lists the members that are still not healthy, because the status stays `Degraded` until they are gone or have
     // recovered, which may take minutes.
-    ...left.map(({ instanceId }) => `Still: ${describeMemberStatus(input, instanceId)}.`),
+    ...left.slice(0, NAMED_MEMBERS_MAX).map(({ instanceId }) => `Still: ${describeMemberStatus(input, instanceId)}.`),
+    ...(left.length > NAMED_MEMBERS_MAX
+      ? [`Still: ${left.length - NAMED_MEMBERS_MAX} more, which the status command lists.`]
+      : []),
     ...(activeGroupState(state).unreadSinceMs?.['targets'] === undefined
       ? []
       : [`Not checked: ${READ_NAMES.targets}.`]),

@@ -7,6 +7,7 @@ import type { InstanceId } from '../core/model/observed/identity.ts';
 import { activeGroupState, type State } from '../core/model/state.ts';
 import { namesOf } from '../core/model/stored/group.ts';
 import { seconds } from '../core/seconds.ts';
+import { listMembers } from '../text/affected-members.ts';
 import { describeIdleMember, describeUnrouted, IMPACT_TEXTS, READ_NAMES, UNROUTED_TEXT } from '../text/impact.ts';
 import { INVESTIGATE } from './advisory.ts';
 import type { MessageText } from './message-parts.ts';
@@ -49,7 +50,7 @@ export const idleText = (
   victims: readonly InstanceId[],
   healthy: readonly InstanceId[],
 ): MessageText => ({
-  title: `not recovered: no traffic reaches ${victims.join(', ')}`,
+  title: `not recovered: no traffic reaches ${listMembers(victims)}`,
   section: 'member-gets-no-traffic',
   why: idleMembers(state)
     .filter(({ instanceId }) => victims.includes(instanceId))

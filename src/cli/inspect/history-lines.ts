@@ -1,6 +1,6 @@
 /** Formats incidents: start time, duration and request impact, then each affected member and its outcome. */
 import type { Affected, Incident } from '../../core/model/stored/history.ts';
-import { conditionOf, isOnlyRestarted } from '../../text/affected-members.ts';
+import { conditionOf, isOnlyRestarted, listMembers } from '../../text/affected-members.ts';
 import { describeImpact, describeLoss } from '../../text/impact.ts';
 import { labelled, span, wrapped } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
@@ -60,6 +60,7 @@ const incidentLines = (
     ...(isQuorumLost ? line(`${cluster}: ${because}`) : []),
     ...others.flatMap((kind) => line(describeImpact(kind))),
     ...members.flatMap((member) => line(describeMember(member))),
+    ...(incident.otherMembers === undefined ? [] : line(`also affected: ${listMembers(incident.otherMembers)}`)),
     ...(failover === undefined ? [] : line(describeFailover(failover))),
     ...(failoverFailure === undefined || failoverFailure === failover?.end
       ? []

@@ -87,8 +87,6 @@ interface ImpactDetails extends Partial<Delays>, Pick<Impact, 'routedTo' | 'caus
   readonly instanceIds: readonly InstanceId[];
 }
 
-/** The most members that are listed in an impact, which limits the size of the fleet's stored row. */
-const MEMBERS_MAX = 8;
 /**
  * During an outage, the page about lost quorum is brought forward to the time of the outage's page, but only once
  * quorum has been lost for this long. A shorter loss may be a single missed probe.
@@ -163,7 +161,7 @@ const datedBy =
     return {
       ...details,
       kind,
-      instanceIds: instanceIds.slice(0, MEMBERS_MAX),
+      instanceIds,
       sinceMs,
       seenAtMs: nowMs,
       notifyAtMs: Math.min(sinceMs + notifyMs, latestMs),
@@ -223,14 +221,14 @@ const outageOf = (
     paused.length > 0 ? outageAfter(policy, pending, { ...sample, share: pendingShare }) : undefined;
   if (outage === undefined || !isOngoing(outage, nowMs)) return { outage, pendingOutage, forms: [] };
   const { sinceMs, seenAtMs } = outage;
-  const form = (kind: ImpactKind, ids: readonly InstanceId[]): Impact => {
-    const instanceIds = ids.slice(0, MEMBERS_MAX);
-    return { kind, instanceIds, sinceMs, seenAtMs, ...dueTimesOf(outage, nowMs) };
-  };
-  const causes = [
-    ...members.slice(0, MEMBERS_MAX).map((id) => form('member', [id])),
-    ...(cut.length > 0 ? [form('network', cut)] : []),
-  ];
+  const form = (kind: ImpactKind, instanceIds: readonly InstanceId[]): Impact => ({
+    kind,
+    instanceIds,
+    sinceMs,
+    seenAtMs,
+    ...dueTimesOf(outage, nowMs),
+  });
+  const causes = [...members.map((id) => form('member', [id])), ...(cut.length > 0 ? [form('network', cut)] : [])];
   const forms = causes.length > 0 ? causes : [form('requests', failingApplications(rounds))];
   return { outage, pendingOutage, forms };
 };

@@ -28,7 +28,10 @@ interface IncidentContext extends Assessment {
  * This also limits incidents to 288 a day.
  */
 const QUIET_MS = 300_000;
+/** The members whose story is kept; of the others only the ids are. A day's incidents share one item of 400 KB. */
 const MEMBERS_MAX = 8;
+/** Only earlier versions read the holders from the incident, and they keep no more than these. */
+const HOLDERS_MAX = 32;
 const TEXT_MAX = 200;
 
 /** Returns `null` if nothing is wrong and the last incident ended in an earlier tick. */
@@ -66,6 +69,9 @@ export const incidentAfter = (
     : { cluster: known.cluster, because: known.because };
   const kinds = [...new Set([...(known?.impacts ?? []), ...confirmed.map(({ kind }) => kind)])];
   const failure = failureOf(tick.state.failover);
+  const others = [
+    ...new Set([...(known?.otherMembers ?? []), ...affected.slice(MEMBERS_MAX).map(({ instanceId }) => instanceId)]),
+  ];
   const incident = {
     ...known,
     ...worst,
@@ -75,6 +81,7 @@ export const incidentAfter = (
     mode: policy.mode,
     feltMs: (known?.feltMs ?? (isFeltNow ? 0 : earlierMs)) + (isFeltNow ? moreMs : 0),
     members: withShadowEvictionTimes(tick, affected).slice(0, MEMBERS_MAX),
+    ...(others.length > 0 && { otherMembers: others }),
     ...failoverIn(tick, known),
     ...(kinds.length > 0 && { impacts: kinds }),
     ...(failure !== null && { failoverFailure: failure.slice(0, TEXT_MAX) }),
@@ -97,7 +104,7 @@ const withData = (tick: IncidentContext, incident: Incident, data: DataOutcome):
     found !== null && (state.active !== before.active || (rank(found) >= rank(incident.loss) && !isSmaller));
   return {
     ...incident,
-    holders,
+    holders: holders.length > HOLDERS_MAX ? [] : holders,
     data: isUnchecked || incident.data === 'unchecked' ? 'unchecked' : 'kept',
     ...(isBackupAssumed && { isBackupAssumed }),
     ...(isNews && { loss: { ...found, isPending: true, atMs: observation.nowMs } }),

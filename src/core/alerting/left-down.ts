@@ -15,8 +15,7 @@ import { impactOf } from './impact.ts';
 
 /** An eviction that is due at the end of the grace has begun by then, even if it had to wait for another. */
 const OVERDUE_MS = 10_000;
-/** This limits the size of the fleet's stored row. */
-const MEMBERS_MAX = 8;
+
 /** A replacement that is only waiting for backups or for a peer has begun by then. */
 const UNREPLACED_MS = 60_000;
 
@@ -41,8 +40,7 @@ export const membersLeftDown = (
         blocksKept(observation.inventory, instanceId).length === 0
       );
     })
-    .map(({ instanceId }) => instanceId)
-    .slice(0, MEMBERS_MAX);
+    .map(({ instanceId }) => instanceId);
 };
 
 /** A stop that may be a crash has paged at once, and a loss of quorum has its own page. */

@@ -56,7 +56,8 @@ const REMIND_MS = 900_000;
  * policy.ts), so a replacement should have joined by then.
  */
 export const SHORT_MS = 600_000;
-const KEPT_MAX = 40;
+/** The most topics and members that an incident remembers: the largest group, and a replacement for each member. */
+const KEPT_MAX = 400;
 
 export interface NotificationContext {
   readonly policy: Policy;
@@ -133,7 +134,9 @@ const tellOfIncident = (tick: NotificationContext, { told: before, ...state }: S
   const named = block === undefined ? [] : [keyOfBlock(block)];
   const paged = [PAGED, ...named, ...(concern?.pageCovers ?? []), ...[concern?.news ?? []].flat()];
   const topics = added(known.topics, [key, ...covers, ...(moment === 'person' ? paged : [])]);
-  const sent = { sinceMs, atMs: nowMs, ...(moment === 'person' && { pagedAtMs: nowMs }) };
+  // Lost sessions show that there was an outage, even if it fell between two ticks.
+  const unseen = concern?.news === 'loss' && known.outageSinceMs === undefined && { outageSinceMs: nowMs };
+  const sent = { sinceMs, atMs: nowMs, ...unseen, ...(moment === 'person' && { pagedAtMs: nowMs }) };
   return { state: { ...state, told: { ...told, ...sent, topics, victims } }, message };
 };
 

@@ -17,7 +17,7 @@ import type { GroupState } from '../model/stored/group.ts';
 import type { Holder, Summary } from '../model/stored/history.ts';
 
 export interface DataAccount {
-  /** Empty if the cluster is too large to be tracked, or has no member yet. */
+  /** Empty if the cluster has no member yet. */
   readonly holders: readonly Holder[];
   readonly backups: BackupCount;
 }
@@ -26,8 +26,11 @@ interface AccountContext extends Diagnosed {
   readonly before: State;
 }
 
-/** The most members that are tracked, which limits the size of the fleet's stored row. */
-const HOLDERS_MAX = 16;
+/**
+ * The most departures that are kept, which limits the size of the fleet's stored row. The largest group can leave
+ * completely, so only members that restart again and again exceed it.
+ */
+const DEPARTURES_MAX = 200;
 /** A member that had been unresponsive for this long before it left is assumed not to have stopped gracefully. */
 const SILENT_MS = 5_000;
 /**
@@ -73,7 +76,8 @@ const accountAfter = (tick: AccountContext): Pick<Summary, 'holders' | 'isOutOfS
   // Once the last holder has gone, the account starts again with whichever cluster forms next.
   if (known.every(isGone) && cluster.core.length > 0) return {};
   const isOutOfSync = saysOutOfSync(tick) ?? before.summary?.isOutOfSync === true;
-  const left = known.map((each) => withDeparture(tick, each, known));
+  const wasAnyStraying = Object.values(activeGroupState(before).nodes).some((each) => each.strayingSinceMs !== null);
+  const left = known.map((each) => withDeparture({ ...tick, wasAnyStraying }, each, known));
   const holders = withFilled(
     tick,
     withJoiners(left, listedHolders(activeGroupState(state)), observation.nowMs),
@@ -88,24 +92,25 @@ const accountAfter = (tick: AccountContext): Pick<Summary, 'holders' | 'isOutOfS
 };
 
 /** The processes that the cluster lists. */
-const listedHolders = ({ nodes, core }: GroupState): readonly Holder[] => {
-  const holders = Object.entries(nodes)
+const listedHolders = ({ nodes, core }: GroupState): readonly Holder[] =>
+  Object.entries(nodes)
     .filter(([id, { listedSinceMs }]) => listedSinceMs !== null || core.includes(id))
     .map(([instanceId, { uuid }]) => ({ instanceId, uuid }));
-  return holders.length > HOLDERS_MAX ? [] : holders;
-};
 
 /**
  * Adds newly listed processes, which are empty at first. They are added only if the cluster still has an earlier
  * holder, because otherwise nobody could pass them the data.
  */
 const withJoiners = (known: readonly Holder[], listed: readonly Holder[], nowMs: number): readonly Holder[] => {
-  const present = known.filter((each) => !isGone(each));
-  const isKnown = (each: Holder): boolean =>
-    present.some(isSame(each)) || known.some((it) => isSame(each)(it) && it.uuid === each.uuid);
-  const joiners = listed.filter((each) => !isKnown(each)).map((each) => ({ ...each, emptySinceMs: nowMs }));
-  const isSameCluster = listed.some((each) => present.some(isSame(each)));
-  return isSameCluster ? [...known, ...joiners].slice(-2 * HOLDERS_MAX) : known;
+  const present = new Set(known.filter((each) => !isGone(each)).map(({ instanceId }) => instanceId));
+  const isPresent = ({ instanceId }: Holder): boolean => present.has(instanceId);
+  const joiners = listed
+    .filter((each) => !isPresent(each) && !known.some((it) => isSame(each)(it) && it.uuid === each.uuid))
+    .map((each) => ({ ...each, emptySinceMs: nowMs }));
+  if (joiners.length === 0 || !listed.some(isPresent)) return known;
+  const latestFirst = known.filter(isGone).sort((a, b) => (b.goneAtMs ?? 0) - (a.goneAtMs ?? 0));
+  const forgotten = latestFirst.slice(DEPARTURES_MAX);
+  return [...known.filter((each) => !forgotten.includes(each)), ...joiners];
 };
 
 /** Where no member reports on its backups, a new member is assumed to have its data after `NEW_BACKUPS_MS`. */
@@ -123,8 +128,12 @@ const withFilled = (
 };
 
 /** Marks a holder as gone if its process has ended, or if a cluster with quorum has dropped it. */
-const withDeparture = (tick: AccountContext, holder: Holder, holders: readonly Holder[]): Holder => {
-  const { state, before, cluster, observation } = tick;
+const withDeparture = (
+  tick: AccountContext & { readonly wasAnyStraying: boolean },
+  holder: Holder,
+  holders: readonly Holder[],
+): Holder => {
+  const { state, before, cluster, observation, wasAnyStraying } = tick;
   const { nowMs } = observation;
   const { instanceId, uuid } = holder;
   const hasFailed = hostOf(state, instanceId)?.report?.service === 'failed';
@@ -143,7 +152,7 @@ const withDeparture = (tick: AccountContext, holder: Holder, holders: readonly H
   // process a new uuid, and keeps its data. A restart would have closed its port, which frequent ticks do not miss.
   const wasApart =
     was?.strayingSinceMs != null ||
-    (!isUnwatched && Object.values(activeGroupState(before).nodes).some((each) => each.strayingSinceMs !== null)) ||
+    (!isUnwatched && wasAnyStraying) ||
     activeGroupState(before).cluster === 'Split' ||
     (holder.wasApart === true && !isUnwatched);
   const isNewProcess = uuid !== '' && ![uuid, ''].includes(node?.uuid ?? '') && !wasApart;

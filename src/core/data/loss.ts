@@ -51,7 +51,7 @@ export const lossWithOnly = (state: State, staying: readonly InstanceId[]): Lost
   const { holders, backups } = dataAccountOf(state);
   const { lastTickMs, seats } = activeGroupState(state);
   if (holders.length === 0) {
-    // A cluster that is too large to be tracked is estimated from its empty member slots.
+    // While no member is listed, the loss is estimated from the empty member slots.
     const gone = seats.length - seats.filter(isSlotFilledFrom(staying)).length;
     const percent = lostPercent(gone, seats.length, backups.count);
     return percent === 0 ? null : { gone, of: seats.length, percent, isUpperBound: true };

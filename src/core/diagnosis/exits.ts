@@ -21,7 +21,6 @@ import { DETECTION_DELAY_MS } from './host-reports.ts';
 export const EXITS_WINDOW_MS = 600_000;
 /** This limits the size of the fleet's stored row. A loop needs three exits of one member, and one of a peer. */
 const EXITS_PER_MEMBER_MAX = 4;
-const EXITS_MAX = 32;
 
 export const exitsOf = ({ exits = [] }: State, instanceId: InstanceId): readonly Exit[] =>
   exits.filter(isSame({ instanceId }));
@@ -40,8 +39,7 @@ export const withExits = (before: State, diagnosed: Diagnosed): Diagnosed => {
   });
   const exits = [...known.filter((each) => !hosts.some(isSame(each))), ...updated]
     .filter(({ atMs }) => nowMs - atMs < EXITS_WINDOW_MS)
-    .toSorted((a, b) => a.atMs - b.atMs)
-    .slice(-EXITS_MAX);
+    .toSorted((a, b) => a.atMs - b.atMs);
   return { ...diagnosed, state: exits.length === 0 ? state : { ...state, exits } };
 };
 

@@ -4,9 +4,6 @@ import { departuresOfLosses, isByQuorate } from './ground-truth.ts';
 
 export type Cause = (judged: Judged, finding: Finding) => boolean;
 
-/** The fleet has more members than Quorate's account of the data holds. */
-export const over16Members: Cause = ({ script }) => script.nodes > 16;
-
 const lostThrough =
   (isCause: (departure: Departure, judged: Judged) => boolean): Cause =>
   (judged, { atMs }) =>

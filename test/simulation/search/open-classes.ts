@@ -21,12 +21,6 @@ export interface OpenClass {
 
 export const OPEN_CLASSES: readonly OpenClass[] = [
   {
-    rule: 'loss-not-paged',
-    holds: cause.over16Members,
-    issue: 80,
-    story: wideStory('over-16-members', { nodes: 17, bootMs: 5_000 }, [FAULTS.crash(4, 20), FAULTS.crash(5, 20)]),
-  },
-  {
     rule: 'loss-denied',
     holds: cause.abruptStop,
     issue: 81,

@@ -271,6 +271,8 @@ export const Incident = v.looseObject({
   /** How long requests were affected: they waited for an unhealthy member, or failed on a target that had traffic. */
   feltMs: v.number(),
   members: v.array(Affected),
+  /** The affected members that `members` has no room for. */
+  otherMembers: v.exactOptional(v.array(InstanceId)),
   failover: v.exactOptional(
     v.looseObject({
       path: v.string(),
