@@ -1,4 +1,4 @@
-# Blocks or unblocks one peer of this host's member, and verifies the result. Run by the SSM agent as root on the majority's
+# Blocks or unblocks peers of this host's member, and verifies the result. Run by the SSM agent as root on the majority's
 # hosts, after command-guard.sh and fence-methods.sh, when the victim's host does not execute commands.
 #
 # Its own exit codes:
@@ -13,6 +13,7 @@ if [ -z "${SSM_Hosts+x}" ]; then export SSM_Hosts="{{Hosts}}"; fi
 if [ -z "${SSM_PeerId+x}" ]; then export SSM_PeerId="{{PeerId}}"; fi
 if [ -z "${SSM_PeerAddress+x}" ]; then export SSM_PeerAddress="{{PeerAddress}}"; fi
 if [ -z "${SSM_OtherAddresses+x}" ]; then export SSM_OtherAddresses="{{OtherAddresses}}"; fi
+if [ -z "${SSM_MorePeers+x}" ]; then export SSM_MorePeers="{{MorePeers}}"; fi
 if [ -z "${SSM_Fence+x}" ]; then export SSM_Fence="{{Fence}}"; fi
 if [ -z "${SSM_NotAfter+x}" ]; then export SSM_NotAfter="{{NotAfter}}"; fi
 if [ -z "${SSM_Until+x}" ]; then export SSM_Until="{{Until}}"; fi
@@ -23,6 +24,8 @@ if [ -z "${SSM_Port+x}" ]; then export SSM_Port="{{Port}}"; fi
 
 # Caps the requested duration, so a forgotten fence expires.
 longest_ms=600000
+# How many peers are handled at once. More could use up the time for their proofs on a host with two cores.
+peers_at_once=8
 
 # --------------------------------------------------------------------------------------------------- refusals
 
@@ -112,15 +115,17 @@ refuse_address() {
 refuse_majority() {
   others=0
   for other in "$fences"/i-*; do
-    case ${other##*/} in *.* | "$SSM_PeerId") continue ;; esac
+    case ${other##*/} in *.*) continue ;; esac
+    case /$peers in *"/${other##*/},"*) continue ;; esac
     read -r until_ms _ 2>/dev/null <"$other" || continue
     left_ms=$((until_ms - $(up_ms)))
     # An expiry beyond the maximum duration dates from before a reboot.
     if [ "$left_ms" -gt 0 ] && [ "$left_ms" -le "$longest_ms" ]; then others=$((others + 1)); fi
   done
   minority=$(((10#$SSM_Seats - 1) / 2))
-  if [ "$((others + 1))" -gt "$minority" ]; then
-    finish 17 "refused: with $others fenced already, one more is no minority of $((10#$SSM_Seats))"
+  if [ "$((others + peer_count))" -gt "$minority" ]; then
+    [ "$peer_count" -eq 1 ] && more='one more is' || more="$peer_count more are"
+    finish 17 "refused: with $others fenced already, $more no minority of $((10#$SSM_Seats))"
   fi
 }
 
@@ -328,15 +333,61 @@ fence_all() {
   exit "$code"
 }
 
+# ------------------------------------------------------------------------------------------------------ peers
+
+# Sets the parameters of one peer from an entry of MorePeers.
+select_peer() { # id,fence,address,other addresses
+  [[ $1 =~ ^([^,]*),([^,]*),([^,]*),?(.*)$ ]] || finish 10 'refused: MorePeers are not peers'
+  SSM_PeerId=${BASH_REMATCH[1]}
+  SSM_Fence=${BASH_REMATCH[2]}
+  SSM_PeerAddress=${BASH_REMATCH[3]}
+  SSM_OtherAddresses=${BASH_REMATCH[4]}
+}
+
+handle_peer() {
+  refuse_older_fence "$SSM_PeerId"
+  about "$SSM_PeerAddress"
+  if [ "$SSM_Action" = fence ]; then fence_all; fi
+  lift
+}
+
+# Prints the exit code and the result for each peer. A peer that fails does not hold up the others.
+handle_peers() {
+  started=0
+  for each in ${peers//\// }; do
+    (
+      said=$(select_peer "$each" && handle_peer)
+      echo "$? ${said##*$'\n'}"
+    ) &
+    started=$((started + 1))
+    [ "$((started % peers_at_once))" -ne 0 ] || wait
+  done
+  wait
+}
+
 check_parameters
 refuse_late
 refuse_unless_meant
+peers=$SSM_PeerId,$SSM_Fence,$SSM_PeerAddress,$SSM_OtherAddresses
+peer_count=1
+if [ "$SSM_MorePeers" != none ]; then
+  [[ $SSM_MorePeers =~ ^[-0-9a-fi.,/]+$ ]] || finish 10 'refused: MorePeers are not peers'
+  for each in ${SSM_MorePeers//\// }; do
+    (select_peer "$each" && check_parameters && refuse_unless_meant) || exit
+    peers=$peers/$each
+    peer_count=$((peer_count + 1))
+  done
+fi
 take_lock fence-lock
-refuse_older_fence "$SSM_PeerId"
 
 # A reboot clears /run, as it clears the fences.
 fences=$(writable_folder "$root/run/quorate/fences" "$root/var/lib/quorate/fences") ||
   finish 15 'refused: cannot remember the fence, no folder is writable'
-about "$SSM_PeerAddress"
-if [ "$SSM_Action" = fence ]; then fence_all; fi
-lift
+if [ "$peer_count" -eq 1 ]; then handle_peer; fi
+
+results=$(handle_peers)
+done_count=$(echo "$results" | grep -c '^0 ')
+[ "$SSM_Action" = fence ] && verb=fenced || verb=lifted
+if [ "$done_count" -eq "$peer_count" ]; then finish 0 "$verb $peer_count peers"; fi
+failure=$(echo "$results" | grep -v -m 1 '^0 ') || failure='20 failed: a peer has no result'
+finish "${failure%% *}" "${failure#* } ($done_count of $peer_count peers $verb)"

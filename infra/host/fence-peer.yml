@@ -1,7 +1,7 @@
 # SSM command document. Parameters are data and never text of the script: environment variables, patterns besides.
 schemaVersion: '2.2'
 description: >-
-  Quorate: makes this host refuse one peer of its cluster member, or stop refusing it, and proves it. Refuses what is late,
+  Quorate: makes this host refuse peers of its cluster member, or stop refusing them, and proves it. Refuses what is late,
   meant for other instances, older than an earlier order, aimed at an address that a host needs, or more than a minority.
   Ends by itself within 10 minutes.
 parameters:
@@ -31,6 +31,12 @@ parameters:
     description: Its other IPv4 addresses, on all network interfaces and public ones too. Its member may be known by one of them.
     default: none
     allowedPattern: '^(none|([0-9]{1,3}[.]){3}[0-9]{1,3}(,([0-9]{1,3}[.]){3}[0-9]{1,3}){0,15})$'
+    interpolationType: ENV_VAR
+  MorePeers:
+    type: String
+    description: Further peers, separated by slashes. Each has its PeerId, Fence, PeerAddress and OtherAddresses, separated by commas.
+    default: none
+    allowedPattern: '^(none|i-[0-9a-f]{8,17},[0-9.,]+(/i-[0-9a-f]{8,17},[0-9.,]+)*)$'
     interpolationType: ENV_VAR
   Fence:
     type: String

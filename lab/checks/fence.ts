@@ -65,6 +65,7 @@ const orderFor = (host: HostSpec, victim: HostSpec, seats: number): Readonly<Rec
   SSM_PeerId: victim.instanceId,
   SSM_PeerAddress: victim.address,
   SSM_OtherAddresses: 'none',
+  SSM_MorePeers: 'none',
   SSM_Fence: '1',
   SSM_NotAfter: `${Date.now() + 60_000}`,
   SSM_Until: `${Date.now() + 300_000}`,

@@ -267,6 +267,7 @@ const defaults = (): DocumentParameters => ({
   PeerId: INSTANCE.peer,
   PeerAddress: ADDRESS.peer,
   OtherAddresses: 'none',
+  MorePeers: 'none',
   Fence: '7',
   NotAfter: `${Date.now() + 60_000}`,
   Until: `${Date.now() + 120_000}`,
