@@ -28,7 +28,7 @@ export const KNOWN_FAILURES: readonly KnownFailure[] = [
   {
     id: 'unprobed-link',
     cause:
-      'Links between members are checked in rotation, not through a stalled member, and among more than six only on suspicion, so a cut counts only from the check that finds it.',
+      'Links between members are checked in rotation, and not through a stalled member, so a cut counts only from the check that finds it.',
     rules: ['no-message', 'outage-not-stated'],
     stories: /\b(link-cut|zone-cut|network cut)\b/,
     detail: /came 1?\d s late|^status/,

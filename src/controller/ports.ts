@@ -105,6 +105,14 @@ export interface PreviewRequest {
   readonly deadlineMs: number;
 }
 
+type Several<Kind extends Action['kind']> = readonly [
+  Extract<Action, { kind: Kind }>,
+  ...Extract<Action, { kind: Kind }>[],
+];
+/** Actions that differ only in their member. */
+export type Batch = Several<'deregister'> | FenceBatch;
+export type FenceBatch = Several<'fence' | 'lift'>;
+
 export interface Actuator {
   /**
    * Makes one attempt at an action, on the group and targets of `side` (the active group) unless the action names
@@ -112,6 +120,16 @@ export interface Actuator {
    * lease expires. `followed` names the group of a fleet that selects it by tag.
    */
   perform(act: Action, side: GroupColor, signal: AbortSignal, followed?: string): Promise<ActionResult>;
+  /**
+   * Performs several actions with one call, and returns a result for each. If this method is absent, they are performed
+   * one by one.
+   */
+  performBatch?(
+    acts: Batch,
+    side: GroupColor,
+    signal: AbortSignal,
+    followed?: string,
+  ): Promise<readonly ActionResult[]>;
   /**
    * Sends a host query, which is the action `ask`; `perform` is never called with that action. The host's answer
    * arrives later, as the result of the SSM command. If this method is absent, hosts cannot be queried.

@@ -13,20 +13,11 @@ import { tellPeople } from '../core/alerting/notifications.ts';
 import { finalCheckQuestions } from '../core/diagnosis/extra-probes.ts';
 import { finalCheckVerdict } from '../core/diagnosis/final-check.ts';
 import { requestsFailingSince } from '../core/diagnosis/request-failures.ts';
-import {
-  type Action,
-  type ActionOutcome,
-  type ActionResult,
-  blocksOf,
-  type HostQuery,
-  type Plan,
-  type PlanOutcome,
-  type SafetyBlock,
-} from '../core/model/actions.ts';
-import { finishingOf, inFlightOf } from '../core/model/evictions.ts';
+import { blocksOf, type HostQuery, type Plan, type PlanOutcome, type SafetyBlock } from '../core/model/actions.ts';
+import { checkedTogetherOf, finishingOf, inFlightOf } from '../core/model/evictions.ts';
 import type { Observation } from '../core/model/observation.ts';
 import { isScaledToZero } from '../core/model/observation.ts';
-import type { InstanceId, InstanceRef } from '../core/model/observed/identity.ts';
+import { type InstanceId, targetOf } from '../core/model/observed/identity.ts';
 import { activeGroupState, type State } from '../core/model/state.ts';
 import type { Policy } from '../core/policy.ts';
 import { recordOutcome } from '../core/record-outcome.ts';
@@ -38,8 +29,9 @@ import type { CountsPoller } from './counts-poller.ts';
 import { StoreUnavailable } from './errors.ts';
 import type { InventoryCache } from './inventory-cache.ts';
 import { observe } from './observe.ts';
-import type { Actuator, Deps, Lease, TickReport } from './ports.ts';
-import { isRestoringAction, type PreconditionFailure, readAgain, refusalFor } from './preconditions.ts';
+import { perform } from './perform.ts';
+import type { Deps, Lease, TickReport } from './ports.ts';
+import { isRestoringAction, readAgain, refusalFor } from './preconditions.ts';
 import { withReachedPort } from './reached-port.ts';
 
 /** What the loop keeps between ticks: the row's version and lease as last read or written, and the current state. */
@@ -78,8 +70,7 @@ const RENEW_MS = 5_000;
 const LEASE_MARGIN_MS = 1_000;
 /** The deadline of one store call. A row is a few KB and takes 5-10 ms. Without a response the loop takes no action. */
 const STORE_DEADLINE_MS = 2_000;
-/** The deadline of one mutating call. AWS responds in well under a second; a lost response is recorded as `unknown`. */
-const ACTION_DEADLINE_MS = 3_000;
+
 /** The deadline for sending a host query. It is short, because the next tick waits for this call. */
 const HOST_QUERY_DEADLINE_MS = 1_000;
 
@@ -221,23 +212,31 @@ const executePlan = async (
   { lease, state }: LeasedRow,
   plan: Extract<Plan, { kind: 'act' }>,
 ): Promise<PlanOutcome> => {
-  const [first] = plan.acts;
-  if (first === undefined) return { kind: 'acted', confirmed: false, outcomes: [] };
+  if (plan.acts.length === 0) return { kind: 'acted', confirmed: false, outcomes: [] };
   const [fresh, finalCheck] = await Promise.all([
     readAgain(context, state, plan.acts),
-    plan.lastLook && 'target' in first ? runFinalCheck(context, state, first.target) : 'fails',
+    plan.lastLook ? runFinalCheck(context, state) : [],
   ]);
-  if (finalCheck === 'works') {
-    return { kind: 'stoodDown', reason: 'the final check found it healthy', untouched };
+  const healthy = finalCheck.filter(({ verdict }) => verdict === 'works').map(({ instanceId }) => instanceId);
+  if (healthy.length > 0) {
+    return finalCheck.length === 1
+      ? { kind: 'stoodDown', reason: 'the final check found it healthy', untouched }
+      : { kind: 'stoodDown', reason: `the final check found ${healthy.length} of them healthy`, untouched, healthy };
   }
-  const refusal = finalCheck === 'unclear' ? UNCLEAR : refusalFor(fresh, state, plan);
+  const isUnclear =
+    finalCheck.some(({ verdict }) => verdict === 'unclear') || (plan.lastLook && finalCheck.length === 0);
+  const refusal = isUnclear ? UNCLEAR : refusalFor(fresh, state, plan);
   if (refusal !== null && !plan.acts.some(isRestoringAction)) {
     return prevented(refusal.rail, refusal.reason, untouched);
   }
   if (leaseRemainingMs(context, lease) <= 0) {
     return prevented('lease', 'the lease was about to end', untouched);
   }
-  const outcomes = await perform(context, lease, state, { acts: plan.acts, refusal });
+  const outcomes = await perform(context.deps, state, {
+    acts: plan.acts,
+    refusal,
+    untilMs: lease.untilMs - LEASE_MARGIN_MS,
+  });
   context.cache.acted();
   return { kind: 'acted', confirmed: plan.lastLook, outcomes };
 };
@@ -264,71 +263,23 @@ const UNCLEAR = { rail: 'I2', reason: 'the final check was inconclusive' } as co
 const leaseRemainingMs = ({ deps }: TickContext, { untilMs }: Lease): number =>
   untilMs - LEASE_MARGIN_MS - deps.clock.nowMs();
 
+/** Probes the victims once more. @returns the verdict on each */
 const runFinalCheck = async (
   context: TickContext,
   state: State,
-  target: InstanceRef,
-): Promise<ReturnType<typeof finalCheckVerdict>> => {
+): Promise<readonly { readonly instanceId: InstanceId; readonly verdict: ReturnType<typeof finalCheckVerdict> }[]> => {
   const { cache, policy, deps } = context;
-  const victim = { ...target, condition: inFlightOf(state)?.condition ?? ('Unknown' as const) };
-  const questions = finalCheckQuestions(activeGroupState(state), cache.known(state.active), target, deps.clock.nowMs());
-  const probeDeadlineMs = policy.lastLookDeadlineMs;
-  const asked = { probeDeadlineMs, questions, before: activeGroupState(state) };
-  const rounds = await cache.look(context, state.active, [target], asked);
-  return finalCheckVerdict(activeGroupState(state), victim, rounds);
+  const group = activeGroupState(state);
+  const victims = checkedTogetherOf(state);
+  const targets = victims.map(targetOf);
+  const questions = finalCheckQuestions(group, cache.known(state.active), targets, deps.clock.nowMs());
+  const asked = { probeDeadlineMs: policy.lastLookDeadlineMs, questions, before: group };
+  const rounds = await cache.look(context, state.active, targets, asked);
+  return victims.map((victim) => ({
+    instanceId: victim.instanceId,
+    verdict: finalCheckVerdict(group, victim, rounds),
+  }));
 };
-
-/** The actions to perform, and the refusal from the fresh AWS readings, if any. */
-interface CheckedActions {
-  readonly acts: readonly Action[];
-  readonly refusal: PreconditionFailure | null;
-}
-
-/** Performs the actions in order. Each gets one attempt, which ends before the lease does. */
-const perform = async (
-  context: TickContext,
-  lease: Lease,
-  state: State,
-  { acts, refusal }: CheckedActions,
-): Promise<readonly ActionOutcome[]> => {
-  const { actuator, clock } = context.deps;
-  const outcomes: ActionOutcome[] = [];
-  for (const each of acts) {
-    const ms = Math.min(leaseRemainingMs(context, lease), ACTION_DEADLINE_MS);
-    const late = ms > 0 ? null : 'the lease was about to end';
-    const why = refusal === null || isRestoringAction(each) ? late : `${refusal.rail}: ${refusal.reason}`;
-    const actionResult =
-      why === null
-        ? await performOne(actuator, withReachedPort(each, state), state, AbortSignal.timeout(ms))
-        : deferredOutcome(each, clock.nowMs(), why);
-    const fence = 'fence' in each ? each.fence : null;
-    const instanceId = 'target' in each ? each.target.instanceId : null;
-    const hosts = 'hosts' in each ? each.hosts : [];
-    const group = each.kind === 'suspend' && { side: each.side };
-    outcomes.push({ ...actionResult, instanceId, fence, hosts, ...group });
-  }
-  return outcomes;
-};
-
-const performOne = async (
-  actuator: Actuator,
-  each: Action,
-  { active: side, following }: State,
-  signal: AbortSignal,
-): Promise<ActionResult> => {
-  if (each.kind !== 'ask') return await actuator.perform(each, side, signal, following?.group);
-  const asked = await actuator.ask?.(each, side, signal);
-  return asked ?? { ...deferredOutcome(each, 0, 'hosts cannot be asked'), outcome: 'skipped' };
-};
-
-const deferredOutcome = ({ kind }: Action, nowMs: number, detail: string): ActionResult => ({
-  kind,
-  startedAtMs: nowMs,
-  finishedAtMs: nowMs,
-  outcome: 'deferred',
-  detail,
-  commandId: null,
-});
 
 interface TickEnding {
   readonly outcome: PlanOutcome | null;

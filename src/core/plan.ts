@@ -6,7 +6,8 @@
  * 2. No other eviction is in flight (one action at a time, I1), and no failover or rebuild is preparing or switching.
  * 3. The safety rules allow it: see the row `kill` in safety/permit.ts.
  *
- * Of several candidates, the one that has failed longest goes first. If all are blocked, the plan has kind `hold` and
+ * Of several candidates, the one that has failed longest goes first, with any that have vanished together with it.
+ * If all are blocked, the plan has kind `hold` and
  * lists every block. A final check (`lastLook`) just before the kill cancels the eviction if the member has recovered.
  *
  * The order of priority is: operators' commands, the restart of a hung majority, failover, a handover (stopping members
@@ -48,6 +49,7 @@ import { beginEviction, planEviction } from './remediation/eviction.ts';
 import { maintainFences } from './remediation/fence.ts';
 import { advanceFinishingEvictions, isFinishing, releaseInFlightSlot } from './remediation/finishing.ts';
 import { planHandover, withoutHandover } from './remediation/handover.ts';
+import { awaitsJointEviction, withJointEvictions } from './remediation/joint-eviction.ts';
 import { blocksMajorityRestart, planMajorityRestart } from './remediation/majority-restart.ts';
 import { planReplacement } from './remediation/replacement.ts';
 import { planRestarts } from './remediation/restart.ts';
@@ -104,8 +106,8 @@ const withRetained = (tick: PlanContext, planned: PlanAndState): PlanAndState =>
 };
 
 const withReversibleChanges = (tick: PlanContext, given: PlanAndState): PlanAndState =>
-  // Nothing is added in two cases. A plan with a final check concerns one victim, and that check can cancel all of its
-  // actions. In the tick of a traffic switch, the observation still describes the old group as the active one.
+  // Nothing is added in two cases. A plan with a final check concerns only its victims, and that check can cancel
+  // all of its actions. In the tick of a traffic switch, the observation still describes the old group as the active one.
   (given.plan.kind === 'act' && given.plan.lastLook) || given.state.active !== tick.state.active
     ? given
     : [planOwnRestarts, planRegistrations, planSuspensions, planOwnDuties].reduce((planned, planOf) => {
@@ -207,7 +209,7 @@ const planFailover = (given: PlanContext, known: Failover): PlanAndState => {
 const planMembers = (given: PlanContext): PlanAndState => {
   const tick = releaseInFlightSlot(trackRestarts(given));
   const planned = planMember(tick);
-  // A final check concerns one victim, and can cancel all actions of its plan, so nothing is added to that plan.
+  // A final check can cancel all actions of its plan, so nothing is added to that plan.
   if (planned.plan.kind === 'act' && planned.plan.lastLook) return planned;
   const finished = advanceFinishingEvictions(tick, planned.state);
   // Actions that are waiting in back-off are removed here already. Otherwise they would take priority over a failover's
@@ -231,7 +233,9 @@ const planMember = (given: PlanContext): PlanAndState => {
   const evictable = nodes
     .filter((node) => isEvictable(node, observation.nowMs))
     .filter((node) => !isFinishing(tick, node) && !isInStartupGrace(tick, node))
-    .filter((node) => !hasStoppedOnRequest(tick, node) && !awaitsTimedKill(tick, node))
+    .filter(
+      (node) => !hasStoppedOnRequest(tick, node) && !awaitsTimedKill(tick, node) && !awaitsJointEviction(tick, node),
+    )
     .sort((a, b) => sinceMs(a) - sinceMs(b) || (a.instanceId < b.instanceId ? -1 : 1));
   const judged = evictable.map((node) => ({
     node,
@@ -242,9 +246,10 @@ const planMember = (given: PlanContext): PlanAndState => {
   }));
   // If a member's eviction is waiting in back-off, it does not begin, and the next candidate is tried.
   let waiting = state;
-  for (const { node } of judged.filter(({ holds }) => holds.length === 0)) {
+  const permitted = judged.filter(({ holds }) => holds.length === 0).map(({ node }) => node);
+  for (const node of permitted) {
     const begun = startEviction({ ...tick, state: waiting }, node);
-    if (inFlightOf(begun.state) !== null) return begun;
+    if (inFlightOf(begun.state) !== null) return withJointEvictions(tick, begun, node, permitted);
     waiting = begun.state;
   }
   const blocks = judged.flatMap(({ holds }) => holds);

@@ -4,11 +4,11 @@ import { runTimers, STOPPED_TIMERS } from './diagnosis/timers.ts';
 import { withRoutingOutcome } from './failover/balancer-check.ts';
 import { withReplicationOutcome } from './failover/sessions.ts';
 import type { ActionOutcome, PlanOutcome } from './model/actions.ts';
-import { inFlightOf, withEviction, withoutEviction } from './model/evictions.ts';
-import { isSame } from './model/observed/identity.ts';
+import { begunTogetherOf, checkedTogetherOf, inFlightOf, withEviction } from './model/evictions.ts';
+import { type InstanceId, isSame } from './model/observed/identity.ts';
 import { withRestartOutcome } from './model/restarts.ts';
 import { activeGroupState, type State, withNode } from './model/state.ts';
-import { asUnconfirmed, type Eviction } from './model/stored/eviction.ts';
+import { asUnconfirmed } from './model/stored/eviction.ts';
 import type { Failover } from './model/stored/failover.ts';
 import type { Policy } from './policy.ts';
 import { withActionOutcome } from './remediation/eviction-steps.ts';
@@ -26,22 +26,24 @@ export const recordOutcome = (policy: Policy, state: State, outcome: PlanOutcome
     case 'prevented':
       return outcome.untouched ? withoutPlan(state) : withoutUnsentFences(state);
     case 'stoodDown':
-      return afterCancellation(policy, state, { untouched: outcome.untouched, nowMs });
+      return afterCancellation(policy, state, outcome, nowMs);
     case 'acted':
       return afterActions(policy, state, outcome, nowMs);
   }
 };
 
 /**
- * Removes the eviction that was about to begin, and its unsent fence. If an operator commanded the eviction, the
+ * Removes the evictions that were about to begin, and their unsent fences. If an operator commanded the eviction, the
  * command's stored result is removed too, so that the command is decided again.
  */
 const withoutPlan = (state: State): State => {
   const inFlight = inFlightOf(state);
   if (inFlight === null) return state;
+  const planned = new Set(begunTogetherOf(state).map(({ fence }) => fence));
   return {
-    ...withoutEviction(state, inFlight),
-    fences: state.fences.filter(({ fence }) => fence !== inFlight.fence),
+    ...state,
+    evictions: state.evictions.filter(({ fence }) => !planned.has(fence)),
+    fences: state.fences.filter(({ fence }) => !planned.has(fence)),
     orders: state.orders.filter(({ id }) => id !== inFlight.orderId),
   };
 };
@@ -57,11 +59,12 @@ const withoutUnsentFences = (state: State): State => ({
 const afterCancellation = (
   policy: Policy,
   before: State,
-  { untouched, nowMs }: { readonly untouched: boolean; readonly nowMs: number },
+  { untouched, healthy }: Extract<PlanOutcome, { kind: 'stoodDown' }>,
+  nowMs: number,
 ): State => {
   const inFlight = inFlightOf(before);
   if (inFlight === null) return before;
-  const state = withGoodRound(policy, before, inFlight, nowMs);
+  const state = (healthy ?? [inFlight.instanceId]).reduce((next, id) => withGoodRound(policy, next, id, nowMs), before);
   // If an earlier tick may have acted already, the next tick resumes the eviction or rolls it back.
   return untouched ? withoutPlan(state) : withEviction(withoutUnsentFences(state), asUnconfirmed(inFlight));
 };
@@ -76,10 +79,10 @@ const afterActions = (
   const retirement =
     state.retirement && outcomes.filter(isSame(state.retirement)).reduce(withReplacementOutcome, state.retirement);
   const failover = state.failover && outcomes.reduce(withFailoverOutcome, state.failover);
+  const checked = confirmed ? checkedTogetherOf(state) : [];
   const evictions = state.evictions.map((eviction) => {
     const own = outcomes.filter(isSame(eviction));
-    // The final check applied only to the victim of the eviction in flight.
-    const isConfirmed = confirmed && eviction.isFinishing !== true;
+    const isConfirmed = checked.includes(eviction);
     return own.reduce(withActionOutcome, isConfirmed ? { ...eviction, confirmedAtMs: nowMs } : eviction);
   });
   const updated = outcomes.reduce(
@@ -97,7 +100,7 @@ const withFailoverOutcome = (failover: Failover, outcome: ActionOutcome): Failov
   [withReplicationOutcome, withRoutingOutcome].reduce((next, apply) => apply(next, outcome), failover);
 
 /** A final check that finds the member healthy counts as a successful probe round. */
-const withGoodRound = (policy: Policy, state: State, { instanceId }: Eviction, nowMs: number): State => {
+const withGoodRound = (policy: Policy, state: State, instanceId: InstanceId, nowMs: number): State => {
   const node = activeGroupState(state).nodes[instanceId];
   if (node === undefined) return state;
   const { owed } = runTimers(policy, node, { verdict: 'works', byObserver: [] }, nowMs);

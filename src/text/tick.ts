@@ -229,14 +229,21 @@ const describeOutcome = (plan: Extract<Plan, { kind: 'act' }>, outcome: PlanOutc
     case 'acted':
       return outcome.outcomes.length === 0
         ? plan.reason
-        : `${plan.reason}: ${outcome.outcomes.map(describeActionOutcome).join(', ')}`;
+        : `${plan.reason}: ${counted(outcome.outcomes.map(describeActionOutcome)).join(', ')}`;
   }
 };
 
 const describeActionOutcome = ({ kind, outcome, detail }: ActionOutcome): string =>
   `${kind} ${outcome}${detail === '' ? '' : ` (${detail})`}`;
 
-const verbs = (plan: Extract<Plan, { kind: 'act' }>): string => plan.acts.map(({ kind }) => kind).join(' and ');
+const verbs = (plan: Extract<Plan, { kind: 'act' }>): string =>
+  counted(plan.acts.map(({ kind }) => kind)).join(' and ');
+
+/** Lists equal texts once, such as "17 x fence". */
+const counted = (texts: readonly string[]): readonly string[] =>
+  [...Map.groupBy(texts, (text) => text)].flatMap(([text, all]) =>
+    all.length > NAMED_MAX ? `${all.length} x ${text}` : all,
+  );
 
 /** Describes the status of the session snapshots. `null`: nothing is known about them. */
 export const describeSnapshots = (snapshots: SnapshotState | null, nowMs: number): string | null => {

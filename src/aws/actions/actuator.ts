@@ -11,7 +11,7 @@ import {
 } from '@aws-sdk/client-auto-scaling';
 import { TerminateInstancesCommand } from '@aws-sdk/client-ec2';
 import { describeMissingGroup, type Fleet, fleetOn, withFollowed } from '../../config/fleet.ts';
-import type { Actuator, Clock } from '../../controller/ports.ts';
+import type { Actuator, Batch, Clock, FenceBatch } from '../../controller/ports.ts';
 import {
   type Action,
   type GroupAction,
@@ -26,7 +26,7 @@ import { done, doneIfAlready, doneIfGone, failed, mutate, type Result } from '..
 import { within } from '../sdk/call.ts';
 import type { FleetParts } from '../sdk/clients.ts';
 import { readCommandResults } from '../ssm/command-results.ts';
-import { askHost, sendHostCommand } from '../ssm/host-commands.ts';
+import { askHost, sendFenceCommand, sendHostCommand } from '../ssm/host-commands.ts';
 import { endJob } from '../store/replication-report.ts';
 import { changeGroup } from './group-actions.ts';
 import { deregister, register } from './registration.ts';
@@ -61,8 +61,18 @@ export const createActuator = (given: ActuatorParts): Actuator => {
             : performGroupAction(parts, fleet, act, deadline));
     return { kind: act.kind, startedAtMs, finishedAtMs: parts.clock.nowMs(), ...result };
   };
+  const performBatch: Actuator['performBatch'] = async (acts, side, signal, followed) => {
+    const startedAtMs = parts.clock.nowMs();
+    const fleet = fleetOn(withFollowed(parts.fleet, followed), side);
+    const results =
+      fleet === null
+        ? acts.map(() => failed(describeMissingGroup(parts.fleet, side)))
+        : await performTogether({ ...parts, fleet }, acts, within(ACTION_DEADLINE_MS, signal));
+    return results.map((result) => ({ kind: acts[0].kind, startedAtMs, finishedAtMs: parts.clock.nowMs(), ...result }));
+  };
   return {
     perform,
+    performBatch,
     ask: perform,
     commandResults: async (command, signal) => await readCommandResults(parts.clients.once.ssm, command, signal),
   };
@@ -114,6 +124,14 @@ const changeRouting = async (
   }
 };
 
+const performTogether = async (parts: ActuatorParts, acts: Batch, signal: AbortSignal): Promise<readonly Result[]> => {
+  if (isFencing(acts)) return await sendFenceCommand(parts, acts, signal);
+  const instanceIds = acts.map(({ target }) => target.instanceId);
+  return instanceIds.map(await deregister(parts, instanceIds, signal));
+};
+
+const isFencing = (acts: Batch): acts is FenceBatch => acts[0].kind !== 'deregister';
+
 const performMemberAction = async (
   parts: ActuatorParts,
   act: MemberAction | HostQuery,
@@ -121,7 +139,7 @@ const performMemberAction = async (
 ): Promise<Result> => {
   switch (act.kind) {
     case 'deregister':
-      return await deregister(parts, act.target.instanceId, signal);
+      return (await deregister(parts, [act.target.instanceId], signal))(act.target.instanceId);
     case 'register':
       return await register(parts, act.target.instanceId, signal);
     case 'kill':

@@ -32,27 +32,49 @@ export const deregistrationsOf = async (
   abortSignal: AbortSignal,
 ): Promise<readonly Deregistration[] | Result> => {
   const groups = await readTargetGroups(parts, abortSignal);
+  return resultWithoutCall(parts, groups, instanceId) ?? callsFor(groups, [instanceId]);
+};
+
+const resultWithoutCall = (
+  parts: FleetParts,
+  groups: readonly TargetGroup[],
+  instanceId: InstanceId,
+): Result | null => {
   if (groups.length === 0) return withoutTargets(parts);
   const holding = groups.filter((group) => ownEntries(group, instanceId).length > 0);
   if (holding.length === 0) return { ...done('not registered in any target group'), wasUnregistered: true };
   const last = holding.find((group) => !servesWithout(group, instanceId));
-  if (last !== undefined) {
-    return skipped(`the last target that serves in ${nameOf(last.arn)}: it stays`);
-  }
-  return holding.map((group) => ({
-    TargetGroupArn: group.arn,
-    Targets: ownEntries(group, instanceId).map(({ port }) => ({ Id: instanceId, Port: port })),
-  }));
+  return last === undefined ? null : skipped(`the last target that serves in ${nameOf(last.arn)}: it stays`);
 };
 
+const callsFor = (groups: readonly TargetGroup[], instanceIds: readonly InstanceId[]): readonly Deregistration[] =>
+  groups
+    .map((group) => ({
+      TargetGroupArn: group.arn,
+      Targets: instanceIds.flatMap((Id) => ownEntries(group, Id).map(({ port }) => ({ Id, Port: port }))),
+    }))
+    .filter(({ Targets }) => Targets.length > 0);
+
+/** Deregisters the instances with one call for each target group. @returns the result for an instance */
 export const deregister = async (
   parts: FleetParts,
-  instanceId: InstanceId,
+  instanceIds: readonly InstanceId[],
   abortSignal: AbortSignal,
-): Promise<Result> =>
-  await afterReading(deregistrationsOf(parts, instanceId, abortSignal), async (inputs) => {
-    if ('outcome' in inputs) return inputs;
-    const results = inputs.map(async (input) => {
+): Promise<(instanceId: InstanceId) => Result> => {
+  const uncalled = new Map<InstanceId, Result>();
+  const called = await afterReading(readTargetGroups(parts, abortSignal), async (groups) => {
+    const leaving: InstanceId[] = [];
+    for (const id of instanceIds) {
+      // Those that go first no longer count as serving.
+      const left = groups.map(({ arn, entries }) => ({
+        arn,
+        entries: entries.filter(({ instanceId }) => !leaving.includes(instanceId)),
+      }));
+      const result = resultWithoutCall(parts, left, id);
+      if (result === null) leaving.push(id);
+      else uncalled.set(id, result);
+    }
+    const results = callsFor(groups, leaving).map(async (input) => {
       const command = new DeregisterTargetsCommand(input);
       return await mutate('elasticloadbalancing:DeregisterTargets', abortSignal, async () => {
         await parts.clients.once.balancing.send(command, { abortSignal });
@@ -61,6 +83,8 @@ export const deregister = async (
     });
     return worstOf(await Promise.all(results));
   });
+  return (instanceId) => uncalled.get(instanceId) ?? called;
+};
 
 /** Registers the instance on each target group's default port, as Auto Scaling does. */
 export const register = async (parts: FleetParts, instanceId: InstanceId, abortSignal: AbortSignal): Promise<Result> =>

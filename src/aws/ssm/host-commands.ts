@@ -5,6 +5,7 @@
  */
 import { SendCommandCommand, type SendCommandCommandInput } from '@aws-sdk/client-ssm';
 import type { Fleet } from '../../config/fleet.ts';
+import type { FenceBatch } from '../../controller/ports.ts';
 import type { Action, HostQuery } from '../../core/model/actions.ts';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import { done, mutate, type Result, withExplanation } from '../sdk/action-result.ts';
@@ -40,18 +41,42 @@ const fencedCommandOf = (fleet: Fleet, act: HostAction): LabeledHostCommand => {
   return { document, hosts, parameters: numbered, words };
 };
 
-export const sendHostCommand = async (
-  parts: FleetParts,
-  act: HostAction,
-  abortSignal: AbortSignal,
-): Promise<Result> => {
-  const hostCommand = fencedCommandOf(parts.fleet, act);
-  const others = act.kind === 'fence' ? (act.otherAddresses ?? []) : [];
-  const parameters = {
-    ...hostCommand.parameters,
-    ...(others.length > 0 && { OtherAddresses: others.join(',') }),
+export const sendHostCommand = async (parts: FleetParts, act: HostAction, abortSignal: AbortSignal): Promise<Result> =>
+  await sendCompatibly(parts, withOtherAddresses(parts.fleet, act), ['OtherAddresses', 'Reached'], abortSignal);
+
+const otherAddressesOf = (act: HostAction): readonly string[] =>
+  act.kind === 'fence' ? (act.otherAddresses ?? []) : [];
+
+const withOtherAddresses = (fleet: Fleet, act: HostAction): LabeledHostCommand => {
+  const { parameters, ...hostCommand } = fencedCommandOf(fleet, act);
+  const others = otherAddressesOf(act);
+  return {
+    ...hostCommand,
+    parameters: { ...parameters, ...(others.length > 0 && { OtherAddresses: others.join(',') }) },
   };
-  return await sendCompatibly(parts, { ...hostCommand, parameters }, ['OtherAddresses', 'Reached'], abortSignal);
+};
+
+/**
+ * Sets or lifts several fences with one command, because a host runs only one fence command at a time. A document that
+ * is too old for that gets one command for each fence.
+ *
+ * @returns the result of each action
+ */
+export const sendFenceCommand = async (
+  parts: FleetParts,
+  acts: FenceBatch,
+  abortSignal: AbortSignal,
+): Promise<readonly Result[]> => {
+  const [first, ...more] = acts;
+  const { parameters, ...hostCommand } = withOtherAddresses(parts.fleet, first);
+  const MorePeers = more
+    .map((act) => [act.target.instanceId, act.fence, act.target.address, ...otherAddressesOf(act)].join(','))
+    .join('/');
+  const result = await send(parts, { ...hostCommand, parameters: { ...parameters, MorePeers } }, abortSignal);
+  if (result.refusal?.code !== 'InvalidParameters') return acts.map(() => result);
+  const results: Result[] = [];
+  for (const act of acts) results.push(await sendHostCommand(parts, act, abortSignal));
+  return results;
 };
 
 /** The host's response is one word, on the last line of the command's output. */

@@ -60,16 +60,19 @@ const changeEvent = (report: TickReport, change: Change): QuorateEvent => {
  * is needed. `MemberEvicted` is detected in the same way.
  */
 const startEvents = (report: TickReport): readonly QuorateEvent[] => {
-  const { inFlight, plan } = report;
-  if (inFlight === null || inFlight.startedAtMs !== report.atMs) return [];
-  const detail = {
-    ...commonFieldsOf(report),
-    ...evictionOf(inFlight),
-    condition: inFlight.condition,
-    failingSinceMs: inFlight.failingSinceMs,
-    reason: plan.kind === 'act' ? plan.reason : report.sentence,
-  };
-  return [{ name: 'EvictionStarted', detail }];
+  const { plan } = report;
+  return evictionsFrom(report)
+    .filter(({ startedAtMs }) => startedAtMs === report.atMs)
+    .map((eviction) => ({
+      name: 'EvictionStarted',
+      detail: {
+        ...commonFieldsOf(report),
+        ...evictionOf(eviction),
+        condition: eviction.condition,
+        failingSinceMs: eviction.failingSinceMs,
+        reason: plan.kind === 'act' ? plan.reason : report.sentence,
+      },
+    }));
 };
 
 /**
@@ -101,7 +104,7 @@ const stepEvents = (report: TickReport): readonly QuorateEvent[] => {
     const act = plan.acts[index];
     // A conditional kill (`ifSilentAtMs`), which the host performs only if the process is still unresponsive, is not an
     // eviction step. An eviction starts only if the host does kill the process.
-    if (act === undefined || act.kind === 'ask' || 'ifSilentAtMs' in act) return [];
+    if (act === undefined || act.kind === 'ask' || 'ifSilentAtMs' in act || one.isPostponed === true) return [];
     const ofFailover = evictions.length === 0 ? failoverActionEvent(report, act, one) : null;
     if (ofFailover !== null) return [ofFailover];
     if (!('target' in act)) return [];

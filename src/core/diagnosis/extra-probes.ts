@@ -5,7 +5,7 @@
 
 import type { OperatorCommand } from '../model/observed/commands.ts';
 import type { Fallible } from '../model/observed/fallible.ts';
-import type { InstanceId, InstanceRef } from '../model/observed/identity.ts';
+import { type InstanceId, type InstanceRef, isSame } from '../model/observed/identity.ts';
 import type { Inventory } from '../model/observed/inventory.ts';
 import type { ExtraProbes } from '../model/observed/probes.ts';
 import { activeGroupState, type State } from '../model/state.ts';
@@ -14,6 +14,7 @@ import type { GroupState } from '../model/stored/group.ts';
 import { operationsOf } from '../operations.ts';
 import type { Policy } from '../policy.ts';
 import { isAskingForBackups } from './backups.ts';
+import { peerChecksFor, peerChecksOfRound } from './peer-checks.ts';
 
 /** What a tick must read in addition to the active group. */
 export interface RequiredFailoverReads {
@@ -54,17 +55,6 @@ const isPendingFailoverCommand = ({ id, instanceId }: OperatorCommand, decided: 
  * interval. All probers of one round get the same `turn`.
  */
 const TURN_MS = 1_000;
-/** Two peers are asked about a suspect member, because one of them may be unhealthy itself. */
-const PEERS_ASKED_MAX = 2;
-/** The number of links between members that are checked in one round, in rotation. */
-const LINKS_AT_ONCE = 3;
-/** The number of links checked in one round while a link is broken, or requests fail although all members are healthy. */
-const LINKS_MAX = 20;
-/**
- * The largest cluster in which links between members are checked routinely. In larger ones they are checked only when a
- * broken link is suspected, because each check needs a dedicated connection to one member.
- */
-const WATCHED_LINKS_MEMBERS_MAX = 6;
 
 /** @param policy with the profile `fast`, more links are checked, so that the first failed round already has the peers' verdict */
 export const questionsFor = (
@@ -83,10 +73,7 @@ export const questionsFor = (
       ),
     ),
     isLast: false,
-    crossings: [
-      ...peerChecksForSuspects(state, core),
-      ...rotatingLinkChecks(state, core, turn, witnessedToleranceMs === undefined ? LINKS_AT_ONCE : LINKS_MAX),
-    ],
+    crossings: peerChecksOfRound(state, core, { turn, isThorough: witnessedToleranceMs !== undefined }),
     safety: isAskingForBackups(state),
   };
 };
@@ -95,16 +82,18 @@ export const questionsFor = (
 export const finalCheckQuestions = (
   state: GroupState,
   inventory: Fallible<Inventory>,
-  target: InstanceRef,
+  targets: readonly InstanceRef[],
   nowMs: number,
 ): ExtraProbes => {
   const plain = questionsFor(state, inventory, nowMs);
-  const again = state.nodes[target.instanceId]?.canaryPartition ?? null;
+  const core = membersOf(state, inventory);
   return {
     ...plain,
-    confirm: again === null ? {} : { [target.instanceId]: again },
+    confirm: Object.fromEntries(
+      Object.entries(plain.confirm).filter(([instanceId]) => targets.some(isSame({ instanceId }))),
+    ),
     isLast: true,
-    crossings: peerChecksFor(membersOf(state, inventory), target),
+    crossings: targets.flatMap((target) => peerChecksFor(core, target)),
     safety: false,
   };
 };
@@ -118,47 +107,6 @@ const membersOf = (state: GroupState, inventory: Fallible<Inventory>): readonly 
     return address === undefined || address === '' ? [] : [{ instanceId: id, address }];
   });
 
-/**
- * Peer checks for each member that a prober did not reach, or that fails for only one prober (the other may be blind).
- * Peers are always asked in a fleet of two, and when another member is failing or missing, so that the next eviction
- * does not rest on Quorate's own probes alone.
- */
-const peerChecksForSuspects = (state: GroupState, core: readonly InstanceRef[]): ExtraProbes['crossings'] => {
-  const failing = Object.entries(state.nodes).filter(([, { streaks }]) => Object.keys(streaks).length > 0);
-  const vacant = state.seats.filter(({ instanceId }) => instanceId === null);
-  const isAsked = state.seats.length === 2 || failing.length + vacant.length > 1;
-  return failing.flatMap(([instanceId, { address, streaks, missingSinceMs }]) => {
-    const seen = Object.values(streaks);
-    const isDoubtful = isAsked || seen.length === 1 || seen.some(({ reached }) => !reached);
-    return isDoubtful && missingSinceMs === null ? peerChecksFor(core, { instanceId, address }) : [];
-  });
-};
-
-const peerChecksFor = (core: readonly InstanceRef[], to: InstanceRef): ExtraProbes['crossings'] =>
-  core
-    .filter(({ instanceId }) => instanceId !== to.instanceId)
-    .slice(0, PEERS_ASKED_MAX)
-    .map((via) => ({ via, to }));
-
-/**
- * Chooses which links between members to check in this round, in rotation. A broken link makes requests fail, and no
- * other probe detects it.
- */
-const rotatingLinkChecks = (
-  { symptomsSinceMs, cuts }: GroupState,
-  core: readonly InstanceRef[],
-  turn: number,
-  usualCount: number,
-): ExtraProbes['crossings'] => {
-  const isSuspected = symptomsSinceMs !== null || cuts.length > 0;
-  if (!isSuspected && core.length > WATCHED_LINKS_MEMBERS_MAX) return [];
-  const links = core.flatMap((via) => core.filter((to) => to.instanceId !== via.instanceId).map((to) => ({ via, to })));
-  const count = isSuspected ? LINKS_MAX : usualCount;
-  if (links.length <= count) return links;
-  const first = (turn * count) % links.length;
-  return [...links, ...links].slice(first, first + count);
-};
-
 interface OpenCommand {
   readonly commandId: string;
   readonly instanceIds: readonly InstanceId[];
@@ -171,11 +119,12 @@ export const openCommands = (state: State): readonly OpenCommand[] => [
   ...openFenceCommands(state.fences),
 ];
 
+/** One command may serve several fences. */
 const openFenceCommands = (fences: State['fences']): readonly OpenCommand[] => {
   const asked = fences.flatMap(({ hosts }) => hosts.filter(({ status }) => status === 'asked'));
   const ids = [...new Set(asked.flatMap(({ commandId }) => commandId ?? []))];
   return ids.map((commandId) => ({
     commandId,
-    instanceIds: asked.filter((host) => host.commandId === commandId).map((host) => host.instanceId),
+    instanceIds: [...new Set(asked.filter((host) => host.commandId === commandId).map((host) => host.instanceId))],
   }));
 };

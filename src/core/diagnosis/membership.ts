@@ -25,7 +25,8 @@ export const findMajorityPartition = (
   rounds: Observation['rounds'],
 ): Core => {
   const core = coreMembers(judged, state);
-  const members = judged.filter(({ instance }) => core.includes(instance.instanceId));
+  const inCore = new Set(core);
+  const members = judged.filter(({ instance }) => inCore.has(instance.instanceId));
   const addresses = members.map(({ instance }) => instance.address);
   const listed = listedBy(members);
   const shared = sharedAddresses(core, rounds);
@@ -49,9 +50,11 @@ const coreMembers = (judged: readonly ProbedNode[], state: GroupState): readonly
   );
   const core = majorityPartitionOf(listings, previousOldest, (address) => !ofGroup.has(address));
   const order = listings.find(({ address }) => address === core[0])?.lists ?? [];
+  const positions = new Map(order.map((address, at) => [address, at]));
+  const byAddress = Map.groupBy(judged, ({ instance }) => instance.address);
   return [...core]
-    .sort((a, b) => order.indexOf(a) - order.indexOf(b))
-    .flatMap((address) => judged.filter(({ instance }) => instance.address === address))
+    .sort((a, b) => (positions.get(a) ?? -1) - (positions.get(b) ?? -1))
+    .flatMap((address) => byAddress.get(address) ?? [])
     .map(({ instance }) => instance.instanceId);
 };
 
@@ -212,7 +215,8 @@ const compareText = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 
 
 /**
  * Updates a member's last list (`lastView`) and its confirmed list (`view`). A list is confirmed by two consecutive
- * equal rounds, because a read may fall in the middle of a membership change.
+ * equal rounds, because a read may fall in the middle of a membership change. While members leave one after another, no
+ * two rounds are equal, so a member that two consecutive rounds omit leaves the confirmed list by itself.
  */
 export const listsAfter = (
   { instanceId, lastView, view }: MemberState & Pick<Instance, 'instanceId'>,
@@ -225,9 +229,12 @@ export const listsAfter = (
     const isUnread = verdict === 'works' && unreadableListReason(instanceId, rounds) !== null;
     return { lastView: null, view: isUnread ? null : view };
   }
+  if (lastView?.length === list.length && list.every(({ address }, at) => address === lastView[at]))
+    return { lastView, view: lastView };
   const addresses = addressesOf(list);
-  const isConfirmed = lastView !== null && sameAddresses(lastView, addresses);
-  return { lastView: addresses, view: isConfirmed ? addresses : view };
+  if (lastView === null) return { lastView: addresses, view };
+  const recent = new Set([...lastView, ...addresses]);
+  return { lastView: addresses, view: view?.filter((address) => recent.has(address)) ?? null };
 };
 
 /** Whether the member's confirmed list equals the last list that it reported. */
@@ -250,13 +257,15 @@ export const withEc2Addresses = (rounds: readonly Round[], nodes: IdentitiesById
   const addresses = addressesByUuid(rounds, nodes);
   // An entry with a UUID that no instance reports keeps its address. If the entry were removed, its member would appear
   // to have left the cluster.
+  const translated = new Map(
+    [...new Set(findings.map(({ members }) => members))].map((members) => [
+      members,
+      members?.map((member) => ({ ...member, address: addresses.get(member.uuid) ?? member.address })),
+    ]),
+  );
   const translate = (finding: ProbeResult): ProbeResult => ({
     ...finding,
-    members:
-      finding.members?.map((member) => ({
-        ...member,
-        address: addresses.get(member.uuid) ?? member.address,
-      })) ?? null,
+    members: translated.get(finding.members) ?? null,
   });
   return rounds.map((round) =>
     passedSelfTest(round)
@@ -306,6 +315,6 @@ const ownUuidOf = ({ self, members }: ProbeResult, own: Address): string | null 
  */
 export const outsidersOf = ({ nodes, core }: GroupState): readonly Address[] => {
   const own = new Set(Object.values(nodes).map(({ address }) => address));
-  const listed = new Set(core.flatMap((id) => nodes[id]?.view ?? []));
+  const listed = new Set([...new Set(core.map((id) => nodes[id]?.view ?? []))].flat());
   return [...listed].filter((address) => !own.has(address));
 };

@@ -15,8 +15,10 @@ interface Link {
 }
 
 /** One answer proves that the link works. Silence counts only when no prober got an answer. */
-const peerLinksOf = (rounds: readonly Round[]): readonly Link[] => {
-  const wasChecked = rounds.filter(passedSelfTest).flatMap(({ crossings }) => crossings);
+const peerLinksOf = (rounds: readonly Round[], target?: InstanceId): readonly Link[] => {
+  const wasChecked = rounds
+    .filter(passedSelfTest)
+    .flatMap(({ crossings }) => (target === undefined ? crossings : crossings.filter(({ to }) => to === target)));
   const links = new Map<string, Link>();
   for (const { via, to, answer } of wasChecked) {
     if (answer === 'none') continue;
@@ -33,10 +35,11 @@ export const peerVerdict = (
   rounds: readonly Round[],
   trusted: readonly InstanceId[],
 ): 'reached' | 'unreached' | 'nothing' => {
-  const links = peerLinksOf(rounds).filter((link) => link.to === to && trusted.includes(link.via));
+  const links = peerLinksOf(rounds, to).filter(({ via }) => trusted.includes(via));
+  if (links.length === 0) return 'nothing';
   if (links.some(({ open }) => open)) return 'reached';
   const others = trusted.filter((id) => id !== to).length;
-  return links.length > 0 && links.length >= Math.min(PEERS_MIN, others) ? 'unreached' : 'nothing';
+  return links.length >= Math.min(PEERS_MIN, others) ? 'unreached' : 'nothing';
 };
 
 /** A single peer may have a broken link or be unhealthy itself, so two peers must agree where two exist. */
@@ -54,16 +57,18 @@ export const cutsAfter = (
   nowMs: number,
 ): readonly BrokenLink[] => {
   const links = peerLinksOf(rounds);
-  const wasChecked = (cut: BrokenLink): boolean => links.some(({ via, to }) => via === cut.via && to === cut.to);
+  const checked = new Set(links.map(({ via, to }) => `${via} ${to}`));
+  const earlier = new Map(before.map((cut) => [`${cut.via} ${cut.to}`, cut]));
+  const wasChecked = ({ via, to }: BrokenLink): boolean => checked.has(`${via} ${to}`);
   const kept = before.filter((cut) => !wasChecked(cut) && nowMs - cut.seenAtMs < LINK_RESULT_TTL_MS);
   const seen = links
     .filter(({ open }) => !open)
     .map(({ via, to }): BrokenLink => {
-      const known = before.find((cut) => cut.via === via && cut.to === to);
+      const known = earlier.get(`${via} ${to}`);
       const sinceMs = known?.sinceMs ?? nowMs;
       // Both directions of a link share one TCP connection, but only the member that a prober reaches can report on it.
       // So the reverse direction's `stalledUntilMs` is used if this direction has none.
-      const back = before.find((cut) => cut.via === to && cut.to === via);
+      const back = earlier.get(`${to} ${via}`);
       // TCP doubles its retransmission delay, so a connection can stay stalled for as long again as the outage lasted.
       const stalledUntilMs = isUnreachableByProber(to, rounds)
         ? Math.max(nowMs + (nowMs - sinceMs), known?.stalledUntilMs ?? 0)
@@ -113,11 +118,12 @@ export const unreachedSince = (
   { core, cuts }: Pick<GroupState, 'core' | 'cuts'>,
   nowMs: number,
 ): number | null => {
-  if (cuts.length === 0) return null;
+  const own = cuts.filter(({ to }) => to === instanceId);
+  if (own.length < core.length - 1) return null;
   const others = core.filter((id) => id !== instanceId);
   if (!core.includes(instanceId) || others.length < PEERS_MIN) return null;
   const since = others.map((via) => {
-    const cut = cuts.find((each) => each.via === via && each.to === instanceId);
+    const cut = own.find((each) => each.via === via);
     return cut === undefined ? Infinity : Math.max(cut.sinceMs, cut.stalledUntilMs ?? 0);
   });
   const sinceMs = Math.max(...since);

@@ -191,6 +191,8 @@ export interface ActionResult {
   readonly needsSchedule?: true;
   /** A deregistration found the member in no target group. */
   readonly wasUnregistered?: true;
+  /** The action was `deferred` without an attempt, because its tick had made enough calls of that kind. */
+  readonly isPostponed?: true;
 }
 
 /** A result together with its member and, for an SSM command to peers, the fence number and the hosts. */
@@ -278,7 +280,7 @@ export type Plan =
   | {
       readonly kind: 'act';
       readonly acts: readonly Action[];
-      /** Run the final check first: probe the victim once more, and cancel the plan if it is healthy. */
+      /** Run the final check first: probe the victims once more, and cancel the plan if one is healthy. */
       readonly lastLook: boolean;
       readonly reason: string;
       /** What is blocked while these actions run. Absent: nothing. */
@@ -366,8 +368,13 @@ export type PlanOutcome =
       readonly confirmed: boolean;
       readonly outcomes: readonly ActionOutcome[];
     }
-  /** The final check found the victim healthy. */
-  | { readonly kind: 'stoodDown'; readonly reason: string; readonly untouched: boolean }
+  /** The final check found a victim healthy. `healthy` names them if it concerned several. */
+  | {
+      readonly kind: 'stoodDown';
+      readonly reason: string;
+      readonly untouched: boolean;
+      readonly healthy?: readonly InstanceId[];
+    }
   /** A check just before the action failed (lease lost, target changed, no prober available). Nothing was done. */
   | {
       readonly kind: 'prevented';

@@ -5,7 +5,7 @@
  */
 
 import type { State } from './state.ts';
-import { asUnconfirmed, type Eviction } from './stored/eviction.ts';
+import { asUnconfirmed, type Eviction, evictionStepOf } from './stored/eviction.ts';
 
 type Evictions = Pick<State, 'evictions'>;
 
@@ -15,6 +15,27 @@ export const inFlightOf = ({ evictions }: Evictions): Eviction | null =>
 
 export const finishingOf = ({ evictions }: Evictions): readonly Eviction[] =>
   evictions.filter(({ isFinishing }) => isFinishing === true);
+
+/** The eviction in flight, and those that began in the same plan (remediation/joint-eviction.ts). */
+export const begunTogetherOf = (state: Evictions): readonly Eviction[] => {
+  const inFlight = inFlightOf(state);
+  return inFlight === null
+    ? []
+    : [inFlight, ...finishingOf(state).filter(({ startedAtMs }) => startedAtMs === inFlight.startedAtMs)];
+};
+
+/**
+ * The evictions that a final check concerns: the one in flight, and the unconfirmed ones whose first steps were planned
+ * with its own. An eviction that is resumed plans those steps anew, and so is checked alone.
+ */
+export const checkedTogetherOf = (state: Evictions): readonly Eviction[] => {
+  const [inFlight, ...others] = begunTogetherOf(state);
+  if (inFlight === undefined) return [];
+  const plannedAtMs = (each: Eviction): number | undefined => evictionStepOf(each, 'kill')?.startedAtMs;
+  const isChecked = (each: Eviction): boolean =>
+    inFlight.confirmedAtMs === null && each.confirmedAtMs === null && plannedAtMs(each) === plannedAtMs(inFlight);
+  return [inFlight, ...others.filter(isChecked)];
+};
 
 /** Updates the record with the same fence number, or adds a new one. */
 export const withEviction = (state: State, eviction: Eviction): State => ({

@@ -6,7 +6,7 @@
  *                                 | host unreachable: in parallel  | '--> terminate by force
  *                                 | unconfirmed in time, or failed |
  *                                 '-------> fence on the peers ----'
- *                                             lifted if it fails
+ *                                             lifted if no peer applies it
  *
  * A fence is a set of firewall rules on the peers that block the victim's address. A restart (restart.ts) takes the
  * place of `replace` if the host confirms the kill, whether or not the victim was fenced meanwhile.
@@ -36,6 +36,7 @@ import {
   commandBatchesOf,
   FENCE_EFFECT_DUE_MS,
   fenceAct,
+  isApplied,
   isOnItsWay,
   isPartialMasterFence,
   type Peers,
@@ -108,6 +109,8 @@ export interface EvictionContext extends Pick<Assessment, 'policy'> {
   readonly listed: boolean | null;
   /** Whether any peer listed the victim in the latest probe round. A single round does not confirm that it has left. */
   readonly listedLast: boolean;
+  /** The victim has passed its probes in this tick, and is in the majority partition. */
+  readonly isHealthy: boolean;
   /** `null` when the instance is missing from the inventory, perhaps only temporarily. */
   readonly instance: Instance | null;
   /** EC2 has terminated the instance, or it is permanently missing from the inventory. */
@@ -396,8 +399,9 @@ const withFence = (step: EvictionProgress, context: EvictionContext): EvictionPr
 };
 
 /**
- * Waits for the peers' hosts to report on the fence. A fence that fails, or has no effect by its deadline, is lifted.
- * The exception is a fence against the Hazelcast master that some peers have already applied: it stays (see fence.ts).
+ * Waits for the peers' hosts to report on the fence. If it fails, or shows no effect by its deadline, the next step follows.
+ * A fence that a peer has applied stays meanwhile, because its effect may only be late. It is lifted if its victim is
+ * healthy again, unless that is the Hazelcast master and the fence is half applied (see fence.ts).
  */
 const followFence = (eviction: Eviction, rung: EvictionStep, context: EvictionContext): EvictionProgress => {
   const { fence, nowMs } = context;
@@ -408,8 +412,11 @@ const followFence = (eviction: Eviction, rung: EvictionStep, context: EvictionCo
     const isHolding = state === 'holds';
     return wait(isHolding ? withStepOutcome(eviction, 'fence', 'done', 'holds') : eviction, context);
   }
-  const isStaying = fence !== null && isPartialMasterFence(fence);
-  const detail = `${fenceFailureReason(fence)}; ${isStaying ? FENCE_STAYS : 'undone'}`;
+  // The next round may confirm that the victim has left.
+  if (fence !== null && !context.listedLast && nowMs < rung.startedAtMs + FENCE_EFFECT_DUE_MS)
+    return wait(eviction, context);
+  const isStaying = fence !== null && (isPartialMasterFence(fence) || (isApplied(fence) && !context.isHealthy));
+  const detail = `${fenceFailureReason(fence)}; ${isStaying ? describeStaying(fence) : 'undone'}`;
   return wait(withStepOutcome(eviction, 'fence', 'failed', detail), {
     fence: fence === null || isStaying ? fence : rollBackFence(fence),
   });
@@ -423,7 +430,8 @@ const isFenceLate = (rung: EvictionStep, { fence, nowMs }: EvictionContext): boo
   nowMs >= rung.deadlineMs &&
   nowMs < rung.startedAtMs + FENCE_EFFECT_DUE_MS;
 
-const FENCE_STAYS = 'existing fences stay, and the other hosts are asked again';
+const describeStaying = (fence: Fence): string =>
+  isPartialMasterFence(fence) ? 'existing fences stay, and the other hosts are asked again' : 'the fence stays';
 
 const fenceFailureReason = (fence: Fence | null): string => {
   const host = fence?.hosts.find(({ status }) => status === 'failed');

@@ -15,7 +15,7 @@ import {
 import { clusterHasQuorum, type Diagnosis, isEvictable, quorumOf } from '../model/diagnosis.ts';
 import { withEviction, withoutEviction } from '../model/evictions.ts';
 import { instanceIn, type Observation } from '../model/observation.ts';
-import { type InstanceId, isSame, targetOf } from '../model/observed/identity.ts';
+import { type Address, type InstanceId, isSame, targetOf } from '../model/observed/identity.ts';
 import { isDetached, isInOwnStandby, isReused } from '../model/observed/inventory.ts';
 import { isHeldByHook, isLeaving } from '../model/observed/lifecycle.ts';
 import { withRestart } from '../model/restarts.ts';
@@ -407,7 +407,11 @@ const contextOf = (tick: PlanContext, eviction: Eviction): EvictionContext => {
   return {
     policy: tick.policy,
     listed: isListed(tick, eviction),
-    listedLast: peersIn(tick, instanceId).some(({ lastView }) => lastView?.includes(eviction.address) === true),
+    isHealthy: node?.facts.isHealthy === true,
+    listedLast: isOnAny(
+      peersIn(tick, instanceId).map(({ lastView }) => lastView),
+      eviction.address,
+    ),
     instance,
     isGone:
       inventory.ok &&
@@ -447,8 +451,15 @@ const isListed = (tick: PlanContext, { instanceId, address }: Eviction): boolean
   const peers = [...peersIn(tick, instanceId), ...stalled];
   const isAnswered = stalled.length > 0 && peers.length >= quorumOf(activeGroupState(state).seats.length);
   if (!clusterHasQuorum(cluster) && !isLastOfTwo && !isSplit && !isAnswered) return null;
-  return peers.some(({ view, lastView }) => [...(view ?? []), ...(lastView ?? [])].includes(address));
+  return isOnAny(
+    peers.flatMap(({ view, lastView }) => [view, lastView]),
+    address,
+  );
 };
+
+/** Members with equal lists share one array, which is searched once. */
+const isOnAny = (lists: readonly (readonly Address[] | null)[], address: Address): boolean =>
+  [...new Set(lists)].some((list) => list?.includes(address));
 
 const peersIn = (tick: PlanContext, instanceId: InstanceId) =>
   peerIds(tick, instanceId).flatMap((id) => activeGroupState(tick.state).nodes[id] ?? []);

@@ -14,9 +14,11 @@
  *                                     happens if the fence is lifted after 5 s: the peer has begun to claim mastership
  *
  * A master is therefore fenced on all peers or on none. The fence starts only if every peer can run commands, is rolled
- * back only while no peer has applied it, and is completed once one has (docs/adr/0006).
+ * back only while no peer has applied it, and is completed once one has (docs/adr/0006). The next master waits for every
+ * member that it lists, so members that have vanished with the master are fenced on all peers too.
  */
 import type { Action, ActionOutcome, Assessment, PlanContext } from '../model/actions.ts';
+import { isEvictable } from '../model/diagnosis.ts';
 import type { CommandResult } from '../model/observed/commands.ts';
 import { type Address, type InstanceId, type InstanceRef, targetOf } from '../model/observed/identity.ts';
 import type { Instance, Inventory } from '../model/observed/inventory.ts';
@@ -28,7 +30,7 @@ import { mayBeSplit } from '../safety/facts/membership.ts';
 export interface Peers {
   /** The members of the cluster other than the victim, oldest first. */
   readonly hosts: readonly InstanceId[];
-  /** The victim is the master: all of its peers list it first. */
+  /** The victim is the master, or has vanished with it. The master is the member that all peers list first. */
   readonly isMaster: boolean;
   /** The peer that all peers list first. `null`: the master is not one of the peers, or they disagree. */
   readonly master: InstanceId | null;
@@ -36,7 +38,8 @@ export interface Peers {
   readonly unreachable: readonly InstanceId[];
   /** SSM has just reported the agent of every peer as online, so it will accept a command for each of them. */
   readonly areAgentsOnline?: boolean;
-  /** Members that the peers list but that cannot apply a fence: unhealthy, not probed, or in another group. */
+  /** Members that the peers list, that cannot apply a fence, and that may follow the old master: unhealthy, not probed,
+   * or in another group. */
   readonly unknownMembers: readonly Address[];
 }
 
@@ -138,10 +141,11 @@ const pendingHost = (instanceId: InstanceId, wanted: FencedHost['wanted'], asked
 const withResults = (fence: Fence, results: readonly CommandResult[]): Fence => ({
   ...fence,
   hosts: fence.hosts.map((host) => {
+    if (host.status !== 'asked') return host;
     const result = results.find(
       ({ commandId, instanceId }) => commandId === host.commandId && instanceId === host.instanceId,
     );
-    if (host.status !== 'asked' || result === undefined) return host;
+    if (result === undefined) return host;
     if (result.status === 'succeeded') return { ...host, status: 'done', detail: result.detail };
     return result.status === 'failed' ? { ...host, status: 'failed', detail: result.detail } : host;
   }),
@@ -151,14 +155,16 @@ const withResults = (fence: Fence, results: readonly CommandResult[]): Fence => 
 export const withOutcome = (
   fence: Fence,
   { kind, outcome, commandId, detail, fence: number, hosts }: ActionOutcome,
-): Fence => ({
-  ...fence,
-  hosts: fence.hosts.map((host) => {
-    const isMeant = fence.fence === number && host.wanted === kind && hosts.includes(host.instanceId);
-    if (!isMeant || host.status !== 'asked') return host;
-    return outcome === 'failed' ? { ...host, status: 'failed', detail } : { ...host, commandId };
-  }),
-});
+): Fence =>
+  fence.fence !== number
+    ? fence
+    : {
+        ...fence,
+        hosts: fence.hosts.map((host) => {
+          if (host.wanted !== kind || host.status !== 'asked' || !hosts.includes(host.instanceId)) return host;
+          return outcome === 'failed' ? { ...host, status: 'failed', detail } : { ...host, commandId };
+        }),
+      };
 
 /**
  * Whether the required hosts have applied the fence: all (`holds`), some (`half`), none or being lifted (`failed`), or
@@ -181,16 +187,19 @@ export const isOnItsWay = (fence: Fence): boolean =>
  * Whether only some peers have fenced the master. Such a peer has dropped the master and claims mastership. Lifting the
  * fence would not stop that claim, so the other peers must follow.
  */
-export const isPartialMasterFence = ({ isMaster, hosts }: Fence): boolean =>
-  isMaster &&
-  hosts.some(({ wanted, status }) => wanted === 'fence' && status === 'done') &&
-  hosts.some(({ wanted, status }) => wanted === 'fence' && status !== 'done');
+export const isPartialMasterFence = (fence: Fence): boolean =>
+  fence.isMaster &&
+  isApplied(fence) &&
+  fence.hosts.some(({ wanted, status }) => wanted === 'fence' && status !== 'done');
+
+export const isApplied = ({ hosts }: Fence): boolean =>
+  hosts.some(({ wanted, status }) => wanted === 'fence' && status === 'done');
 
 /** Once the master has applied the fence, the other peers are added, because any of them may become the master. */
 const extendedToPeers = (fence: Fence, peers: readonly InstanceId[]): Fence => {
   if (fence.isMaster || stateOfFence(fence) !== 'holds') return fence;
-  const known = [fence.instanceId, ...fence.hosts.map(({ instanceId }) => instanceId)];
-  const more = peers.filter((id) => !known.includes(id));
+  const known = new Set([fence.instanceId, ...fence.hosts.map(({ instanceId }) => instanceId)]);
+  const more = peers.filter((id) => !known.has(id));
   return { ...fence, hosts: [...fence.hosts, ...more.map((id) => pendingHost(id, 'fence', 0))] };
 };
 
@@ -247,7 +256,11 @@ const maintainFence = (tick: PlanContext, asked: Fence, inventory: Inventory): F
   const { policy, state, observation } = tick;
   const { commands, nowMs } = observation;
   const present = instances.filter(({ ec2State }) => ec2State !== 'terminated').map(({ instanceId }) => instanceId);
-  const isNeeded = evictionsOf(state).some((each) => isNeededFor(each, asked, [...present, ...outside]));
+  const victim = {
+    mayRun: present.includes(asked.instanceId) || outside.includes(asked.instanceId),
+    isHealthy: tick.facts.members.get(asked.instanceId)?.isHealthy === true,
+  };
+  const isNeeded = evictionsOf(state).some((each) => isNeededFor(each, asked, victim));
   const before = withResults(asked, commands);
   const isLifting = !isNeeded || before.hosts.some((host) => host.wanted === 'lift');
   // The fence is neither renewed nor extended while all actions are blocked, or if the victim's instance is outside the
@@ -258,11 +271,9 @@ const maintainFence = (tick: PlanContext, asked: Fence, inventory: Inventory): F
     : extendedToPeers(renewed(policy, before, nowMs), reachablePeers(tick, asked.instanceId));
   const due = isLifting ? rollBackFence(before) : wide;
   // A terminated host has no firewall rule any more. A host that is only missing from one inventory still has it.
-  const hosts = due.hosts.filter(
-    ({ instanceId: id }) =>
-      !departed.includes(id) &&
-      !instances.some(({ instanceId, ec2State }) => instanceId === id && ec2State === 'terminated'),
-  );
+  const terminated = instances.filter(({ ec2State }) => ec2State === 'terminated').map(({ instanceId }) => instanceId);
+  const gone = new Set([...departed, ...terminated]);
+  const hosts = due.hosts.filter(({ instanceId }) => !gone.has(instanceId));
   const open = hosts.filter(({ status }) => status !== 'done');
   if (nowMs >= due.untilMs + EXPIRY_MARGIN_MS || (isLifting && open.length === 0)) {
     return { fences: [], acts: [] };
@@ -279,11 +290,21 @@ const maintainFence = (tick: PlanContext, asked: Fence, inventory: Inventory): F
   };
   const ids = asking.map(({ instanceId }) => instanceId);
   const seats = activeGroupState(state).seats.length;
-  // Each host gets its own lift command, because SSM rejects a whole command if one of its hosts is gone.
   const acts = isLifting
-    ? ids.map((id) => liftAct(fence, id, nowMs, seats))
+    ? liftBatchesOf(asking).map((few) => liftAct(fence, few, nowMs, seats))
     : inBatches(ids).map((few) => fenceAct(fence, few, nowMs, seats));
   return { fences: [fence], acts };
+};
+
+/**
+ * SSM rejects a whole command if one of its hosts is gone. So hosts share a lift command only if there are many, and
+ * not again once that has failed.
+ */
+const liftBatchesOf = (hosts: readonly FencedHost[]): readonly (readonly InstanceId[])[] => {
+  const idsOf = (some: readonly FencedHost[]): readonly InstanceId[] => some.map(({ instanceId }) => instanceId);
+  const many = hosts.filter(({ status }) => status !== 'failed');
+  const sharing = many.length > SEPARATE_COMMANDS_MAX ? many : [];
+  return [...inBatches(idsOf(sharing)), ...idsOf(hosts.filter((each) => !sharing.includes(each))).map((id) => [id])];
 };
 
 /** The victim's addresses that now belong to another instance. A public address can be reassigned at any time. */
@@ -309,15 +330,21 @@ const withoutReassignedAddresses = (fence: Fence, instances: readonly Instance[]
 };
 
 /** A fence is needed while its eviction continues, and the victim may be alive or is still listed by a member. */
-const isNeededFor = (eviction: Eviction, standing: Fence, running: readonly InstanceId[]): boolean => {
-  const { fence, instanceId } = standing;
-  if (eviction.fence !== fence || eviction.confirmedAtMs === null) return false;
+const isNeededFor = (
+  eviction: Eviction,
+  standing: Fence,
+  victim: { readonly mayRun: boolean; readonly isHealthy: boolean },
+): boolean => {
+  if (eviction.fence !== standing.fence || eviction.confirmedAtMs === null) return false;
   const rung = evictionStepOf(eviction, 'fence');
   const isTried = rung !== undefined && rung.outcome !== 'failed' && rung.outcome !== 'skipped';
-  // A master's fence whose step has failed without a rollback was half applied. It stays, also once it is complete.
+  // A fence whose step has failed without a rollback is in place on some host. It stays, unless it has proved useless
+  // against an ordinary member that is healthy again.
   const isKept =
-    standing.isMaster && standing.hosts.some(({ wanted }) => wanted === 'fence') && rung?.outcome === 'failed';
-  return (isTried || isKept) && (running.includes(instanceId) || eviction.evictedAtMs === null);
+    rung?.outcome === 'failed' &&
+    standing.hosts.some(({ wanted }) => wanted === 'fence') &&
+    (standing.isMaster || !victim.isHealthy);
+  return (isTried || isKept) && (victim.mayRun || eviction.evictedAtMs === null);
 };
 
 /**
@@ -333,10 +360,10 @@ export const peerIds = ({ state, cluster }: Assessment, instanceId: InstanceId):
 };
 
 /** The peers whose hosts can run SSM commands. */
-const reachablePeers = (tick: PlanContext, victim: InstanceId): readonly InstanceId[] =>
-  peerIds(tick, victim).filter((id) =>
-    tick.nodes.some(({ instanceId, hostSilent }) => instanceId === id && !hostSilent),
-  );
+const reachablePeers = (tick: PlanContext, victim: InstanceId): readonly InstanceId[] => {
+  const reachable = new Set(tick.nodes.filter(({ hostSilent }) => !hostSilent).map(({ instanceId }) => instanceId));
+  return peerIds(tick, victim).filter((id) => reachable.has(id));
+};
 
 const isRetryDue = ({ status, commandId, askedAtMs }: FencedHost, nowMs: number): boolean => {
   if (status === 'failed') return nowMs - askedAtMs >= RETRY_FAILED_MS;
@@ -365,37 +392,43 @@ export const fenceAct = (fence: Fence, hosts: readonly InstanceId[], nowMs: numb
   seats,
 });
 
-const liftAct = (fence: Fence, host: InstanceId, nowMs: number, seats: number): Action => ({
+const liftAct = (fence: Fence, hosts: readonly InstanceId[], nowMs: number, seats: number): Action => ({
   kind: 'lift',
   target: targetOf(fence),
-  hosts: [host],
+  hosts,
   fence: fence.fence,
   notAfterMs: nowMs + COMMAND_EXPIRY_MS,
   seats,
 });
 
+/** The addresses of the members that have vanished and are due for eviction, if the victim is one of them. */
+const vanishedTogether = ({ nodes, observation }: Assessment, victim: InstanceId): ReadonlySet<Address> => {
+  const due = nodes.filter((node) => node.facts.hasVanished && isEvictable(node, observation.nowMs));
+  return new Set(due.some(({ instanceId }) => instanceId === victim) ? due.map(({ address }) => address) : []);
+};
+
 /** The victim's peers, and which member they regard as the master. */
 export const peersOf = (tick: Assessment, { instanceId, address }: InstanceRef): Peers => {
+  const vanished = vanishedTogether(tick, instanceId);
   const { inventory } = tick.observation;
   const known = activeGroupState(tick.state).nodes;
   const hosts = peerIds(tick, instanceId);
-  const views = hosts.flatMap((id) => [known[id]?.view ?? []]);
+  // Members with equal lists share one array.
+  const views = [...new Set(hosts.map((id) => known[id]?.view ?? []))];
   const heads = new Set(views.flatMap(([head]) => head ?? []));
   const [head] = heads;
   const own = new Map(hosts.map((id) => [known[id]?.address ?? '', id] as const));
   const leader = heads.size === 1 && head !== undefined ? head : null;
-  const isTagged = (id: InstanceId): boolean =>
-    inventory.ok && inventory.value.instances.some((each) => each.instanceId === id && each.tagged);
+  const instances = new Map((inventory.ok ? inventory.value.instances : []).map((each) => [each.instanceId, each]));
+  const silent = new Set(tick.nodes.filter(({ hostSilent }) => hostSilent).map((node) => node.instanceId));
   return {
     hosts,
-    isMaster: leader === address,
+    isMaster: leader === address || vanished.has(leader ?? ''),
     master: own.get(leader ?? '') ?? null,
-    unreachable: hosts.filter(
-      (id) => !isTagged(id) || tick.nodes.some((node) => node.instanceId === id && node.hostSilent),
+    unreachable: hosts.filter((id) => instances.get(id)?.tagged !== true || silent.has(id)),
+    areAgentsOnline: hosts.every((id) => instances.get(id)?.agentOnline === true),
+    unknownMembers: [...new Set(views.flat())].filter(
+      (each) => each !== address && !own.has(each) && !vanished.has(each),
     ),
-    areAgentsOnline: hosts.every(
-      (id) => inventory.ok && inventory.value.instances.some((each) => each.instanceId === id && each.agentOnline),
-    ),
-    unknownMembers: [...new Set(views.flat())].filter((each) => each !== address && !own.has(each)),
   };
 };

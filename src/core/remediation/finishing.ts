@@ -4,7 +4,7 @@
  * Scaling waits for the deregistration delay, 300 s by default).
  *
  * Members that fail together each get their own eviction, one per tick, provided that a source other than our probers
- * confirms the failure.
+ * confirms the failure. Those that have vanished need not wait even for that (joint-eviction.ts).
  */
 
 import { isRefusal } from '../diagnosis/process.ts';

@@ -89,7 +89,7 @@ const onInstance = (kind: string, instanceId: InstanceId): AttemptedAction => ({
  */
 const variantOf = (act: Action): string => {
   if (act.kind === 'kill') return `${act.fence} ${act.startedBeforeMs}`;
-  if (act.kind === 'lift') return `${act.fence} ${act.hosts.join(' ')}`;
+  if (act.kind === 'lift') return `${act.fence} ${act.hosts[0]}`;
   if ('desired' in act) return `${act.desired}`;
   return 'processes' in act ? act.processes.join(' ') : '';
 };
@@ -212,7 +212,7 @@ const triedIn = (plan: Extract<Plan, { kind: 'act' }>, outcome: PlanOutcome): re
   }
   return plan.acts.flatMap((act, at) => {
     const result = outcome.outcomes[at];
-    if (result === undefined) return [];
+    if (result === undefined || result.isPostponed === true) return [];
     const refusal = result.outcome === 'done' ? null : result.detail || result.outcome;
     return [{ ...actionOf(act), refusal }];
   });

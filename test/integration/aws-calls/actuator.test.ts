@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { createActuator } from '../../../src/aws/actions/actuator.ts';
+import type { FenceBatch } from '../../../src/controller/ports.ts';
 import type { Action } from '../../../src/core/model/actions.ts';
 import { useWire } from '../../support/aws/use-wire.ts';
 import { A, B, FLEET, KILL, SETTINGS, willingAnswers } from '../../support/aws/wire-fleet.ts';
@@ -96,6 +97,23 @@ describe('fence', () => {
   it('passes every address of the fenced member', async () => {
     expect(await perform(fence)).toMatchObject({ outcome: 'done', commandId: 'command-1' });
     expect(others()).toEqual([['10.9.0.4,54.1.2.3']]);
+  });
+
+  const another = { ...fence, target: { instanceId: 'i-0cccccccccccccccc', address: '10.0.0.9' }, fence: 8 };
+  const performBoth = async () =>
+    await actuator().performBatch!([fence, another] as FenceBatch, 'blue', AbortSignal.timeout(10_000));
+
+  it('names several members in one command', async () => {
+    expect(await performBoth()).toMatchObject([{ commandId: 'command-1' }, { commandId: 'command-1' }]);
+    expect(inputsOf('SendCommand')).toMatchObject([
+      { Parameters: { MorePeers: ['i-0cccccccccccccccc,8,10.0.0.9,10.9.0.4,54.1.2.3'] } },
+    ]);
+  });
+
+  it('sends one command for each member when the document is of an older version', async () => {
+    const taken = (CommandId: string) => json({ Command: { CommandId } });
+    answer({ SendCommand: [jsonError('InvalidParameters', 'not defined'), taken('first'), taken('second')] });
+    expect(await performBoth()).toMatchObject([{ commandId: 'first' }, { commandId: 'second' }]);
   });
 
   it('omits the other addresses when the document is of an older version', async () => {

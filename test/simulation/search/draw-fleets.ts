@@ -39,12 +39,17 @@ export const ordinaryFleet: fc.Arbitrary<Settings> = merged(
   sometimes(30, { failover: 'standby' }, { failover: 'rebuild' }),
 );
 
-/** The work of a tick grows with the square of the members, so large fleets are drawn less often. */
+export const largeSize: fc.Arbitrary<number> = fc.oneof(
+  { weight: 3, arbitrary: fc.integer({ min: 10, max: 21 }) },
+  { weight: 1, arbitrary: fc.integer({ min: 22, max: 50 }) },
+);
+
+/** A story takes longer with more members, so large fleets are drawn less often. */
 const size = fc.oneof(
   { weight: 2, arbitrary: is(1, 2, 2) },
   { weight: 11, arbitrary: is(3, 3, 3, 4, 5, 5, 6) },
   { weight: 2, arbitrary: is(7, 8, 9) },
-  { weight: 1, arbitrary: fc.integer({ min: 10, max: 21 }) },
+  { weight: 1, arbitrary: largeSize },
 );
 
 export const wideFleet: fc.Arbitrary<Settings> = merged(

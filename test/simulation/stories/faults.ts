@@ -132,3 +132,7 @@ const BY_NAME = {
 } satisfies Record<string, FaultInjector>;
 
 export const FAULTS: Readonly<Record<keyof typeof BY_NAME, FaultInjector>> = BY_NAME;
+
+/** The same fault on every third member from `first` on, as in one of three zones. Zone c, which has no prober, begins with member 2. */
+export const inZone = (inject: FaultInjector, first: number, count: number, atS?: number): readonly Trouble[] =>
+  Array.from({ length: count }, (_, index) => inject(first + 3 * index, atS));

@@ -10,7 +10,7 @@ import { at } from '../world/faults.ts';
 import { FASTEST_CHECK, type Fleet, HEALTHY_FLEET } from '../world/fleet.ts';
 import { NEVER } from '../world/node.ts';
 import { temptedScript } from '../world/random-stories.ts';
-import { FAULTS, processFault } from './faults.ts';
+import { FAULTS, inZone, processFault } from './faults.ts';
 import type { Story } from './story.ts';
 
 const STRAIN = { what: 'strain', node: 1, isPartial: false, staggerMs: 0, lastsMs: NEVER } as const;
@@ -396,5 +396,15 @@ export const FOUND: readonly Story[] = [
       { at: at(20), what: 'scalingSuspended', lastsMs: 360_000 },
       { at: at(21), what: 'instanceStop', nodes: [1], lastsMs: 300_000 },
     ],
+  ),
+  wideStory('one link-cut among 21 members is found in rotation', { nodes: 21 }, [FAULTS['link-cut'](2, 20)]),
+  wideStory('lost sessions are paged among 17 members', { nodes: 17, bootMs: 5_000 }, [
+    FAULTS.crash(4, 20),
+    FAULTS.crash(5, 20),
+  ]),
+  wideStory(
+    'members that vanish with the master are fenced together',
+    { nodes: 7, drainMs: 30_000 },
+    inZone(FAULTS['host-gone'], 1, 2, 20),
   ),
 ];

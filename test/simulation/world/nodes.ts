@@ -561,7 +561,7 @@ export class Nodes {
 
   /**
    * Applies the fences. As measured on real clusters, a member is dropped when the master rejects its traffic, and the
-   * master is dropped when all other members reject its traffic.
+   * master is dropped when all other members reject its traffic, or are rejected by those that do.
    */
   #shutOut(nowMs: number): void {
     if (this.firewalls.isEmpty) return;
@@ -569,7 +569,10 @@ export class Nodes {
     const members = viewer === undefined ? [] : this.listOf(viewer, nowMs);
     const [master] = members;
     for (const node of members) {
-      const needed = master === node ? members.slice(1) : [master];
+      const rejecting = master === node ? members.filter((host) => this.firewalls.rejects(node, nowMs, host)) : [];
+      const isShutOut = (other: Node): boolean =>
+        rejecting.length > 0 && rejecting.every((host) => this.firewalls.rejects(other, nowMs, host));
+      const needed = master === node ? members.slice(1).filter((each) => !isShutOut(each)) : [master];
       const isRefused = needed.every((host) => this.firewalls.rejects(node, nowMs, host));
       if (!isRefused || needed.length === 0) continue;
       this.#lists.drop(node, nowMs + BREAK_MS);

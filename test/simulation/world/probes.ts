@@ -2,7 +2,7 @@
 import type { Preview } from '../../../src/core/model/observed/failover.ts';
 import type { ExtraProbes, PeerCheck, UnservedData } from '../../../src/core/model/observed/probes.ts';
 import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
-import { PEER_CHECKS_MAX } from '../../../src/prober/protocol.ts';
+
 import * as w from '../../support/core/observations.ts';
 import type { Round } from '../../support/members/evaluated.ts';
 import { CHECK_TIMEOUT_MS } from './aws.ts';
@@ -64,9 +64,7 @@ export class Probes {
       // A prober can always reach the load balancer, which has a node in every zone, including an isolated one.
       sighted: true,
       sights: Object.fromEntries(sights) as Record<string, ProbeResponses>,
-      crossings: questions.crossings
-        .slice(0, PEER_CHECKS_MAX)
-        .map((pair) => this.#cross(observer, pair, asked.deadlineMs)),
+      crossings: questions.crossings.map((pair) => this.#cross(observer, pair, asked.deadlineMs)),
       ...this.#unserved(observer, nodes),
     };
   }

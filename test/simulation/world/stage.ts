@@ -218,27 +218,32 @@ export class Stage {
     if (stored?.atMs !== pause?.atMs) this.store.put('api', { pause });
   }
 
-  async #perform(act: Action): Promise<ActionResult> {
+  /** The actions of a batch share one call, and so its duration and its SSM command. */
+  async #perform(acts: readonly Action[]): Promise<readonly ActionResult[]> {
     this.#dieIfDue('act');
     const startedAtMs = this.truth.nowMs;
-    const wrong = harmOf(this.truth, act, this.state);
-    const target = this.truth.find(instanceOf(act));
-    const own = wrong === null ? [] : [{ ...wrong, ...(target && { member: { ...target } }) }];
-    for (const each of [...this.#guarantee.check(act), ...own]) this.harms.push({ ...each, atMs: startedAtMs, act });
-    this.acts.push({ atMs: startedAtMs, act });
-    const performed = await this.#call(act);
-    if (['done', 'unknown'].includes(performed.outcome)) this.#guarantee.note(act);
+    for (const act of acts) {
+      const wrong = harmOf(this.truth, act, this.state);
+      const target = this.truth.find(instanceOf(act));
+      const own = wrong === null ? [] : [{ ...wrong, ...(target && { member: { ...target } }) }];
+      for (const each of [...this.#guarantee.check(act), ...own]) this.harms.push({ ...each, atMs: startedAtMs, act });
+      this.acts.push({ atMs: startedAtMs, act });
+    }
+    const results = await this.#call(acts);
+    for (const [at, act] of acts.entries()) {
+      if (['done', 'unknown'].includes(results[at]!.outcome)) this.#guarantee.note(act);
+    }
     this.#dieIfDue('settle');
-    return performed;
+    return results;
   }
 
-  async #call(act: Action): Promise<ActionResult> {
+  async #call(acts: readonly Action[]): Promise<readonly ActionResult[]> {
     const startedAtMs = this.truth.nowMs;
-    const result = this.truth.perform(act);
+    const result = this.truth.perform(...(acts as [Action]));
     this.truth.advance(startedAtMs + ACT_MS);
     await Promise.resolve();
     const times = { startedAtMs, finishedAtMs: this.truth.nowMs };
-    return { kind: act.kind, ...times, detail: result.outcome, ...result };
+    return acts.map(({ kind }) => ({ kind, ...times, detail: result.outcome, ...result }));
   }
 
   #observer(name: string): Deps['observers'][number] {
@@ -306,8 +311,9 @@ export class Stage {
         },
       },
       actuator: {
-        perform: async (act) => await this.#perform(act),
-        ask: async (question) => await this.#call(question),
+        perform: async (act) => (await this.#perform([act]))[0]!,
+        performBatch: async (acts) => await this.#perform(acts),
+        ask: async (question) => (await this.#call([question]))[0]!,
         commandResults: async ({ commandId, instanceIds }) => {
           const results = instanceIds.map((instanceId) => ({
             commandId,

@@ -332,7 +332,10 @@ export class Truth {
   }
 
   /** Performs the action, subject to the injected faults. */
-  perform(act: Action): Pick<ActionResult, 'outcome' | 'commandId'> & { readonly detail?: string } {
+  perform(
+    act: Action,
+    ...sameCall: readonly Action[]
+  ): Pick<ActionResult, 'outcome' | 'commandId'> & { readonly detail?: string } {
     const at = this.#answers.findIndex((each) => each.act === act.kind);
     const [trouble] = at < 0 ? [] : this.#answers.splice(at, 1);
     if (trouble !== undefined && trouble.times > 1) {
@@ -349,11 +352,12 @@ export class Truth {
     }
     const commandId =
       'target' in act ? this.#touch(act, trouble?.as === 'useless') : this.#move(act, trouble?.as === 'useless');
+    for (const each of sameCall) if ('target' in each) this.#touch(each, trouble?.as === 'useless', commandId);
     return trouble?.as === 'lost' ? { outcome: 'unknown', commandId: null } : { outcome: 'done', commandId };
   }
 
   /** @returns the ID of the SSM command, or `null` if the action calls another AWS service */
-  #touch(act: Exclude<Action, GroupAction>, isUseless: boolean = false): string | null {
+  #touch(act: Exclude<Action, GroupAction>, isUseless = false, shared: string | null = null): string | null {
     const node = this.find(act.target.instanceId);
     if (node === undefined) return null;
     if (!isForHosts(act)) {
@@ -361,7 +365,7 @@ export class Truth {
       return null;
     }
     this.#commands += 1;
-    const commandId = `command-${this.#commands}`;
+    const commandId = shared ?? `command-${this.#commands}`;
     const hosts = 'hosts' in act ? act.hosts.flatMap((id) => this.find(id) ?? []) : [node];
     for (const host of hosts) this.hosts.send(commandId, host, act, isUseless);
     return commandId;

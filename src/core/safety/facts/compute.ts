@@ -79,6 +79,7 @@ const memberFacts = (
     suspicion?.evidence === 'silence' &&
     isRunning &&
     findings.some(({ judgement }) => judgement.says === 'fails' && judgement.evidence === 'silence');
+  const isPeerless = isCutOff(diagnosed, instanceId);
   const slot = activeGroupState(state).seats.find((each) => each.instanceId === instanceId);
   return {
     instanceId,
@@ -101,7 +102,11 @@ const memberFacts = (
     wasRechecked: memory.rechecks !== undefined,
     isTooSlow: findings.length > 1 && severeLatencySuspicionOf(memory) !== null,
     servesReads: findings.some(({ work }) => work === 'done'),
-    isCutOff: isCutOff(diagnosed, instanceId),
+    isCutOff: isPeerless,
+    hasVanished:
+      memory.listedSinceMs !== null &&
+      (condition === 'Ghost' ||
+        (isPeerless && findings.length > 0 && findings.every(({ judgement }) => judgement.says === 'unreached'))),
     isConfirmed: node !== undefined && isIndependentlyConfirmed(diagnosed, node),
     slot: slot?.seat ?? null,
     getsTraffic: instance !== undefined && inventory.ok ? getsTraffic(instance, inventory.value.instances) : 'unread',

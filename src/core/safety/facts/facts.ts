@@ -52,6 +52,8 @@ export interface MemberFacts extends Pick<Diagnosis, 'instanceId' | 'address' | 
   readonly servesReads: boolean;
   /** Its peers get no answer from the member, its JVM is out of memory, or its instance is down. */
   readonly isCutOff: boolean;
+  /** The cluster lists the member, but its instance is gone, or neither a prober nor its peers can reach its host. */
+  readonly hasVanished: boolean;
   /** A second source (peers, EC2, the host or the load balancer) also reports the member as unhealthy. */
   readonly isConfirmed: boolean;
 

@@ -100,7 +100,7 @@ describe('a member that is stuck', () => {
       turn: T0 / 1_000 + 4,
     });
     const target = { instanceId: 'i-3', address: '10.0.0.3' };
-    expect(finalCheckQuestions(activeGroupState(state), inventory, target, T0 + 4_000)).toMatchObject({
+    expect(finalCheckQuestions(activeGroupState(state), inventory, [target], T0 + 4_000)).toMatchObject({
       confirm: { 'i-3': 17 },
       isLast: true,
     });

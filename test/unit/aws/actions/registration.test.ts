@@ -41,6 +41,24 @@ describe('deregister', () => {
     expect(inputsOf('DeregisterTargets').map((input) => input['TargetGroupArn'])).toEqual([BLUE, GREEN]);
   });
 
+  it.each([
+    ['one call for both', { [A]: 'unhealthy', [B]: 'unhealthy', 'i-0c': 'healthy' }, ['done', 'done'], B],
+    ['the last that serves stays', { [A]: 'healthy', [B]: 'healthy' }, ['done', 'skipped'], undefined],
+  ])('several members: %s', async (_, health, outcomes, second) => {
+    answer({ DescribeTargetHealth: healthXml(health) });
+    const both = [
+      { kind: 'deregister', target },
+      { kind: 'deregister', target: { ...target, instanceId: B } },
+    ] as const;
+
+    const results = await actuator().performBatch!(both, 'blue', AbortSignal.timeout(10_000));
+
+    expect(results.map(({ outcome }) => outcome)).toEqual(outcomes);
+    expect(
+      inputsOf('DeregisterTargets').map((input) => [input['Targets.member.1.Id'], input['Targets.member.2.Id']]),
+    ).toEqual([[A, second]]);
+  });
+
   it.each<[string, Record<string, string>, 'done' | 'skipped']>([
     ['the last healthy target', { [A]: 'healthy', [B]: 'unhealthy' }, 'skipped'],
     ['the only target', { [A]: 'unhealthy' }, 'skipped'],

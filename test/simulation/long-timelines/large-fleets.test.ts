@@ -1,0 +1,180 @@
+/** Several faults at once in large fleets. `play` also applies the users' judge and the rules against harm. */
+import { describe, expect, it } from 'vitest';
+import { instanceOf } from '../../support/core/observations.ts';
+import { FAULTS, failingAction, inZone, processFault } from '../stories/faults.ts';
+import { actionsOf, play, secondOf } from '../stories/play.ts';
+import type { Played } from '../world/drive.ts';
+import { at } from '../world/faults.ts';
+import { PRODUCTION } from '../world/fleet.ts';
+import { Died } from '../world/stage.ts';
+
+const FLEET = { ...PRODUCTION, drainMs: 60_000, failover: 'tell', policy: { restart: true } } as const;
+const vanish = FAULTS['host-gone'];
+const offline = (lastsMs: number) => processFault({ kind: 'offline', lastsMs });
+
+const outageS = ({ users }: Played) =>
+  users.requests.filter(({ failed }) => failed > 0).reduce((sum, { total }) => sum + total, 0) / 1_000;
+
+const longestGapS = ({ reports }: Played) =>
+  Math.max(...reports.slice(1).map(({ atMs }, index) => atMs - reports[index]!.atMs)) / 1_000;
+
+/** The actions of one call begin at the same time. */
+const callsOf = ({ acts }: Played, ...kinds: readonly string[]) =>
+  new Set(acts.filter(({ act }) => kinds.includes(act.kind)).map(({ atMs }) => atMs)).size;
+
+const earlyLifts = ({ acts, truth }: Played) =>
+  acts.filter(({ act, atMs }) => act.kind === 'lift' && truth.find(instanceOf(act))!.terminatedAtMs > atMs);
+
+const pages = ({ messages }: Played) => messages.filter(({ kind }) => kind === 'page').map(({ subject }) => subject);
+
+describe('a zone vanishes', () => {
+  it.each([
+    [9, 'ordinary members', 2, 3],
+    [9, 'members with the master', 1, 3],
+    [50, 'ordinary members', 2, 17],
+    [50, 'members with the master', 1, 17],
+  ])('%i members, %s: one plan fences them until their instances are gone', async (nodes, _, first, count) => {
+    const played = await play(6, { ...FLEET, nodes }, inZone(vanish, first, count));
+
+    expect(outageS(played)).toBeLessThanOrEqual(20);
+    expect(longestGapS(played)).toBeLessThanOrEqual(4);
+    expect(callsOf(played, 'deregister')).toBe(1);
+    expect(callsOf(played, 'kill', 'fence', 'lift')).toBeLessThanOrEqual(25);
+    expect(actionsOf(played, 'replace').length).toBe(count);
+    expect(earlyLifts(played)).toEqual([]);
+    expect(played.truth.fenced()).toEqual([]);
+    expect(pages(played)).toEqual(['api needs you: some sessions were probably lost']);
+    expect(played.messages.at(-1)!.text.split('\n').length).toBeLessThanOrEqual(12);
+    expect(played.state!.incident!.members.length + (played.state!.incident!.otherMembers?.length ?? 0)).toBe(count);
+  });
+
+  it('the master waits for a member that vanished a round later', async () => {
+    const played = await play(3, { ...FLEET, nodes: 9 }, [vanish(1), vanish(2, 2), vanish(3, 2)]);
+
+    expect(callsOf(played, 'deregister')).toBeLessThanOrEqual(2);
+    expect(outageS(played)).toBeLessThanOrEqual(22);
+    expect(earlyLifts(played)).toEqual([]);
+  });
+
+  it('nobody is evicted if the zone returns just before the final check', async () => {
+    const played = await play(
+      2,
+      {
+        ...FLEET,
+        nodes: 9,
+        adapt: (deps, { truth }) => ({
+          ...deps,
+          observers: deps.observers.map((prober) => ({
+            ...prober,
+            look: async (request, signal) => {
+              if (request.questions.isLast) truth.heal();
+              return await prober.look(request, signal);
+            },
+          })),
+        }),
+      },
+      inZone(offline(60_000), 2, 3),
+    );
+
+    expect(played.reports.flatMap(({ outcome }) => outcome?.kind ?? [])).toContain('stoodDown');
+    expect(actionsOf(played, 'kill', 'fence', 'lift', 'replace')).toEqual([]);
+    expect(played.state).toMatchObject({ evictions: [], fences: [], kills: [] });
+  });
+
+  it.each([
+    ['the others would have no quorum', { nodes: 6 }, [2, 3, 5].map((member) => vanish(member))],
+    ['the fleets file prefers data', { nodes: 9, policy: { prefer: 'data' } }, inZone(vanish, 2, 3)],
+  ] as const)('nobody is evicted, and somebody is paged, if %s', async (_, fleet, faults) => {
+    const played = await play(1.5, { ...FLEET, ...fleet }, faults);
+
+    expect(actionsOf(played, 'kill', 'fence', 'replace')).toEqual([]);
+    expect(pages(played)).not.toEqual([]);
+  });
+
+  it('a kept member is left out, and a hung one follows by itself', async () => {
+    const kept = { at: at(-20), what: 'kept', nodes: [7], lastsMs: 600_000 } as const;
+    const played = await play(1, { ...FLEET, nodes: 11 }, [kept, ...inZone(vanish, 2, 3), FAULTS.hang(9)]);
+
+    expect(actionsOf(played, 'kill')).toEqual(['kill i-2', 'kill i-5', 'kill i-9']);
+    expect(secondOf(played, 'kill i-9')! - secondOf(played, 'kill i-5')!).toBeGreaterThan(0.5);
+  });
+
+  it('a controller that dies between the plan and its actions leaves evictions that its successor completes', async () => {
+    let hasDied = false;
+    const played = await play(
+      6,
+      {
+        ...FLEET,
+        nodes: 9,
+        readsMetrics: true,
+        adapt: (deps) => ({
+          ...deps,
+          actuator: {
+            ...deps.actuator,
+            performBatch: async (...all) => {
+              if (hasDied) return await deps.actuator.performBatch!(...all);
+              hasDied = true;
+              throw new Died('act');
+            },
+          },
+        }),
+      },
+      inZone(vanish, 2, 3, 75),
+    );
+
+    expect(hasDied).toBe(true);
+    expect(actionsOf(played, 'replace').toSorted()).toEqual(['replace i-2', 'replace i-5', 'replace i-8']);
+    expect(played.state).toMatchObject({ evictions: [], fences: [] });
+  });
+
+  it('a fence that shows no effect stays while its member fails', async () => {
+    const played = await play(4, { ...FLEET, nodes: 5 }, [failingAction('fence', 'useless', 1), vanish(2)]);
+
+    expect(earlyLifts(played)).toEqual([]);
+  });
+
+  it('a shared lift that SSM rejects is repeated for each host', async () => {
+    const played = await play(4, { ...FLEET, nodes: 15 }, [failingAction('lift', 'failed', 1), vanish(2)]);
+
+    expect(played.truth.fenced()).toEqual([]);
+    expect(played.state!.fences).toEqual([]);
+  });
+});
+
+describe('at any size', () => {
+  it.each([17, 50])('lost sessions among %i members are paged', async (nodes) => {
+    const played = await play(2, { ...FLEET, nodes }, inZone(FAULTS.crash, 2, 6));
+
+    expect(played.users.lostShare).toBeGreaterThan(0);
+    expect(pages(played)).toEqual(['api needs you: some sessions were probably lost']);
+  });
+
+  it.each([7, 50])('one of %i members that is cut off from its peers is found and evicted', async (nodes) => {
+    const played = await play(2, { ...FLEET, nodes }, [{ at: at(0), what: 'severed', nodes: [5], lastsMs: 90_000 }]);
+
+    expect(actionsOf(played, 'kill')).toEqual(['kill i-6']);
+    expect(outageS(played)).toBeLessThanOrEqual(25);
+  });
+
+  it('a crash loop of 15 members is recognized in each', async () => {
+    const played = await play(
+      3,
+      { ...FLEET, nodes: 45, restartsAlways: true, backupCount: 2, placesByZone: true },
+      inZone(processFault({ kind: 'crashLoop', upMs: 20_000 }), 2, 15),
+    );
+
+    expect(played.state!.summary!.crashLoops).toHaveLength(15);
+  });
+
+  it('the fourth hang in an hour is cured under a limit that suits the size', async () => {
+    const hangs = [0, 1, 2, 3].map((index) => FAULTS.hang(5 + 7 * index, 120 * index));
+    const played = await play(
+      8,
+      { ...FLEET, nodes: 50, skipsCalmTicks: true, policy: { restart: true, fleetKillsMax: 5 } },
+      hangs,
+    );
+
+    expect(actionsOf(played, 'kill')).toHaveLength(4);
+    expect(pages(played)).toEqual([]);
+  });
+});
