@@ -18,6 +18,7 @@ import { FAILOVER_SCENARIOS } from './failover.ts';
 import { HOST } from './host.ts';
 import { IMPACT } from './impact.ts';
 import { INCIDENT } from './incident.ts';
+import { LARGE } from './large.ts';
 import { LATE_SUCCESSORS } from './late-successors.ts';
 import { loneMember } from './lone-member.ts';
 import { NO_TRAFFIC_SCENARIOS } from './no-traffic.ts';
@@ -40,7 +41,7 @@ const replacing = (scenarios: readonly Scenario[]): readonly Scenario[] =>
 export const THEMES: readonly Theme[] = [
   { title: 'The original incident (Hazelcast 2.6)', scenarios: replacing(INCIDENT) },
   { title: 'One member fails', scenarios: [...SINGLE_NODE, loneMember] },
-  { title: 'Several members fail', scenarios: replacing(TOGETHER) },
+  { title: 'Several members fail', scenarios: replacing([...TOGETHER, ...LARGE]) },
   { title: 'A member restarts', scenarios: [...RESTARTS, ...RESTARTED, crashLoop] },
   { title: 'An operator removes an instance from the group', scenarios: replacing(TAKEN_OUT) },
   { title: 'A host fails or is retired', scenarios: [...HOST, ec2TerminatesSuspended] },

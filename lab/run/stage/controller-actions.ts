@@ -47,12 +47,20 @@ export const actionsOf = (entries: readonly JournalEntry[]): readonly JournalAct
     .filter(({ action, parameters }) => action !== 'Invoke' || REPLICATION_FUNCTION.test(parameters))
     // A host query changes nothing either.
     .filter(({ parameters }) => !/"DocumentName":"[^"]*ask-host"/.test(parameters))
-    .map(({ atMs, action, parameters, status, code }) => ({
-      atMs,
-      kind: kindOf(action, parameters),
-      target: targetOf(parameters),
-      outcome: code ?? (status === null ? 'unknown' : 'done'),
-    }));
+    .flatMap(({ atMs, action, parameters, status, code }) =>
+      targetsOf(action, parameters).map((target) => ({
+        atMs,
+        kind: kindOf(action, parameters),
+        target,
+        outcome: code ?? (status === null ? 'unknown' : 'done'),
+      })),
+    );
+
+/** One call may deregister or fence several members. */
+const targetsOf = (action: string, parameters: string): readonly string[] => {
+  const more = action === 'DeregisterTargets' ? parameters : (/"MorePeers":\["([^"]*)"/.exec(parameters)?.[1] ?? '');
+  return [...new Set([targetOf(parameters), ...(more.match(/\bi-[0-9a-z]+/g) ?? [])])];
+};
 
 const kindOf = (action: string, parameters: string): string =>
   (action === 'SendCommand' ? HOST_COMMANDS.find(([document]) => document.test(parameters))?.[1] : undefined) ??

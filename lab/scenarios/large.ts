@@ -1,0 +1,70 @@
+/** A large cluster loses a third of its members at once. Nine members are as many as two cores run well. */
+import type { Stage } from '../run/stage/stage.ts';
+import { commandsOfKind, fencesOn, noFenceLeft } from './evidence.ts';
+import { vanish } from './host.ts';
+import { at, FENCE_GOAL_MS, ONE_MORE_GOAL_MS, type Played, type Scenario } from './scenario.ts';
+import { hang } from './single-node.ts';
+
+const SIZE = 9;
+/** Covers three replacements that boot at the same time on a busy machine. */
+const RECOVERY_CAP_MS = 240_000;
+
+const instancesOf = ({ region }: Stage): readonly string[] =>
+  [...region.scaling.groups.values()].flatMap(({ members }) => [...members.keys()]);
+
+/** The zone without a prober. */
+const zoneC = (stage: Stage): readonly string[] =>
+  instancesOf(stage).filter((id) => stage.region.instances.require(id).zone === 'c');
+
+/** The victims' instances are still draining when the run ends, so their hosts could return. */
+const keptFencedOut = async (played: Played): Promise<readonly string[]> => {
+  const { victims, peers, launched } = played;
+  const survivors = peers.filter(({ instanceId }) => victims.every((each) => each.instanceId !== instanceId));
+  const rules = await Promise.all(survivors.map(fencesOn));
+  const missing = survivors.flatMap(({ instanceId }, index) =>
+    victims
+      .filter(({ address }) => !rules[index]?.some((rule) => rule.split(' ').includes(address)))
+      .map((victim) => `${instanceId} does not fence ${victim.instanceId}`),
+  );
+  return [
+    ...(commandsOfKind(played, 'lift').length === 0 ? [] : ['a fence was lifted while its host could return']),
+    ...missing,
+    ...(launched.length === victims.length
+      ? []
+      : [`${launched.length} instances were launched, not ${victims.length}`]),
+    ...(await noFenceLeft(played)),
+  ];
+};
+
+const largeZone: Scenario = {
+  ...hang,
+  name: 'large-zone',
+  title: 'A zone with three of nine members drops off the network',
+  story:
+    'All packets to and from the hosts of one zone are dropped permanently. Requests fail until the last of its three members has ' +
+    'left the cluster, so they must be fenced together. The fences must stay for as long as the hosts may return.',
+  isVariant: true,
+  goalMs: FENCE_GOAL_MS + 2 * ONE_MORE_GOAL_MS,
+  size: SIZE,
+  countsCopies: true,
+  cureCapMs: RECOVERY_CAP_MS,
+  chooseVictims: zoneC,
+  strike: async (stage, cast) =>
+    await at(Promise.all(cast.victims.map((victim) => vanish(stage, { ...cast, victim })))),
+  expect: keptFencedOut,
+};
+
+const { chooseVictims: _, ...anyThree } = largeZone;
+
+const largeZoneWithMaster: Scenario = {
+  ...anyThree,
+  name: 'large-zone-with-master',
+  title: 'The three oldest of nine members drop off the network',
+  story:
+    'The master vanishes together with the two members that would succeed it. The next master waits for every member that it lists, so ' +
+    'all six survivors must fence all three.',
+  strikes: 'master',
+  victims: 3,
+};
+
+export const LARGE: readonly Scenario[] = [largeZone, largeZoneWithMaster];
