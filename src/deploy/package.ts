@@ -4,11 +4,12 @@ import { once } from 'node:events';
 import { cp, mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { QuorateError } from '../controller/errors.ts';
-import { DEPLOYER_POLICY, deployerPolicy } from './deployer-policy.ts';
+import { DEPLOYER_POLICY, deployerPolicy, type PolicyDocument } from './deployer-policy.ts';
 import { type FrameworkOptions, runFramework } from './framework.ts';
 import { HOME, IS_CHECKOUT } from './home.ts';
 import { writePlainTemplate } from './plain-template.ts';
 import { checkRoles } from './role-sizes.ts';
+import { splitPolicy } from './split-policy.ts';
 import { readResources } from './template.ts';
 import { putFleets, type WatchedFleets } from './watched-fleets.ts';
 
@@ -47,8 +48,21 @@ export const packageService = async (
   if (folder === HOME) return;
   await moveContents(outputFolder, folder);
   await writePlainTemplate(folder, watched.deploy);
-  const policy = JSON.stringify(deployerPolicy(resources, watched.deploy), null, 2);
-  await writeFile(join(folder, DEPLOYER_POLICY), `${policy}\n`);
+  await writePolicies(folder, deployerPolicy(resources, watched.deploy));
+};
+
+const POLICY_PART = /^deployer-policy-\d+\.json$/;
+
+/** The names of the files into which the deployer's policy was split. There are none if it fits into a role. */
+export const policyPartsIn = async (folder: string): Promise<readonly string[]> =>
+  (await readdir(folder)).filter((name) => POLICY_PART.test(name)).toSorted();
+
+const writePolicies = async (folder: string, policy: PolicyDocument): Promise<void> => {
+  const write = async (name: string, document: PolicyDocument): Promise<void> =>
+    await writeFile(join(folder, name), `${JSON.stringify(document, null, 2)}\n`);
+  for (const outdated of await policyPartsIn(folder)) await rm(join(folder, outdated));
+  await write(DEPLOYER_POLICY, policy);
+  for (const [index, part] of splitPolicy(policy).entries()) await write(`deployer-policy-${index + 1}.json`, part);
 };
 
 /** Copies prebuilt functions and adds their fleet configuration. */

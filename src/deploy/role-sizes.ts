@@ -7,7 +7,7 @@ import { QuorateError } from '../controller/errors.ts';
 import { type PackagedResources, stackNameOf } from './template.ts';
 
 /** The limit for all inline policies of a role together, not counting whitespace (IAM quotas). */
-const ROLE_CHARS_MAX = 10_240;
+export const ROLE_CHARS_MAX = 10_240;
 
 const Policies = v.optional(v.array(v.object({ PolicyDocument: v.unknown() })), []);
 

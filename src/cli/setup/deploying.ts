@@ -15,7 +15,7 @@ import { shell } from '../../core/shell.ts';
 import { DEPLOYER_POLICY } from '../../deploy/deployer-policy.ts';
 import { compareWithDeployed } from '../../deploy/dry-run.ts';
 import { type FrameworkOptions, runFramework } from '../../deploy/framework.ts';
-import { packageService } from '../../deploy/package.ts';
+import { packageService, policyPartsIn } from '../../deploy/package.ts';
 import { PLAIN_FOLDER } from '../../deploy/plain-template.ts';
 import { type WatchedFleets, watchedFleets } from '../../deploy/watched-fleets.ts';
 import { type FleetStatus, statusOf } from '../../views/status.ts';
@@ -85,15 +85,22 @@ export const packageFleets = async (options: PackageOptions, terminal: Session):
   const { out, stage } = options;
   const template = join(out, PLAIN_FOLDER, 'template.json');
   const policy = join(out, DEPLOYER_POLICY);
-  printResult({ ok: true, stage, fleets, folder: out, template, policy }, terminal, () => [
+  const parts = (await policyPartsIn(out)).map((name) => join(out, name));
+  const split = parts.length > 0 && { managedPolicies: parts };
+  printResult({ ok: true, stage, fleets, folder: out, template, policy, ...split }, terminal, () => [
     `${paint(terminal, 'green', 'packaged')}  stage ${stage}, ${fleets.join(', ')}: ${out}`,
     `policy    ${policy}: IAM permissions for the deployer (untested on AWS)`,
+    ...(split ? labelled('warning', POLICY_TOO_LARGE, LABEL_WIDTH) : []),
+    ...parts.map((part) => `${' '.repeat(LABEL_WIDTH)}${part}`),
     `next      ${commandLine('deploy', options)}; or by other means with ${template} (docs/deploy.md)`,
   ]);
   return EXIT.fine;
 };
 
 const LABEL_WIDTH = 10;
+
+const POLICY_TOO_LARGE =
+  'IAM would refuse that policy as too large. Instead, attach each of its parts to the role as a managed policy:';
 
 /**
  * Finds the ARN of the SNS notification topic in the stack outputs. The Serverless Framework prints those when it
