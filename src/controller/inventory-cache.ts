@@ -14,7 +14,7 @@ import type { GroupState } from '../core/model/stored/group.ts';
 import type { Policy } from '../core/policy.ts';
 import { toEvaluatedRound } from '../prober/evaluate/results.ts';
 import type { CountsPoller } from './counts-poller.ts';
-import type { Deps } from './ports.ts';
+import type { Deps, ReadPurpose } from './ports.ts';
 
 export interface ObserveContext {
   readonly fleet: string;
@@ -55,6 +55,8 @@ interface GroupToRead {
   readonly side: GroupColor;
   readonly nodes: GroupState['nodes'];
   readonly followed?: Followed | undefined;
+  /** If absent, everything is read even while AWS throttles. */
+  readonly purpose?: ReadPurpose | undefined;
 }
 
 /** Caches the last inventory of each group between ticks. */
@@ -70,7 +72,7 @@ export class InventoryCache {
 
   async inventory(
     { deps }: ObserveContext,
-    { side, nodes, followed }: GroupToRead,
+    { side, nodes, followed, purpose }: GroupToRead,
     maxAgeMs: number,
   ): Promise<Fallible<Inventory>> {
     const known = this.#inventories.get(side);
@@ -83,12 +85,9 @@ export class InventoryCache {
       !(followed?.mayLeave === true && hasTrafficLeft(known));
     if (isFresh && !this.#changed.has(side)) return known;
     this.#changed.delete(side);
-    const read = await deps.inventory.read(
-      side,
-      AbortSignal.timeout(INVENTORY_DEADLINE_MS),
-      Object.keys(nodes),
-      followed,
-    );
+    const request = [side, AbortSignal.timeout(INVENTORY_DEADLINE_MS), Object.keys(nodes), followed] as const;
+    const paced = purpose && deps.inventory.paced?.[purpose];
+    const read = await (paced === undefined ? deps.inventory.read(...request) : paced(...request));
     this.#inventories.set(side, read);
     return read;
   }

@@ -54,7 +54,9 @@ export const observe = async (context: ObserveContext, stored: State): Promise<O
   const isVerifying = stored.failover !== null && VERIFYING.includes(stored.failover.phase);
   const otherMaxAgeMs = isVerifying ? INVENTORY_VERIFY_AGE_MS : maxAgeMs;
   const followed = followedIn(stored);
-  const groupToRead = (side: GroupColor) => ({ side, nodes: stored.sides[side].nodes, followed });
+  // A failover's reads are never left out: a standby group that is not read can turn a failover into a rebuild.
+  const purpose = needs.move || context.isSingleLook === true ? undefined : ('watch' as const);
+  const groupToRead = (side: GroupColor) => ({ side, nodes: stored.sides[side].nodes, followed, purpose });
   const begunAtMs = deps.clock.nowMs();
   const [inventory, other] = await Promise.all([
     cache.inventory(context, groupToRead(stored.active), maxAgeMs),

@@ -40,7 +40,15 @@ export interface InventoryReader {
     known?: readonly InstanceId[],
     followed?: Followed,
   ): Promise<Fallible<Inventory>>;
+  /** Like `read`, but what AWS has lately throttled may be left unread, as far as the purpose allows. */
+  readonly paced?: Readonly<Record<ReadPurpose, InventoryReader['read']>>;
 }
+
+/**
+ * `watch`: a tick's routine read, of which any part can wait. `check`: the read just before an action, which always
+ * covers the group and its instances. preconditions.ts uses no other part.
+ */
+export type ReadPurpose = 'watch' | 'check';
 
 /**
  * Reads what a failover needs besides the inventories of the two groups. `Deps.move` is `null` if the fleet has no

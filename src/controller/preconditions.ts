@@ -33,7 +33,10 @@ export interface FreshReadings {
 const ROUTING_DEADLINE_MS = 5_000;
 const UNREAD = { ok: false, error: 'it was not read again' } as const;
 
-/** Reads what the actions depend on, bypassing the cache. */
+/**
+ * Reads what the actions depend on, bypassing the cache. While AWS throttles, target health, agents and impairments may
+ * be unread here, so no refusal may depend on them.
+ */
 export const readAgain = async (
   context: ObserveContext,
   state: State,
@@ -47,7 +50,7 @@ export const readAgain = async (
   );
   const side = async (name: GroupColor): Promise<Fallible<Inventory>> =>
     needed.has(name)
-      ? await context.cache.inventory(context, { side: name, nodes: sides[name].nodes, followed }, 0)
+      ? await context.cache.inventory(context, { side: name, nodes: sides[name].nodes, followed, purpose: 'check' }, 0)
       : UNREAD;
   const { move } = context.deps;
   const isSwitch = acts.some(({ kind }) => kind === 'switch');

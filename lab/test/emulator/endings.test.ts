@@ -59,7 +59,7 @@ describe.skipIf(skipWithoutMoto)('a terminated instance', () => {
     const fleet = { ...FLEET, group: AutoScalingGroupName };
     const clock = { nowMs: Date.now, sleep: async () => {} };
     const { autoScaling, ec2, elb: balancing, ssm } = aws;
-    const clients = { retried: { autoScaling, ec2, balancing, ssm } as never };
+    const clients = { retried: { autoScaling, ec2, balancing, ssm } as never, throttled: () => 0 };
     const reading = await createInventory({ fleet, clock, clients }).read('blue', AbortSignal.timeout(10_000));
     if (!reading.ok) throw new Error(reading.error);
     return reading.value;

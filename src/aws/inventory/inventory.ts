@@ -5,7 +5,8 @@
  * If the group or its instances cannot be listed, the result is an error, never an empty or shorter list. Unusable data
  * about one instance affects only that instance: its ID is listed in `unread`, or its target state is `unread`. SSM
  * agents, EC2 impairments, instance refreshes and load balancer addresses are optional: if they cannot be read in time,
- * the inventory is returned without them, and says so.
+ * the inventory is returned without them, and says so. The same applies to a part that a paced read leaves out
+ * because AWS throttles it (read-pace.ts).
  */
 import type { Instance, InstanceStateName } from '@aws-sdk/client-ec2';
 import { BY_TAG, describeMissingGroup, type Fleet, fleetOn } from '../../config/fleet.ts';
@@ -27,6 +28,7 @@ import { type Impairments, readImpairments } from './impairments.ts';
 import { describeInstances, instancesById } from './instances.ts';
 import { protectionFromTags } from './kept-tag.ts';
 import { activeRefresh, deployment, readRefreshes, refreshing } from './other-actors.ts';
+import { ALL_PARTS, createReadPace, type DueParts } from './read-pace.ts';
 import { rehearsedBy } from './rehearsed-tag.ts';
 import { isPartlyRouted, isSilentEverywhere, readTargets, type Targets, worstStateOf } from './target-health.ts';
 import { readTrafficGroup } from './traffic-group.ts';
@@ -38,10 +40,13 @@ const READ_DEADLINE_MS = 4_000;
 /** Optional reads have a shorter deadline, so that they time out before the whole read does. */
 const OPTIONAL_DEADLINE_MS = 1_500;
 
+const POSTPONED =
+  'AWS throttles the reads of Auto Scaling groups and instances: asked again within seconds; if it lasts, ask AWS for a higher rate';
+
 interface InventoryParts {
   readonly fleet: Fleet;
   readonly clock: Clock;
-  readonly clients: Pick<AwsClients, 'retried'>;
+  readonly clients: Pick<AwsClients, 'retried' | 'throttled'>;
 }
 
 export const createInventory = ({ fleet, clock, clients }: InventoryParts): InventoryReader => {
@@ -49,14 +54,29 @@ export const createInventory = ({ fleet, clock, clients }: InventoryParts): Inve
   const delay = createDeregistrationDelay(clients.retried.balancing, clock);
   const crossZone = createCrossZone(clients.retried.balancing, clock);
   const reasons = createScalingReasons(clients.retried.autoScaling, clock);
-  return {
-    read: async (side, signal, known = [], followed) => {
+  const needsBalancer = fleet.group === BY_TAG;
+  const pace = createReadPace({ throttled: clients.throttled, nowMs: () => clock.nowMs(), needsBalancer });
+  const readerOf =
+    (dueParts: () => DueParts): InventoryReader['read'] =>
+    async (side, signal, known = [], followed) => {
       const groupFleet = fleetOn(fleet, side);
       if (groupFleet === null) return { ok: false, error: describeMissingGroup(fleet, side) };
+      const due = dueParts();
+      if (!due.group) return { ok: false, error: POSTPONED };
       try {
         const deadline = within(READ_DEADLINE_MS, signal);
         const readAtMs = clock.nowMs();
-        const sources = { fleet: groupFleet, clients, balancerAddresses, delay, crossZone, reasons, readAtMs, known };
+        const sources = {
+          fleet: groupFleet,
+          clients,
+          balancerAddresses,
+          delay,
+          crossZone,
+          reasons,
+          readAtMs,
+          known,
+          due,
+        };
         const found = await (groupFleet.group === BY_TAG
           ? readFollowed(sources, followed, deadline)
           : readAll(sources, deadline));
@@ -66,7 +86,10 @@ export const createInventory = ({ fleet, clock, clients }: InventoryParts): Inve
           error instanceof QuorateError ? error.message : `the AWS inventory could not be read: ${String(error)}`;
         return { ok: false, error: why, ...(error instanceof GroupGone && { isGone: true }) };
       }
-    },
+    };
+  return {
+    read: readerOf(() => ALL_PARTS),
+    paced: { watch: readerOf(pace.takeTurn), check: readerOf(pace.beforeAction) },
   };
 };
 
@@ -77,6 +100,7 @@ type InventorySources = Pick<InventoryParts, 'fleet' | 'clients'> & {
   readonly reasons: ScalingReasons;
   readonly readAtMs: number;
   readonly known: readonly InstanceId[];
+  readonly due: DueParts;
 };
 
 /**
@@ -110,7 +134,7 @@ const readFollowed = async (
 };
 
 const readAll = async (
-  { fleet, clients, balancerAddresses, delay, crossZone, reasons, readAtMs, known }: InventorySources,
+  { fleet, clients, balancerAddresses, delay, crossZone, reasons, readAtMs, known, due }: InventorySources,
   signal: AbortSignal,
 ): Promise<Inventory> => {
   const { autoScaling, ec2, balancing, ssm } = clients.retried;
@@ -126,6 +150,8 @@ const readAll = async (
   const listed = ids.flatMap((id) => described.get(id) ?? []);
   const missing = known.filter((id) => !ids.includes(id));
   const optionalDeadline = within(OPTIONAL_DEADLINE_MS, signal);
+  // The SDK sends no request with an aborted signal, so a part that is not due ends like one that timed out: not read.
+  const signalOf = (part: keyof DueParts): AbortSignal => (due[part] ? optionalDeadline : AbortSignal.abort());
   // Look up by ID the instances that the search by tag did not find. A terminated instance soon loses its tags (EC2
   // User Guide, "Terminate your instance"), but Auto Scaling keeps listing it while a lifecycle hook waits, or
   // indefinitely in the `Standby` state. EC2 still finds it by ID for about an hour.
@@ -134,13 +160,13 @@ const readAll = async (
   const isScaling = staying.length < Math.max(group.desired, group.members.length);
   const stack = group.tags.find(({ Key }) => Key === STACK_TAG)?.Value;
   const [targets, balancers, agents, impairments, byId, draining, zonal, why] = await Promise.all([
-    readTargets(balancing, group.targetGroupArns, optionalDeadline),
-    balancerAddresses(group.targetGroupArns, optionalDeadline),
-    readAgents(ssm, [...ids, ...missing], optionalDeadline),
-    readImpairments(ec2, listed, optionalDeadline),
+    readTargets(balancing, group.targetGroupArns, signalOf('balancer')),
+    balancerAddresses(group.targetGroupArns, signalOf('balancer')),
+    readAgents(ssm, [...ids, ...missing], signalOf('agents')),
+    readImpairments(ec2, listed, signalOf('impairments')),
     readingOf(instancesById(ec2, undescribedIds, optionalDeadline)),
-    delay(group, optionalDeadline),
-    crossZone(group.targetGroupArns, optionalDeadline),
+    delay(group, signalOf('balancer')),
+    crossZone(group.targetGroupArns, signalOf('balancer')),
     isScaling ? reasons(fleet.group, optionalDeadline) : null,
   ]);
   const untagged = byId.ok ? byId.value : null;

@@ -17,6 +17,7 @@ import { SchedulerClient } from '@aws-sdk/client-scheduler';
 import { SSMClient } from '@aws-sdk/client-ssm';
 import type { Fleet, RuntimeSettings } from '../../config/fleet.ts';
 import { type ClientOptions, createConnections, RETRIED_ATTEMPTS } from './connections.ts';
+import { createThrottleCounter, EACH_ATTEMPT, type ThrottleCount } from './throttling.ts';
 
 /**
  * The SDK's timeout for a Lambda invocation. It is only an upper bound: a prober runs as long as its probes take, and
@@ -40,6 +41,8 @@ export interface AwsClients {
   };
   /** Options for rarely needed clients, which are created on demand and share the connections. */
   readonly options: (maxAttempts: number) => ClientOptions;
+  /** Covers both clients of Auto Scaling, EC2, load balancing and SSM. */
+  readonly throttled: ThrottleCount;
   /** Closes the connections. */
   readonly destroy: () => void;
 }
@@ -53,13 +56,21 @@ export interface FleetParts {
 
 export const createClients = (): AwsClients => {
   const { options, destroy } = createConnections();
-  const serviceClients = (maxAttempts: number): ServiceClients => ({
-    autoScaling: new AutoScalingClient(options(maxAttempts)),
-    ec2: new EC2Client(options(maxAttempts)),
-    balancing: new ElasticLoadBalancingV2Client(options(maxAttempts)),
-    ssm: new SSMClient(options(maxAttempts)),
-    dynamo: new DynamoDBClient(options(maxAttempts)),
-  });
+  const { middlewareFor, count } = createThrottleCounter();
+  const serviceClients = (maxAttempts: number): ServiceClients => {
+    const clients = {
+      autoScaling: new AutoScalingClient(options(maxAttempts)),
+      ec2: new EC2Client(options(maxAttempts)),
+      balancing: new ElasticLoadBalancingV2Client(options(maxAttempts)),
+      ssm: new SSMClient(options(maxAttempts)),
+      dynamo: new DynamoDBClient(options(maxAttempts)),
+    };
+    clients.autoScaling.middlewareStack.add(middlewareFor('autoscaling'), EACH_ATTEMPT);
+    clients.ec2.middlewareStack.add(middlewareFor('ec2'), EACH_ATTEMPT);
+    clients.balancing.middlewareStack.add(middlewareFor('elasticloadbalancing'), EACH_ATTEMPT);
+    clients.ssm.middlewareStack.add(middlewareFor('ssm'), EACH_ATTEMPT);
+    return clients;
+  };
   return {
     once: {
       ...serviceClients(1),
@@ -72,6 +83,7 @@ export const createClients = (): AwsClients => {
       cloudWatch: new CloudWatchClient(options(RETRIED_ATTEMPTS)),
     },
     options: (maxAttempts) => options(maxAttempts),
+    throttled: count,
     destroy,
   };
 };

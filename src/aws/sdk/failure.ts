@@ -185,7 +185,7 @@ export const describeAwsFailure = (action: string, failure: AwsFailure): string 
       ? `${action} gave no answer in time (${failure.code}): asked again at the next tick`
       : `${action} gave no usable answer (${failure.code}: ${failure.message}): asked again at the next tick`;
   }
-  if (THROTTLED.has(failure.code)) {
+  if (isThrottled(failure)) {
     return `${action} was throttled (${failure.code}): asked again at the next tick; if it lasts, ask AWS for a higher rate or tick less often`;
   }
   return `${action} was not possible now (${failure.code}): ${failure.message}${remedyOf(failure)}`;
@@ -201,5 +201,7 @@ const remedyOf = ({ code }: AwsFailure): string => {
   const remedy = REMEDIES[code];
   return remedy === undefined ? '' : `; ${remedy}`;
 };
+
+export const isThrottled = ({ code }: AwsFailure): boolean => THROTTLED.has(code);
 
 export const isLate = ({ code }: AwsFailure): boolean => ['TimeoutError', 'AbortError', 'ETIMEDOUT'].includes(code);
