@@ -319,7 +319,7 @@ const instanceOf = (
 /**
  * The maximum number of IP addresses that are kept for an instance besides its primary one. Other members may know the
  * member by any of its addresses. The limit is needed because a host that runs pods has hundreds of addresses that no
- * member uses.
+ * member uses. Each interface's primary address comes first, so that those of pods do not displace it.
  */
 const OTHER_ADDRESSES_MAX = 16;
 
@@ -328,9 +328,9 @@ const otherAddressesOf = ({
   PublicIpAddress,
   NetworkInterfaces = [],
 }: Instance): Pick<Observed, 'otherAddresses'> => {
-  const all = NetworkInterfaces.flatMap(({ PrivateIpAddresses = [] }) =>
-    PrivateIpAddresses.flatMap((each) => [each.Association?.PublicIp, each.PrivateIpAddress]),
-  );
+  const all = NetworkInterfaces.flatMap(({ PrivateIpAddresses = [] }) => PrivateIpAddresses)
+    .toSorted((a, b) => Number(b.Primary === true) - Number(a.Primary === true))
+    .flatMap((each) => [each.Association?.PublicIp, each.PrivateIpAddress]);
   const others = new Set([PublicIpAddress, ...all].flatMap((address) => address ?? []));
   others.delete(PrivateIpAddress ?? '');
   return others.size === 0 ? {} : { otherAddresses: [...others].slice(0, OTHER_ADDRESSES_MAX) };

@@ -89,6 +89,19 @@ describe('the inventory', () => {
     expect(pages.map((input) => input['NextToken'])).toEqual([undefined, 'page-2']);
   });
 
+  it("keeps a second interface's primary address, however many addresses the first has", async () => {
+    const at = (address: string, isPrimary: boolean): string =>
+      `<item><privateIpAddress>${address}</privateIpAddress><primary>${isPrimary}</primary></item>`;
+    const pods = Array.from({ length: 30 }, (_, n) => at(`10.0.1.${100 + n}`, false)).join('');
+    const interfaces = [pods, at('10.9.0.4', true)].map(
+      (items) => `<item><privateIpAddressesSet>${items}</privateIpAddressesSet></item>`,
+    );
+    const more = `<networkInterfaceSet>${interfaces.join('')}</networkInterfaceSet>`;
+    answer({ DescribeInstances: instancesXml([instanceXml(A) + more, instanceXml(B), instanceXml(C)]) });
+    const reading = await read();
+    expect(reading.ok && reading.value.instances[0]?.otherAddresses).toContain('10.9.0.4');
+  });
+
   it('returns every address that EC2 assigns to an instance', async () => {
     const at = (address: string, more = ''): string =>
       `<item><privateIpAddress>${address}</privateIpAddress>${more}</item>`;
