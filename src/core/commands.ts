@@ -5,7 +5,7 @@
  * rate limit.
  */
 
-import { begin, chooseRecoveryPath, type RecoveryPath } from './failover/begin.ts';
+import { begin, chooseRecoveryPath, type RecoveryPath, requiredSize } from './failover/begin.ts';
 import { beginRetiringGroup, blocksRetiringGroup } from './failover/retained.ts';
 import { abort } from './failover/transitions.ts';
 import { hasTrafficLeft } from './group-by-tag.ts';
@@ -24,6 +24,7 @@ import { type OperatorCommand, RESTART_MEMBER, RETAINED_GROUP } from './model/ob
 import { type InstanceId, isSame } from './model/observed/identity.ts';
 import { isDetached } from './model/observed/inventory.ts';
 import { restartsInProgress, withRestart } from './model/restarts.ts';
+import { describeOversize, OVERSIZE_REMEDY } from './model/size-limits.ts';
 import { activeGroupState, evictionsOf, type OperatorCommandRecord, type State } from './model/state.ts';
 import type { Eviction } from './model/stored/eviction.ts';
 import type { Summary } from './model/stored/history.ts';
@@ -171,7 +172,7 @@ const decideFleetCommand = (tick: PlanContext, order: OperatorCommand): PlanAndS
 
 /** A planned switchover needs a healthy cluster. It never falls back to a rebuild, which would lose the data. */
 const blocksSwitchCommand = (
-  { policy, state, cluster }: PlanContext,
+  { policy, state, cluster, observation }: PlanContext,
   kind: OperatorCommand['kind'],
   way: RecoveryPath,
 ): readonly SafetyBlock[] => {
@@ -186,6 +187,8 @@ const blocksSwitchCommand = (
     return [blockedBy('I3', `a planned switchover needs a healthy cluster, this one is ${condition}`)];
   }
   if (!policy.sessions) return [blockedBy('I3', NO_SESSIONS)];
+  const oversize = describeOversize(requiredSize(state, observation));
+  if (oversize !== null) return [blockedBy('I3', `${oversize}: ${OVERSIZE_REMEDY}`)];
   if (way.path === 'move') return [];
   return way.against.length > 0 ? way.against : [blockedBy('I3', NO_STANDBY)];
 };

@@ -8,12 +8,13 @@ import type { FleetEvaluation } from '../controller/evaluate-once.ts';
 import { withDataAccount } from '../core/data/account.ts';
 import { diagnose } from '../core/diagnosis/diagnose.ts';
 import { type BalancerCheck, judgeRequests } from '../core/failover/balancer-check.ts';
-import { chooseRecoveryPath } from '../core/failover/begin.ts';
+import { chooseRecoveryPath, requiredSize } from '../core/failover/begin.ts';
 import { readableMembersOf } from '../core/failover/sessions.ts';
 import { MapSize } from '../core/model/map-sizes.ts';
 import type { Fallible } from '../core/model/observed/fallible.ts';
 import { oppositeGroup } from '../core/model/observed/identity.ts';
 import type { ReplicationCheck } from '../core/model/replication-check.ts';
+import { describeOversize } from '../core/model/size-limits.ts';
 import { activeGroupState, type State } from '../core/model/state.ts';
 import type { Failover } from '../core/model/stored/failover.ts';
 import type { Policy } from '../core/policy.ts';
@@ -55,6 +56,8 @@ export const FailoverReport = v.object({
   /** In shadow mode, which refuses every command: the answer that act mode would give. */
   answerInActMode: v.exactOptional(DryRunResult),
   caveats: list(v.string()),
+  /** The caveat of an emergency failover whose group is larger than supported. It is also in `caveats`. */
+  sizeWarning: v.exactOptional(v.string()),
 });
 export type FailoverReport = v.InferOutput<typeof FailoverReport>;
 
@@ -94,6 +97,8 @@ export const failoverReport = (
   const answer = answerIn(policy.mode);
   const verification = path === 'move' ? predictVerification(evaluation) : null;
   const isDirect = policy.verifyBy === 'nodes' || verification?.result === 'direct';
+  const oversize = kind === 'move' ? null : describeOversize(requiredSize(diagnosed.state, observation));
+  const sizeWarning = oversize && `${oversize}, so the failover may be slow or be rolled back`;
   return {
     fleet,
     atMs: observation.nowMs,
@@ -120,7 +125,9 @@ export const failoverReport = (
     against: recovery.against,
     answer,
     ...(policy.mode === 'shadow' && { answerInActMode: answerIn('act') }),
+    ...(sizeWarning !== null && { sizeWarning }),
     caveats: [
+      ...(sizeWarning === null ? [] : [sizeWarning]),
       ...(automaticRecovery?.path === 'repair'
         ? [`by itself Quorate would repair it in place: ${automaticRecovery.because}`]
         : []),

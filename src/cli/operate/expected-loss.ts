@@ -34,7 +34,9 @@ export const expectedLoss = async (
       return printable(reply.ok ? (reply.report.nodes[0]?.expectedLoss ?? 'unknown') : unknown(reply));
     }
     const reply = parseReport(await backend.ask({ kind: 'failover', fleet, order: kind }), FailoverReport);
-    return printable(reply.ok ? `${reply.report.expected} (${PATH_LABELS[reply.report.path]})` : unknown(reply));
+    if (!reply.ok) return printable(unknown(reply));
+    const { expected, path, sizeWarning } = reply.report;
+    return printable(`${expected} (${PATH_LABELS[path]}${sizeWarning === undefined ? '' : `; ${sizeWarning}`})`);
   } finally {
     backend.close();
   }

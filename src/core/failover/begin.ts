@@ -383,7 +383,7 @@ export const begin = (
  * The number of members that the new cluster needs: the current member slots minus the instances in Auto Scaling's
  * Standby state, or the group's desired capacity if that is larger.
  */
-const requiredSize = (state: State, { inventory }: Observation): number => {
+export const requiredSize = (state: State, { inventory }: Observation): number => {
   const { length } = activeGroupState(state).seats;
   if (!inventory.ok) return length;
   const { desired, instances } = inventory.value;

@@ -5,6 +5,7 @@ import { type LostShare, lossWithOnly } from '../data/loss.ts';
 import type { Assessment } from '../model/actions.ts';
 import { describeBackups } from '../model/backup-count.ts';
 import { BLOCKING_CONDITIONS, isSlotFilledFrom } from '../model/diagnosis.ts';
+import { describeUnreplicated } from '../model/size-limits.ts';
 import { activeGroupState, type State } from '../model/state.ts';
 import type { Failover } from '../model/stored/failover.ts';
 import { lastCopyRisk } from '../safety/last-copy.ts';
@@ -34,6 +35,8 @@ export const forecastLoss = (situation: Assessment, path: 'repair' | Failover['p
   const { policy, state, cluster, observation } = situation;
   if (!observation.inventory.ok) return `${UNKNOWN}: the nodes could not be read`;
   if (path === 'move' && !policy.sessions) return NO_MAPS;
+  const unreplicated = describeUnreplicated(activeGroupState(state).seats.length);
+  if (path === 'move' && unreplicated !== null) return `${EVERY}: ${unreplicated}`;
   if (cluster.isStalled === true) return lossInStall(situation, path);
   if (activeGroupState(state).loss === null) return lossWithQuorum(situation);
   const share = lossWithOnly(state, cluster.core);

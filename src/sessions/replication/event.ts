@@ -5,10 +5,8 @@
 import * as v from 'valibot';
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { GroupColor } from '../../core/model/observed/identity.ts';
+import { REPLICATED_MEMBERS_MAX } from '../../core/model/size-limits.ts';
 import type { DataOf } from '../../core/model/stored/fields.ts';
-
-/** The most members that a request may name. For a larger cluster, only the first 100 members are used. */
-const MEMBERS_MAX = 100;
 
 const RequestMember = v.strictObject({
   instanceId: v.pipe(v.string(), v.regex(/^i-[0-9A-Za-z]{1,40}$/)),
@@ -17,7 +15,7 @@ const RequestMember = v.strictObject({
 const GroupMembers = v.strictObject({
   side: GroupColor,
   /** The members to connect to. For the source, only the readable members are listed. */
-  nodes: v.pipe(v.array(RequestMember), v.minLength(1), v.maxLength(MEMBERS_MAX)),
+  nodes: v.pipe(v.array(RequestMember), v.minLength(1), v.maxLength(REPLICATED_MEMBERS_MAX)),
 });
 export type GroupMembers = DataOf<typeof GroupMembers>;
 
@@ -53,7 +51,7 @@ const ReplicationCheckRequest = v.strictObject({
   fleet: RequestFleetName,
   check: v.strictObject({
     side: GroupColor,
-    nodes: v.pipe(v.array(RequestMember), v.maxLength(MEMBERS_MAX)),
+    nodes: v.pipe(v.array(RequestMember), v.maxLength(REPLICATED_MEMBERS_MAX)),
   }),
 });
 export type ReplicationCheckRequest = DataOf<typeof ReplicationCheckRequest>;

@@ -87,6 +87,24 @@ const dryRunWith = async (check: Fallible<ReplicationCheck>, query: object = {})
 /** The text that `quorate failover --dry-run` prints for the report. */
 const textOf = (report: FailoverReport): string => `${failoverLines(report, PLAIN, '--fleet api').join('\n')}\n`;
 
+it('refuses a switchover of a group that is too large, and only warns before an emergency failover', async () => {
+  const set = setUpSides();
+  const { deps } = set.fleets[0]!;
+  const { inventory } = deps;
+  const read: typeof inventory.read = async (...request) => {
+    const found = await inventory.read(...request);
+    return found.ok ? { ok: true, value: { ...found.value, desired: 250, max: 300 } } : found;
+  };
+  Object.assign(deps, { inventory: { read } });
+  const tooLarge = expect.stringContaining('250 instances, and at most 200');
+
+  expect((await dryRun(set)).answer).toMatchObject({ status: 'refused', detail: tooLarge });
+  expect(await dryRun(set, { order: 'failover' })).toMatchObject({
+    answer: { status: 'accepted' },
+    sizeWarning: tooLarge,
+  });
+});
+
 describe('the sessions in a dry run', () => {
   it('lists every map with its size', async () => {
     expect(await dryRunWith({ ok: true, value: checkWith(12) })).toMatchObject({
