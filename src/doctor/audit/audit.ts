@@ -4,6 +4,7 @@ import type { ReportVerdict } from '../../views/verdict.ts';
 import { type AuditEvaluation, type Cost, evaluateSettings } from './evaluate.ts';
 import type { AuditFacts } from './facts.ts';
 import type { Unread } from './part.ts';
+import { rateLimitAdvice } from './rate-limit.ts';
 import { type SetUp, setUpOf } from './set-up.ts';
 import { settingsOf } from './settings.ts';
 import { toleranceFindings } from './tolerance.ts';
@@ -23,6 +24,7 @@ export const auditOf = (facts: AuditFacts): AuditReport => {
   const { unread, ...settings } = settingsOf(facts);
   const { cases, findings: others } = evaluateSettings(settings);
   const findings = [...toleranceFindings(facts), ...others];
+  const { setUp, recommendations } = setUpOf(facts, settings);
   const isGroupRead = facts.group.ok;
   const withoutFindings = !isGroupRead || hasGaps(unread) ? 'unknown' : 'fine';
   const verdict = isGroupRead && findings.length > 0 ? 'unhealthy' : withoutFindings;
@@ -31,7 +33,8 @@ export const auditOf = (facts: AuditFacts): AuditReport => {
     verdict,
     cases,
     findings,
-    ...setUpOf(facts, settings),
+    setUp,
+    recommendations: [...recommendations, ...rateLimitAdvice(facts)],
     unread,
     isGroupRead,
   };
