@@ -19,7 +19,7 @@ params:
     # `yes` creates one dashboard for all fleets not in low-cost mode: $3 a month, or free in an account with fewer than
     # four.
     dashboard: 'no'
-    # The memory of the schedule function in MB. Raise it for a fleet of more than 20 members.
+    # The memory of the schedule function in MB. src/deploy/memory.ts has what each fleet size needs.
     watcherMemory: ${file(dist/fleets.json):deploy.watcherMemory, 192}
 
 plugins:
@@ -41,9 +41,8 @@ provider:
   architecture: arm64
   region: ${opt:region, file(dist/fleets.json):deploy.region, env:AWS_REGION, 'eu-central-1'}
   stage: ${opt:stage, file(dist/fleets.json):deploy.stage, 'prod'}
-  # Lambda allocates CPU in proportion to memory, so a CPU-bound function finishes sooner at the same cost. A probe
-  # round must be fast, because a probe that waits for CPU makes the member look unresponsive.
-  memorySize: 512
+  # Lambda allocates CPU in proportion to memory, so a CPU-bound function finishes sooner at the same cost.
+  memorySize: ${file(infra/stack/fleets.cjs):memory.controller}
   # Incidents are investigated within days, so a year of tick logs is of no use.
   logRetentionInDays: ${file(dist/fleets.json):deploy.logRetentionDays, 30}
   # Old versions are never invoked, and each one would be a resource.
@@ -159,12 +158,16 @@ functions:
         STACK: !Ref AWS::StackId
         DEAD_LETTERS: !Ref DeadLetters
         CONCURRENCY: ${file(infra/stack/fleets.cjs):concurrency.kind}
+        WATCHER_MEMORY: ${file(infra/stack/fleets.cjs):memory.watcherText}
+        PROBER_MEMORY: ${file(infra/stack/fleets.cjs):memory.proberText}
       package: { patterns: ['dist/doctor/*'] }
     # The probers run in the VPC, one per zone: they reach the members, but have no IAM permissions.
     probe-a: &probe
       description: Tells how the nodes look from its zone
       handler: dist/probe/index.handler
       role: ProbeARole
+      # A probe round must be fast, because a probe that waits for CPU makes the member look unresponsive.
+      memorySize: ${file(infra/stack/fleets.cjs):memory.prober}
       timeout: 15
       reservedConcurrency: ${file(infra/stack/fleets.cjs):concurrency.probe}
       maximumRetryAttempts: 0

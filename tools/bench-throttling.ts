@@ -8,17 +8,15 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { createActuator } from '../src/aws/actions/actuator.ts';
-import { createInventory } from '../src/aws/inventory/inventory.ts';
 import { createClients } from '../src/aws/sdk/clients.ts';
 import { InventoryCache, type ObserveContext } from '../src/controller/inventory-cache.ts';
 import { observe } from '../src/controller/observe.ts';
-import type { Deps } from '../src/controller/ports.ts';
 import { readAgain } from '../src/controller/preconditions.ts';
-import type { Plan, PlanContext } from '../src/core/model/actions.ts';
+import { actionPlan, type PlanContext } from '../src/core/model/actions.ts';
 import { INITIAL_STATE, type State, withGroupState } from '../src/core/model/state.ts';
 import { withAttempts, withBackOff } from '../src/core/safety/back-off.ts';
 import { systemClock as clock } from '../src/system/clock.ts';
+import { composeDeps } from '../src/wiring/controller.ts';
 import { awsEnvironment } from '../test/support/aws/listen.ts';
 import { BLUE, FLEET, groupXml, KILL, SETTINGS, willingAnswers } from '../test/support/aws/wire-fleet.ts';
 import { startWireServer, type WireAnswer, xmlError } from '../test/support/aws/wire-server.ts';
@@ -75,10 +73,9 @@ const gapsMs: number[] = [];
 
 const startFleet = async (): Promise<{ readonly context: ObserveContext; readonly close: () => void }> => {
   const clients = createClients();
-  const parts = { fleet: FLEET, settings: SETTINGS, clients, clock };
-  const reader = createInventory(parts);
-  const inventory = values['no-back-off'] ? { read: reader.read } : reader;
-  const deps = { clock, inventory, actuator: createActuator(parts), move: null, observers: [] } as unknown as Deps;
+  const composed = composeDeps(FLEET, SETTINGS, clients);
+  const { paced: _, ...unpaced } = composed.inventory;
+  const deps = values['no-back-off'] ? { ...composed, inventory: unpaced } : composed;
   const { name, policy } = FLEET;
   const context = { fleet: name, policy, deps, dueAtMs: 0, pause: null, orders: [], cache: new InventoryCache() };
   // The fleet has been watched before the outage, so the load balancer's settings are cached.
@@ -88,8 +85,9 @@ const startFleet = async (): Promise<{ readonly context: ObserveContext; readonl
 
 /** @returns the state with this attempt, or `null` once the member is deregistered */
 const tryAction = async (context: ObserveContext, state: State, nowMs: number): Promise<State | null> => {
-  const due = { kind: 'act', acts: [DEREGISTER], lastLook: false, holds: [] } as unknown as Plan;
-  const { plan } = withBackOff({ observation: { nowMs } } as PlanContext, { plan: due, state });
+  const due = actionPlan({ nextCheckAtMs: nowMs }, state, [DEREGISTER], 'drain');
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the rule reads only the time
+  const { plan } = withBackOff({ observation: { nowMs } } as PlanContext, due);
   if (plan.kind !== 'act') return state;
   await readAgain(context, state, plan.acts);
   const result = await context.deps.actuator.perform(DEREGISTER, 'blue', AbortSignal.timeout(3_000));

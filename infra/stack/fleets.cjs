@@ -93,6 +93,9 @@ const rarelyInvokedFunctions = (fleets) => [
   ...aliasedFunctions(fleets).map((name) => ({ name, arn: aliasArnOf(name) })),
 ];
 
+/** The default memory of every function except the schedule function and session replication. */
+const DEFAULT_MB = 512;
+
 const ROLES = ['ScheduleRole', 'AlarmRole', 'CommandRole', 'DoctorRole'];
 
 /**
@@ -130,6 +133,8 @@ module.exports = async ({ resolveVariable }) => {
   const isDashboardRequested = deploy.dashboard === true || (await resolveVariable('param:dashboard')) === 'yes';
   const hasDashboard = dashboardFleets.length > 0 && isDashboardRequested;
   const acting = fleets.filter(({ policy }) => policy.mode === 'act').map(({ name }) => name);
+  const watcherMb = Number(await resolveVariable('param:watcherMemory'));
+  const proberMb = deploy.proberMemory ?? DEFAULT_MB;
   return {
     schedules: Object.fromEntries([
       ...fleets.map((fleet) => [logicalIdOf('Schedule', fleet.name), scheduleOf(fleet)]),
@@ -167,6 +172,14 @@ module.exports = async ({ resolveVariable }) => {
       people: 2,
       // `shared` means that finalize-template.cjs removes the reservations, which `quorate doctor` then warns about.
       kind: deploy.reserveConcurrency === false ? 'shared' : 'reserved',
+    },
+    memory: {
+      // The alarm, query, command and doctor functions run the controller's ticks too, so they need as much as it does.
+      controller: Math.max(DEFAULT_MB, watcherMb),
+      prober: proberMb,
+      // For doctor's environment.
+      watcherText: String(watcherMb),
+      proberText: String(proberMb),
     },
     tags: { app: 'quorate', ...deploy.tags },
     announcing: webhookResources({

@@ -24,6 +24,9 @@ const RETENTION_DAYS = [
   1, 3, 5, 7, 14, 30, 60, 90, 120, 150, 180, 365, 400, 545, 731, 1096, 1827, 2192, 2557, 2922, 3288, 3653,
 ];
 
+/** In MB. serverless.yml repeats these values. */
+export const DEFAULT_MEMORY = { watcherMemory: 192, proberMemory: 512 } as const;
+
 const TWO_SUBNETS = 'two subnets in different zones';
 
 export const deployBlock = block({
@@ -105,7 +108,13 @@ export const deployBlock = block({
   watcherMemory: v.pipe(
     v.exactOptional(wholeNumber(192, 10_240, 'megabytes from 192 to 10240')),
     v.description(
-      'The memory of the controller function, in MB. Set 320 or more for a fleet of over 20 instances. Default 192.',
+      'The memory of the controller function, in MB. `quorate doctor` says if a fleet needs more. Default 192.',
+    ),
+  ),
+  proberMemory: v.pipe(
+    v.exactOptional(wholeNumber(512, 10_240, 'megabytes from 512 to 10240')),
+    v.description(
+      'The memory of each prober function, in MB. `quorate doctor` says if a fleet needs more. Default 512.',
     ),
   ),
   reserveConcurrency: v.pipe(

@@ -4,11 +4,14 @@
  */
 import * as v from 'valibot';
 import type { DataOf } from '../core/model/stored/fields.ts';
+import { DEFAULT_MEMORY } from './deploy-field.ts';
 
 const list = v.pipe(
   v.string(),
   v.transform((text) => text.split(',').filter((each) => each !== '')),
 );
+
+const megabytes = (fallback: number) => v.optional(v.pipe(v.string(), v.transform(Number), v.number()), `${fallback}`);
 
 export const DoctorEnvironment = v.pipe(
   v.object({
@@ -24,6 +27,8 @@ export const DoctorEnvironment = v.pipe(
     STACK: v.string(),
     DEAD_LETTERS: v.string(),
     CONCURRENCY: v.optional(v.string()),
+    WATCHER_MEMORY: megabytes(DEFAULT_MEMORY.watcherMemory),
+    PROBER_MEMORY: megabytes(DEFAULT_MEMORY.proberMemory),
   }),
   v.transform((given) => ({
     region: given.AWS_REGION,
@@ -47,6 +52,8 @@ export const DoctorEnvironment = v.pipe(
     deadLetters: given.DEAD_LETTERS,
     /** Whether the stack was deployed with `reserveConcurrency: false`. */
     isUnreserved: given.CONCURRENCY === 'shared',
+    /** The memory of the controller and the probers. It differs from the fleets file's after `deploy --param`. */
+    memory: { watcherMemory: given.WATCHER_MEMORY, proberMemory: given.PROBER_MEMORY },
   })),
 );
 export type DoctorSettings = DataOf<typeof DoctorEnvironment>;

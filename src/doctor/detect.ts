@@ -15,6 +15,7 @@ import { listed } from './audit/part.ts';
 import { readProberPlacements } from './aws/subnets.ts';
 import { attemptAll, type CheckContext, count } from './context.ts';
 import { openMemberPort, REDEPLOY } from './fixes.ts';
+import { sizeProblems } from './group-size.ts';
 import { newInstanceGraceMs } from './launch-grace.ts';
 import { type Check, failed, notApplicable, notChecked, orPassed } from './report.ts';
 import { checkSelfTest } from './self-test.ts';
@@ -33,6 +34,7 @@ export const checkDetect = async (context: CheckContext): Promise<readonly Check
     'self-test': checkSelfTest(context),
   })),
   ...instanceProblems(context),
+  ...sizeProblems(context),
   ...controllerProblems(context),
   ...(context.own.isUnreserved ? [notApplicable('concurrency', UNRESERVED_WARNING)] : []),
 ];

@@ -1,19 +1,16 @@
 /** `quorate check --cost`: itemises the monthly cost of each fleet in a fleets file. */
+import { DEFAULT_MEMORY } from '../../config/deploy-field.ts';
 import { readFleetsFile } from '../../config/read-fleets.ts';
 import { ConfigInvalid, fileInvalid } from '../../controller/errors.ts';
+import { MEMBERS_MAX } from '../../core/model/size-limits.ts';
 import { type CostLine, fleetCost, isLowCost, sharedCost, sumOf } from '../../deploy/cost/cost.ts';
 import { PRICES, PRICES_AS_OF } from '../../deploy/cost/prices.ts';
-import { readBilledResources } from '../../deploy/cost/template.ts';
+import { type BilledResources, readBilledResources } from '../../deploy/cost/template.ts';
+import { describeMemory, memoryToRaise } from '../../deploy/memory.ts';
 import { printResult } from '../shared/answer.ts';
 import { WrongUsage } from '../shared/options.ts';
 import { printConfigProblems } from '../shared/refusal.ts';
 import { EXIT, type Exit, paint, type Terminal } from '../shared/terminal.ts';
-
-/**
- * The largest supported fleet: a prober handles 50 members at a time, and has capacity for four such batches
- * (infra/stack/fleets.cjs).
- */
-const MEMBERS_MAX = 200;
 
 export interface CostOptions {
   /** The path of the packaged template. */
@@ -46,7 +43,7 @@ const printEstimate = (file: string, options: CostOptions, terminal: Terminal): 
     throw new WrongUsage(`--nodes is a number from 1 to ${MEMBERS_MAX}, not ${options.nodes}`);
   }
   const known = readFleetsFile(file);
-  const deployed = readBilledResources(template);
+  const { deployed, raisedMemory } = withMemoryFor(nodes, readBilledResources(template));
   const unknown = known.filter(({ name }) => deployed.alarms[name] === undefined);
   if (unknown.length > 0) {
     const names = unknown.map(({ name }) => name).join(', ');
@@ -60,9 +57,35 @@ const printEstimate = (file: string, options: CostOptions, terminal: Terminal): 
   const shared = sharedCost(deployed, prices);
   const deployment = { lines: shared, usd: sumOf(shared) };
   const usd = deployment.usd + fleets.reduce((sum, fleet) => sum + fleet.usd, 0);
-  const estimate = { region, pricesAsOf: PRICES_AS_OF, nodes, fleets, deployment, usd };
+  const estimate = {
+    region,
+    pricesAsOf: PRICES_AS_OF,
+    nodes,
+    fleets,
+    deployment,
+    usd,
+    ...(raisedMemory !== '' && { raisedMemory }),
+  };
   printResult(estimate, terminal, (shown) => costLines(shown, terminal));
   return EXIT.fine;
+};
+
+/** Raises the package's memory to what this many members need, because the estimate would otherwise be too low. */
+const withMemoryFor = (
+  nodes: number,
+  packaged: BilledResources,
+): { readonly deployed: BilledResources; readonly raisedMemory: string } => {
+  const { scheduleMb, probersMb } = packaged;
+  const raised = memoryToRaise(nodes, { watcherMemory: scheduleMb, proberMemory: Math.min(...probersMb) })
+    // A package below the defaults was made so on purpose, and is priced as it is.
+    .filter(([field, needed]) => needed > DEFAULT_MEMORY[field]);
+  const mb = new Map(raised);
+  const deployed = {
+    ...packaged,
+    scheduleMb: mb.get('watcherMemory') ?? scheduleMb,
+    probersMb: probersMb.map((each) => mb.get('proberMemory') ?? each),
+  };
+  return { deployed, raisedMemory: describeMemory(raised) };
 };
 
 interface CostEstimate {
@@ -78,6 +101,8 @@ interface CostEstimate {
   readonly deployment: { readonly lines: readonly CostLine[]; readonly usd: number };
   /** The total for all fleets and the deployment. */
   readonly usd: number;
+  /** The settings that the estimate assumes, because the package has too little memory for this many members. */
+  readonly raisedMemory?: string;
 }
 
 /**
@@ -88,9 +113,10 @@ const CLOUDTRAIL =
   'Not included: a watchful fleet causes about a million CloudTrail management events a month. The first trail is free; GuardDuty and further trails charge for them.';
 
 const costLines = (estimate: CostEstimate, terminal: Terminal): readonly string[] => {
-  const { region, pricesAsOf, nodes, fleets, deployment, usd } = estimate;
+  const { region, pricesAsOf, nodes, fleets, deployment, usd, raisedMemory } = estimate;
   return [
     `US dollars a month in ${region}, ${nodes} nodes a fleet, list prices of ${pricesAsOf}, no free tier`,
+    ...(raisedMemory === undefined ? [] : [`Assumes ${raisedMemory}, which ${nodes} nodes need.`]),
     ...fleets.flatMap((each) => [
       '',
       `${paint(terminal, 'bold', each.fleet)}  ${each.kind}`,

@@ -43,6 +43,18 @@ it.each([
   expect(new Set(valuesOf(name, 'AWS::Logs::LogGroup', 'RetentionInDays'))).toEqual(new Set([days]));
 });
 
+it('gives both probers the memory of the fleets file, and tells doctor', () => {
+  const template = new Template(packaged('trial').out);
+
+  for (const prober of ['ProbeDashaLambdaFunction', 'ProbeDashbLambdaFunction']) {
+    expect(template.propertiesOf(prober)['MemorySize']).toBe(768);
+  }
+  expect(template.propertiesOf('DoctorLambdaFunction')).toMatchObject({
+    MemorySize: 512,
+    Environment: { Variables: { WATCHER_MEMORY: '320', PROBER_MEMORY: '768' } },
+  });
+});
+
 it("gives the stack the tags of the fleets file, also those that the Serverless Framework's schema refuses", () => {
   const state: unknown = JSON.parse(readFileSync(`${packaged('trial').out}/serverless-state.json`, 'utf8'));
 

@@ -107,7 +107,7 @@ export const FLEETS = {
   one: { text: ONE },
   plumbed: { text: ALL_RESOURCES },
   trial: {
-    text: `deploy: { reserveConcurrency: false, watcherMemory: 320, logRetentionDays: 365, tags: { team: shop, cost-center: 42, Büro@ort: 東京 } }${ONE}`,
+    text: `deploy: { reserveConcurrency: false, watcherMemory: 320, proberMemory: 768, logRetentionDays: 365, tags: { team: shop, cost-center: 42, Büro@ort: 東京 } }${ONE}`,
   },
   two: {
     text: TWO,

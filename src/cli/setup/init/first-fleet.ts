@@ -2,6 +2,7 @@
 import { type Document, isMap, isScalar, parseDocument } from 'yaml';
 import { addField, type Field, inline, standbyFields, textOf } from './fleets-document.ts';
 import { type Answers, NEW } from './questions.ts';
+import { memoryFields } from './size.ts';
 
 const SCHEMA = './node_modules/quorate/docs/fleets.schema.json';
 const FLEET = ['fleets', 'api'];
@@ -62,4 +63,5 @@ const setDeploySettings = (document: Document, answers: Answers, createsGroup: b
     add('account', account, 'With credentials of another account nothing is deployed.');
   }
   if (email.length > 0) add('email', email, 'Each address must confirm its subscription once.');
+  for (const field of memoryFields(answers.size)) add(...field);
 };

@@ -25,6 +25,7 @@ import { printOutcome } from './outcome.ts';
 import { type Answers, askGroup, askRest, type Discovered, NEW } from './questions.ts';
 import { warnOfQuota } from './quota.ts';
 import { writeRepository } from './repository.ts';
+import { sizeNotes } from './size.ts';
 import { NOTHING_TAGGED, offerTags, otherRoutes, resourcesOf, type Tagging } from './tags.ts';
 import { ruleLines, securityGroupLines } from './terraform.ts';
 
@@ -60,7 +61,7 @@ export const init = async (folder: string, options: InitOptions, terminal: Sessi
       );
       return EXIT.unhealthy;
     }
-    if (found.around !== null) dialogue.notes.push(startupGraceNote(found.around.group));
+    if (found.around !== null) dialogue.notes.push(startupGraceNote(found.around.group), ...sizeNotes(answers.size));
     const tagging = await tag(answers, found, dialogue);
     const todo = options.terraform === true ? [securityGroupTerraform(file, answers)] : [];
     return printOutcome({ written, tagging, todo, next: nextSteps(folder, options) }, dialogue);

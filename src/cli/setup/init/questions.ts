@@ -19,6 +19,8 @@ import { askBalancerGroup, askStandby, type StandbyAnswers } from './standby-que
 export interface Answers extends DeployAnswers {
   readonly fleet: string;
   readonly group: string;
+  /** The group's desired capacity; 0 if it was not read. */
+  readonly size: number;
   readonly mode: 'shadow' | 'act';
   readonly networks: readonly string[];
   readonly member: MemberAnswers;
@@ -113,6 +115,7 @@ export const askRest = async (dialogue: Dialogue, found: Discovered): Promise<An
   return {
     fleet,
     group: follows ? BY_TAG : group,
+    size: around?.group.desired ?? 0,
     mode: options.staging === true ? 'act' : 'shadow',
     networks: splitIds(networks),
     member,
