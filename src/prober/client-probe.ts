@@ -68,7 +68,7 @@ export const probeAsClient = async (
   const listed = await connection.members();
   if (listed.length === 0) return failed(TIMED_OUT);
   const memberList = {
-    members: listed.map((each) => ({ ...each, localMember: each.uuid === connection.uuid })),
+    members: listed.map((each) => (each.uuid === connection.uuid ? { ...each, localMember: true } : each)),
   };
   const names = readNames(memberList, { address, port });
   const health: Probe<MemberHealth> = {

@@ -4,7 +4,6 @@
  */
 import type { HazelcastLine } from '../config/fleet.ts';
 import type { Probe } from '../core/model/observed/probes.ts';
-import { parseJson } from '../text/parse-json.ts';
 import type { Endpoint, ProbeLimits } from './attempt.ts';
 import { HOST_NAMES } from './evaluate/probe-kinds.ts';
 import type { MemberHealth, ProbeResponses, View } from './evaluate/responses.ts';
@@ -12,6 +11,7 @@ import { wrong } from './failure.ts';
 import { readHealth } from './health.ts';
 import { type HttpProbeRequest, probeHttp } from './http-probe.ts';
 import { readNames, readView, withPorts } from './view.ts';
+import { parseMemberList } from './view-json.ts';
 import { readTextView, type TextView } from './view-text.ts';
 
 /** The size limit for a member list. The longest list that Quorate accepts, 1,000 members, takes about 140 KB. */
@@ -34,7 +34,7 @@ const CLUSTER = {
 /** Returns the parsed JSON unchanged, because it is read both by address and by UUID. */
 const LIST: HttpProbeRequest<unknown> = {
   ...CLUSTER,
-  read: ({ body }) => ({ answer: 'ok', value: parseJson(body) }),
+  read: ({ body }) => ({ answer: 'ok', value: parseMemberList(body) }),
 };
 const textView = (endpoint: Endpoint): HttpProbeRequest<TextView> => ({
   ...CLUSTER,

@@ -18,6 +18,7 @@ import {
   Uuid,
 } from './evaluate/responses.ts';
 import { Answered, CommonReplyFields, Instance, type ProbeReply, read } from './protocol.ts';
+import { sharedList } from './shared-lists.ts';
 
 type ResultsByMember = Readonly<Record<InstanceId, ProbeResult>>;
 
@@ -34,7 +35,7 @@ interface Packed extends Omit<EvaluatedReply, 'findings'> {
 export const packedReply = ({ findings, ...rest }: EvaluatedReply): Packed => {
   const lists: (readonly ViewMember[])[] = [];
   const indexOfList = (list: readonly ViewMember[]): number => {
-    const index = lists.findIndex((each) => isSame(each, list));
+    const index = lists.findIndex((each) => each === list || isSame(each, list));
     return index === -1 ? lists.push(list) - 1 : index;
   };
   const packed = Object.entries(findings).map(([id, finding]) => {
@@ -123,12 +124,14 @@ const Packed = v.pipe(
   ),
 );
 
+/** Members with equal lists get the same array. */
 export const readEvaluatedReply = (value: unknown): Fallible<EvaluatedReply> => {
   const reading = read(Packed, value);
   if (!reading.ok) return reading;
   const { lists, findings, ...rest } = reading.value;
+  const shared = lists.map(sharedList);
   const unpacked = Object.entries(findings).map(([id, { members, ...finding }]) => {
-    const list = members === null ? null : (lists[members] ?? null);
+    const list = members === null ? null : (shared[members] ?? null);
     return [id, { ...finding, members: list }] as const;
   });
   return { ok: true, value: { ...rest, findings: Object.fromEntries(unpacked) } };

@@ -57,8 +57,9 @@ interface ProberFunction {
 export const lambdaProber = (functionName: string, client: LambdaClient): Prober => {
   let isFirst = true;
   // Whether the prober can evaluate the members' responses itself, instead of returning them raw as older versions do.
-  // This is updated from each response, because a deploy or rollback can change the function at any time.
-  let judges = false;
+  // This is updated from each response, because a deploy or rollback can change the function at any time. It starts
+  // as true, because raw responses repeat the member list for every member.
+  let judges = true;
   return {
     name: functionName,
     look: async (request, signal) => {
@@ -119,7 +120,7 @@ const isRefusal = (answer: unknown): boolean => {
  * Splits a request into slices of members, one for each invocation of the prober. Returns at least one slice, so that
  * the prober's self-test also runs for an empty fleet.
  */
-const sliceRequest = (request: ProbeRequest): readonly ProbeRequest[] => {
+export const sliceRequest = (request: ProbeRequest): readonly ProbeRequest[] => {
   const { length } = request.nodes;
   // Make the slices about equal in size. The prober compares a member only with the others in its slice, so no slice
   // should be very small.

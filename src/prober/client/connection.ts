@@ -8,6 +8,7 @@
 import type { Address } from '../../core/model/observed/identity.ts';
 import type { Endpoint } from '../attempt.ts';
 import type { ProbeFailure } from '../failure.ts';
+import { oncePerObject } from '../recent.ts';
 import { within } from '../within.ts';
 import { createMetricsReader, type MigrationMetrics } from './measured.ts';
 import {
@@ -172,15 +173,23 @@ const createPushedLayout = () => {
     },
     latest: () => ({ members, owners }),
     members: async () => {
-      await within(listed.promise, PUSH_WAIT_MS);
+      if (members.length === 0) await within(listed.promise, PUSH_WAIT_MS);
       return members;
     },
     owners: async () => {
-      await within(shared.promise, PUSH_WAIT_MS);
+      if (owners.size === 0) await within(shared.promise, PUSH_WAIT_MS);
       return owners;
     },
   };
 };
+
+/** Each owner's partitions are in ascending order. */
+const partitionsByOwner = oncePerObject((owners: ClusterLayout['owners']) =>
+  Map.groupBy(
+    [...owners.keys()].sort((a, b) => a - b),
+    (partition) => owners.get(partition),
+  ),
+);
 
 type ConnectionIdentity = AuthSuccess & Pick<ClientSettings, 'map'> & { readonly address: Address };
 
@@ -233,9 +242,7 @@ const memberConnectionOf = (
         hasTriggeredAssignment = true;
         return [];
       }
-      const name = await uuidOfOwner(owner);
-      const owned = [...owners].flatMap(([id, each]) => (each === name ? [id] : []));
-      return owned.sort((a, b) => a - b);
+      return partitionsByOwner(owners).get(await uuidOfOwner(owner)) ?? [];
     },
     read,
     serviceOf: async (name, partition) => {

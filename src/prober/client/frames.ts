@@ -2,6 +2,7 @@
  * Frames of Hazelcast's client protocol 2.x, which 4.x and 5.x members use. Input from a member is untrusted: every
  * length is checked before any data is awaited or buffered.
  */
+import { rememberRecent } from '../recent.ts';
 
 /** A frame header holds the frame's length, including the header, and its flags. */
 const HEAD_BYTES = 6;
@@ -76,47 +77,60 @@ export const createReader = (): ((chunk: Buffer) => readonly ProtocolMessage[] |
   // Chunks are concatenated only when enough bytes have arrived, so that a peer that sends byte by byte does not cost a
   // copy per byte.
   let needed = HEAD_BYTES;
-  let frames: ProtocolFrame[] = [];
+  // The complete frames of the current message that earlier chunks held.
+  let parts: Buffer[] = [];
+  let frames = 0;
   let bytes = 0;
   return (chunk) => {
     chunks.push(chunk);
     arrived += chunk.length;
     if (arrived < needed) return [];
-    let rest = chunks.length === 1 ? chunk : Buffer.concat(chunks, arrived);
+    const data = chunks.length === 1 ? chunk : Buffer.concat(chunks, arrived);
     const messages: ProtocolMessage[] = [];
+    let [start, at] = [0, 0];
     needed = HEAD_BYTES;
-    while (rest.length >= HEAD_BYTES) {
-      const length = rest.readInt32LE(0);
+    while (data.length - at >= HEAD_BYTES) {
+      const length = data.readInt32LE(at);
       if (length < HEAD_BYTES || length > MESSAGE_BYTES_MAX) return 'garbage';
-      if (bytes + length > MESSAGE_BYTES_MAX || frames.length >= FRAMES_MAX) return 'tooLarge';
-      if (rest.length < length) {
+      if (bytes + length > MESSAGE_BYTES_MAX || frames >= FRAMES_MAX) return 'tooLarge';
+      if (data.length - at < length) {
         needed = length;
         break;
       }
-      const flags = rest.readUInt16LE(4);
-      frames.push({ flags, content: rest.subarray(HEAD_BYTES, length) });
+      const flags = data.readUInt16LE(at + 4);
+      frames += 1;
       bytes += length;
-      rest = rest.subarray(length);
+      at += length;
       if ((flags & FLAGS.last) === 0) continue;
-      const message = messageOf(frames);
+      const last = data.subarray(start, at);
+      const message = messageOf(parts.length === 0 ? last : Buffer.concat([...parts, last]), frames);
       if (message === null) return 'garbage';
       messages.push(message);
-      frames = [];
-      bytes = 0;
+      [parts, frames, bytes, start] = [[], 0, 0, at];
     }
-    chunks = rest.length === 0 ? [] : [rest];
-    arrived = rest.length;
+    if (at > start) parts.push(data.subarray(start, at));
+    chunks = at === data.length ? [] : [data.subarray(at)];
+    arrived = data.length - at;
     return messages;
   };
 };
 
 /** Returns `null` if the message's lists are unbalanced or its head is too short. */
-const messageOf = ([first, ...others]: readonly ProtocolFrame[]): ProtocolMessage | null => {
-  if (first === undefined || first.content.length < FIELDS.answer) return null;
+const messageOf = (bytes: Buffer, frames: number): ProtocolMessage | null => {
+  const head = bytes.subarray(HEAD_BYTES, bytes.readInt32LE(0));
+  if (head.length < FIELDS.answer) return null;
+  const values = (frames < SHARED_FROM_FRAMES ? valuesOf : sharedValuesOf)(bytes.subarray(HEAD_BYTES + head.length));
+  return values === null ? null : [head, ...values];
+};
+
+/** @param body whole frames */
+const valuesOf = (body: Buffer): readonly Value[] | null => {
   const open: Value[][] = [[]];
-  for (const { flags, content } of others) {
+  for (let at = 0, end = 0; at < body.length; at = end) {
+    end = at + body.readInt32LE(at);
+    const flags = body.readUInt16LE(at + 4);
     if ((flags & FLAGS.begin) !== 0) open.push([]);
-    else if ((flags & FLAGS.end) === 0) open.at(-1)?.push(content);
+    else if ((flags & FLAGS.end) === 0) open.at(-1)?.push(body.subarray(at + HEAD_BYTES, end));
     else {
       const done = open.pop() ?? [];
       const around = open.at(-1);
@@ -125,5 +139,14 @@ const messageOf = ([first, ...others]: readonly ProtocolFrame[]): ProtocolMessag
     }
   }
   const [values, ...unclosed] = open;
-  return values === undefined || unclosed.length > 0 ? null : [first.content, ...values];
+  return values === undefined || unclosed.length > 0 ? null : values;
 };
+
+/**
+ * Every member pushes the same member list and partition table to each new connection. Messages of this many frames are
+ * therefore decoded once, and equal ones get the same values. The responses to probes have fewer frames.
+ */
+const SHARED_FROM_FRAMES = 16;
+/** The list and the table of one cluster, before and after a change. */
+const BODIES_REMEMBERED = 4;
+const sharedValuesOf = rememberRecent(BODIES_REMEMBERED, (one: Buffer, other) => one.equals(other), valuesOf);

@@ -3,6 +3,7 @@
  * 5.7.
  */
 import { randomUUID } from 'node:crypto';
+import { oncePerObject } from '../recent.ts';
 import { FIELDS, type ProtocolMessage, type Request, typeOf, type Value } from './frames.ts';
 
 const EMPTY = Buffer.alloc(0);
@@ -72,24 +73,34 @@ export interface ListedMember {
 }
 
 /** Returns `null` for any other type of event. */
-export const membersIn = (event: ProtocolMessage): readonly ListedMember[] | null => {
-  if (typeOf(event) !== 0x00_03_02) return null;
-  const [, members] = event;
-  return listOf(members).map((member) => {
+export const membersIn = (event: ProtocolMessage): readonly ListedMember[] | null =>
+  typeOf(event) === 0x00_03_02 ? membersOf(listOf(event[1])) : null;
+
+const membersOf = oncePerObject((members: readonly Value[]): readonly ListedMember[] =>
+  members.map((member) => {
     const [head, address] = listOf(member);
     const [port, host] = listOf(address);
     const number = bytesOf(port).length < 4 ? 0 : bytesOf(port).readInt32LE(0);
     return { address: `[${bytesOf(host).toString()}]:${number}`, uuid: uuidAt(bytesOf(head), 0) };
-  });
-};
+  }),
+);
 
 /** Returns the owners by partition, or `null` for any other type of event. */
 export const ownersIn = (event: ProtocolMessage): ReadonlyMap<number, string> | null => {
   if (typeOf(event) !== 0x00_03_03) return null;
-  const [, partitions, owners] = event;
-  return new Map(
-    listOf(partitions).flatMap((owned, at) => {
-      const uuid = uuidAt(bytesOf(owners), at * UUID_BYTES);
+  // Two messages share a list only if all their values are equal (frames.ts), so the list identifies the table.
+  const partitions = listOf(event[1]);
+  const table = tables.get(partitions) ?? tableOf(partitions, bytesOf(event[2]));
+  tables.set(partitions, table);
+  return table;
+};
+
+const tables = new WeakMap<readonly Value[], ReadonlyMap<number, string>>();
+
+const tableOf = (partitions: readonly Value[], owners: Buffer): ReadonlyMap<number, string> =>
+  new Map(
+    partitions.flatMap((owned, at) => {
+      const uuid = uuidAt(owners, at * UUID_BYTES);
       const numbers = bytesOf(owned);
       return Array.from(
         { length: Math.min(PARTITIONS_MAX, Math.floor(numbers.length / 4)) },
@@ -97,7 +108,6 @@ export const ownersIn = (event: ProtocolMessage): ReadonlyMap<number, string> | 
       );
     }),
   );
-};
 
 const listOf = (value: Value | undefined): readonly Value[] =>
   value === undefined || Buffer.isBuffer(value) ? [] : value;

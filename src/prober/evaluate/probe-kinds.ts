@@ -13,18 +13,20 @@ export const viewOf = ({ view, client }: ProbeResponses): Probe<View> => readabl
 export const namesOf = (responses: ProbeResponses): MemberUuids | undefined =>
   responses.names ?? (isUnreadable(responses.view) ? responses.client?.names : undefined);
 
+/** The lists that a round has built, by their UUIDs. Members share that array only if their lists are equal (view.ts). */
+export type NamedLists = Map<MemberUuids['members'], readonly ViewMember[]>;
+
 /**
  * If the member list identifies members by UUID, replaces `view` with a successful result that is built from those
  * UUIDs. The list is then valid whatever addresses it contains.
  */
-export const withNamedView = (responses: ProbeResponses): ProbeResponses => {
+export const withNamedView = (responses: ProbeResponses, built: NamedLists = new Map()): ProbeResponses => {
   const names = namesOf(responses);
   if (names === undefined) return responses;
-  const view: Probe<View> = {
-    answer: 'ok',
-    value: { members: namedMembers(viewOf(responses), names) },
-    tookMs: responses.view.tookMs,
-  };
+  const given = viewOf(responses);
+  const members = built.get(names.members) ?? namedMembers(given, names);
+  built.set(names.members, members);
+  const view: Probe<View> = { answer: 'ok', value: { members }, tookMs: responses.view.tookMs };
   const { client } = responses;
   return client !== undefined && responses.names === undefined
     ? { ...responses, client: { ...client, view } }

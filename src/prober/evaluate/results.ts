@@ -14,7 +14,7 @@ import type {
 import { describeResponses } from './describe.ts';
 import { evaluateHealth, type MemberVersion, unreadableListReason } from './health.ts';
 import { latencyFailure, latencyOf } from './latency.ts';
-import { HOST_NAMES, healthOf, namesOf, needsLogin, viewOf, withNamedView } from './probe-kinds.ts';
+import { HOST_NAMES, healthOf, type NamedLists, namesOf, needsLogin, viewOf, withNamedView } from './probe-kinds.ts';
 import type { MemberUuids, ProbeResponses, RawRound, ResponsesByMember } from './responses.ts';
 
 type ProbeHistories = Readonly<Record<InstanceId, MemberProbeHistory>>;
@@ -24,13 +24,15 @@ export const probeResultsOf = (
   sights: ResponsesByMember,
   known: ProbeHistories,
   version?: MemberVersion,
-): Readonly<Record<InstanceId, ProbeResult>> =>
-  Object.fromEntries(
+): Readonly<Record<InstanceId, ProbeResult>> => {
+  const lists: NamedLists = new Map();
+  return Object.fromEntries(
     Object.entries(sights).map(([id, responses]) => [
       id,
-      probeResultOf(responses, withNamedView(responses), known[id], version),
+      probeResultOf(responses, withNamedView(responses, lists), known[id], version),
     ]),
   );
+};
 
 /**
  * Returns a round with evaluated probe results. If the prober sent only raw responses, they are evaluated here, in the

@@ -103,12 +103,11 @@ describe('the deployed prober', () => {
     });
   });
 
-  it('evaluates its rounds once the controller knows that it can', async () => {
+  it('evaluates its rounds for a controller that sends the probe history', async () => {
     const lambda = await lambdaEndpoint(async ({ request: event, returns }) => returns(await handler(event)));
     const observer = lambdaProber('probe-a', lambda.client);
     const known = { 'i-1': { answered: { health: true, view: true }, processMs: null } };
     const runRound = async () => await observer.look(request({ known }), new AbortController().signal);
-    expect(await runRound()).toMatchObject({ sights: { 'i-1': { health: { answer: 'ok' } } } });
     expect(await runRound()).toMatchObject({
       findings: { 'i-1': { judgement: { says: 'works' }, members: [{}, {}, {}] } },
     });

@@ -72,6 +72,14 @@ describe('probe results', () => {
     expect(sent.lists).toHaveLength(2);
   });
 
+  it('share one array for equal lists, also across replies', () => {
+    const lists = [sent, sent].flatMap((reply) => {
+      const read = readEvaluatedReply(JSON.parse(JSON.stringify(reply)));
+      return Object.values(read.ok ? read.value.findings : {}).flatMap(({ members }) => (members ? [members] : []));
+    });
+    expect(new Set(lists).size).toBe(sent.lists.length);
+  });
+
   it('are rejected if they refer to a missing list', () => {
     expect(readEvaluatedReply({ ...sent, lists: [] })).toMatchObject({ ok: false });
   });
@@ -108,17 +116,29 @@ const EXPECTED = {
 };
 
 describe('a controller', () => {
-  it('lets the prober evaluate from the second round on, with the same results', async () => {
+  it('lets the prober evaluate from the first round on', async () => {
     const { look } = await startProber(() => false);
-    expect(await look()).toEqual({ isRaw: true, round: EXPECTED });
     expect(await look()).toEqual({ isRaw: false, round: EXPECTED });
   });
+
+  it.runIf(hasFirstVersion)(
+    'lets an upgraded prober evaluate from its second round on, with the same results',
+    async () => {
+      let isOld = true;
+      const { look } = await startProber(() => isOld);
+      await look();
+      isOld = false;
+      expect(await look()).toEqual({ isRaw: true, round: EXPECTED });
+      expect(await look()).toEqual({ isRaw: false, round: EXPECTED });
+    },
+  );
 
   it.runIf(hasFirstVersion)('evaluates the responses itself for a prober of the first version', async () => {
     const { look, asked } = await startProber(() => true);
     expect(await look()).toEqual({ isRaw: true, round: EXPECTED });
     expect(await look()).toEqual({ isRaw: true, round: EXPECTED });
-    expect(asked).toHaveLength(2);
+    // Only the first round is asked twice.
+    expect(asked).toHaveLength(3);
   });
 
   it.runIf(hasFirstVersion)('loses no round when its prober is rolled back to the first version', async () => {

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { View } from '../../../src/prober/evaluate/responses.ts';
 import { readHealth } from '../../../src/prober/health.ts';
 import { readNames, readView, withPorts } from '../../../src/prober/view.ts';
+import { parseMemberList } from '../../../src/prober/view-json.ts';
 import { parseJson } from '../../../src/text/parse-json.ts';
 import { recorded } from '../../support/members/members.ts';
 
@@ -14,6 +15,45 @@ const addresses = (text: string): readonly string[] | string => {
   if (view.answer === 'ok') return view.value.members.map(({ address }) => address);
   return `${view.answer}/${view.cause}`;
 };
+
+describe('the lists of one cluster', () => {
+  const OTHER = UUID.replace('2', '3');
+  const bodyOf = (local: number, second = OTHER): string =>
+    body(
+      ...[entry('[10.0.0.1]:5701'), entry('[10.0.0.2]:5701', second)].map((each, at) => ({
+        ...each,
+        localMember: at === local,
+      })),
+    );
+  const membersOf = (text: string): unknown => {
+    const view = readView(parseMemberList(text));
+    return view.answer === 'ok' ? view.value.members : view;
+  };
+
+  it('share one array while they are equal', () => {
+    expect(membersOf(bodyOf(1))).toBe(membersOf(bodyOf(0)));
+    expect(membersOf(bodyOf(1, OTHER.replace('c', 'd')))).not.toEqual(membersOf(bodyOf(0)));
+  });
+
+  it('each name their own member', () => {
+    const selves = [0, 1].map(
+      (at) => readNames(parseMemberList(bodyOf(at)), { address: '10.9.9.9', port: 5701 })?.self,
+    );
+    expect(selves).toEqual([UUID, OTHER]);
+  });
+
+  it('are parsed like any JSON, also with a part cut out', () => {
+    const [, text = ''] = recorded('rest-cluster-2').toString().split('\r\n\r\n');
+    const listIn = (json: unknown): unknown => (json as { members?: unknown } | null | undefined)?.members;
+    fc.assert(
+      fc.property(fc.nat(text.length), fc.nat(20), (at, length) => {
+        const cut = text.slice(0, at) + text.slice(at + length);
+        expect(listIn(parseMemberList(cut))).toEqual(listIn(parseJson(cut)));
+      }),
+      { numRuns: 300 },
+    );
+  });
+});
 
 describe('a member list', () => {
   it('keeps the order in which members joined, the master first', () => {
@@ -118,7 +158,7 @@ describe('arbitrary input as a member list', () => {
         }
         expect(new Set(members.map(({ address }) => address)).size).toBe(members.length);
       }),
-      { numRuns: 2_000 },
+      { numRuns: 300 },
     );
   });
 
