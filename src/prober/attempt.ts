@@ -2,10 +2,11 @@
  * Runs one probe on a new TCP connection, with one deadline that includes the handshake. A probe ends exactly once: its
  * socket is closed, and failures are returned as values instead of being thrown.
  */
-import { connect, type Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import type { Address } from '../core/model/observed/identity.ts';
 import type { Probe } from '../core/model/observed/probes.ts';
 import { failureOf, type ProbeFailure } from './failure.ts';
+import { keepSocket, openSocket } from './sockets.ts';
 
 export interface Endpoint {
   readonly address: Address;
@@ -19,7 +20,10 @@ export interface ProbeLimits {
   readonly connectMs?: number;
   /** Aborting this signal ends the probe at once. The caller must then ignore the probe's result. */
   readonly signal: AbortSignal;
-  /** The probe may outlast its round, and must not keep the process alive. */
+  /**
+   * The probe may outlast its round, and must not keep the process alive. If a later round needs its socket, the probe
+   * still lasts until its deadline, because the member may still be working on the request.
+   */
   readonly isBackground?: boolean;
 }
 
@@ -34,18 +38,25 @@ export type Settle<T> = (verdict: ProbeOutcome<T>) => void;
  * @param use receives the socket before it is connected, and calls `settle` when the result is known.
  */
 export const attempt = <T>(
-  { address, port }: Endpoint,
+  endpoint: Endpoint,
   { deadlineMs, connectMs = deadlineMs, signal, isBackground = false }: ProbeLimits,
   use: (socket: Socket, settle: Settle<T>) => void,
 ): Promise<Probe<T>> =>
   new Promise((resolve) => {
     const startedAtMs = performance.now();
-    const socket = connect({ host: address, port });
+    const socket = openSocket(endpoint);
     let connected = false;
     let done = false;
+    let isDropped = false;
+    const drop = (): void => {
+      isDropped = true;
+      socket.destroy();
+    };
+    const kept = isBackground ? keepSocket({ awaits: () => 'answer', close: drop }) : null;
     const settle: Settle<T> = (verdict) => {
-      if (done) return;
+      if (done || (isDropped && verdict.answer !== 'silent')) return;
       done = true;
+      kept?.release();
       clearTimeout(timer);
       clearTimeout(connectTimer);
       signal.removeEventListener('abort', timeOut);

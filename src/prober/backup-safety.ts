@@ -38,7 +38,7 @@ interface OpenRequest {
   readonly answer: Promise<Probe<boolean>>;
 }
 
-/** The pending requests, by address and port. */
+/** The pending requests, by address and port, oldest first. */
 const requests = new Map<string, OpenRequest>();
 
 /**
@@ -47,7 +47,8 @@ const requests = new Map<string, OpenRequest>();
  */
 const requestOnceAtATime = async (endpoint: Endpoint, deadlineMs: number): Promise<Probe<boolean>> => {
   for (const [each, { askedAtMs }] of requests) {
-    if (performance.now() - askedAtMs > OPEN_MS) requests.delete(each);
+    if (performance.now() - askedAtMs <= OPEN_MS) break;
+    requests.delete(each);
   }
   const key = `${endpoint.address}:${endpoint.port}`;
   const request = requests.get(key) ?? send(endpoint, deadlineMs);

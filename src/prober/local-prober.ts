@@ -2,6 +2,7 @@
 import { describeMissingGroup, type Fleet, fleetOn } from '../config/fleet.ts';
 import type { Prober } from '../controller/ports.ts';
 import { preview } from './preview.ts';
+import { failedPreview } from './protocol.ts';
 import { probeRound } from './round.ts';
 
 export const localProber = (name: string, fleet: Fleet): Prober => {
@@ -18,9 +19,9 @@ export const localProber = (name: string, fleet: Fleet): Prober => {
       const { sighted, sights, crossings, unserved } = reply;
       return { observer: name, sighted, sights, crossings, ...(unserved && { unserved }) };
     },
-    preview: async (request, signal) => ({
-      observer: name,
-      ...(await preview(fleet, request, signal)),
-    }),
+    preview: async (request, signal) => {
+      const reply = await preview(fleet, request, signal);
+      return { observer: name, ...('failed' in reply ? failedPreview(reply.failed) : reply) };
+    },
   };
 };

@@ -6,9 +6,11 @@ import type { Fleet } from '../config/fleet.ts';
 import type { Probe } from '../core/model/observed/probes.ts';
 import { type HttpProbeResponse, probeHttp } from './http-probe.ts';
 import { balancersOf } from './networks.ts';
+import { shortageText } from './own-faults.ts';
 import { applicationRequest } from './probe-instance.ts';
-import type { PreviewReply, TokenRequest } from './protocol.ts';
+import type { PreviewReply, ProberFailure, TokenRequest } from './protocol.ts';
 import { clampDeadline } from './round.ts';
+import { beginRound } from './sockets.ts';
 import { verificationRequestOf } from './verification-request.ts';
 
 /**
@@ -26,7 +28,7 @@ export const preview = async (
   fleet: Fleet,
   { balancerAddresses, deadlineMs, token }: TokenRequest,
   signal: AbortSignal,
-): Promise<PreviewReply> => {
+): Promise<PreviewReply | ProberFailure> => {
   const { routing, application } = fleet;
   if (routing?.kind !== 'application' || application === null) {
     return wrong(`the fleets file gives fleet ${fleet.name} no Application Load Balancer, or nothing to call`);
@@ -48,11 +50,14 @@ export const preview = async (
   const isExpected = (status: number): boolean =>
     expected === undefined ? baseRequest.isExpected(status) : status === expected;
   const bounds = { deadlineMs: clampDeadline(deadlineMs), signal };
+  const round = beginRound();
   const replies = await Promise.all(
     addresses.map(async (address) =>
       replyOf(address, await probeHttp({ address, port: routing.port }, bounds, probeRequest), isExpected),
     ),
-  );
+  ).finally(round.end);
+  const shortage = round.takeShortage();
+  if (shortage !== null) return { failed: shortageText(shortage) };
   return replies.toSorted(mostSignificantFirst)[0] ?? wrong('no address to ask');
 };
 

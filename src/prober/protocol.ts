@@ -20,8 +20,8 @@ import {
 } from './evaluate/responses.ts';
 
 /**
- * The most members in one request. At two concurrent connections each, this stays far below Lambda's 1,024 file
- * descriptors.
+ * The most members in one request. A member usually takes up to five sockets at once, and 13 if its port refuses
+ * connections, so one request fits the process's budget (sockets.ts).
  */
 export const SLICE_MEMBERS_MAX = 50;
 /**
@@ -29,6 +29,11 @@ export const SLICE_MEMBERS_MAX = 50;
  * prober's connectivity self-test needs only one.
  */
 export const BALANCER_ADDRESSES_MAX = 16;
+
+/** The prober's own failure, which says nothing about the members. */
+export interface ProberFailure {
+  readonly failed: string;
+}
 
 export type ProbeReply =
   | {
@@ -44,7 +49,7 @@ export type ProbeReply =
       /** The prober can evaluate its rounds itself (protocol-results.ts). */
       readonly judges?: true;
     }
-  | { readonly failed: string };
+  | ProberFailure;
 
 /** The result of a verification request to the new group. */
 export type PreviewReply = Pick<Preview, 'answer' | 'detail' | 'status'>;
@@ -170,6 +175,12 @@ export type ProberRequest = ProbeRequest | { readonly preview: TokenRequest };
 
 export const readRequest = (value: unknown): Fallible<ProberRequest> =>
   isPreview(value) ? read(PreviewRequestSchema, value) : read(Request, value);
+export const failedPreview = (reason: string): Omit<Preview, 'observer'> => ({
+  answer: 'silent',
+  detail: `the prober failed: ${reason}`,
+  isProberFailure: true,
+});
+
 export const readPreview = (value: unknown): Fallible<PreviewReply> => read(PreviewSchema, value);
 export const readReply = (value: unknown): Fallible<ProbeReply> => read(ReplySchema, value);
 

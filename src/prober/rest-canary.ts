@@ -22,13 +22,14 @@
  * and then gets no more reads. And a member with a broken network link to the owners of all keys looks like a stuck
  * member.
  */
-import { connect } from 'node:net';
+import type { Socket } from 'node:net';
 import type { InstanceRef } from '../core/model/observed/identity.ts';
 import type { ExtraProbes } from '../core/model/observed/probes.ts';
 import type { Endpoint } from './attempt.ts';
 import type { CanaryBounds } from './canary.ts';
 import { startStopwatch } from './client/stopwatch.ts';
 import type { Canary } from './evaluate/responses.ts';
+import { type KeptSocket, keepSocket, openSocket } from './sockets.ts';
 import { within } from './within.ts';
 
 /**
@@ -65,6 +66,8 @@ interface HangingRead {
   readonly key: number;
   readonly askedAtMs: number;
   readonly ended: Promise<unknown>;
+  readonly socket: Socket;
+  readonly kept: KeptSocket;
 }
 
 interface RestCanaryState {
@@ -97,12 +100,15 @@ export const createRestCanary = (map: string, nowMs: () => number): RestCanary =
   const members = new Map<string, RestCanaryState>();
 
   const memberOf = (name: string): RestCanaryState => {
-    for (const [each, { lookedAtMs }] of members) {
-      if (nowMs() - lookedAtMs > FORGET_MS) members.delete(each);
+    for (const [each, { lookedAtMs, hanging }] of members) {
+      if (nowMs() - lookedAtMs <= FORGET_MS) continue;
+      for (const { socket } of hanging) socket.destroy();
+      members.delete(each);
     }
     const member = members.get(name) ?? newState();
     members.set(name, member);
     member.lookedAtMs = nowMs();
+    for (const { kept } of member.hanging) kept.use();
     return member;
   };
   const isSuspended = (): boolean =>
@@ -133,15 +139,18 @@ export const createRestCanary = (map: string, nowMs: () => number): RestCanary =
     if (here.size < HANGING_MAX.before && !here.has(next)) return next;
     return answered[0] ?? null;
   };
-  const send = (member: RestCanaryState, { address, port }: Endpoint, key: number): void => {
+  const send = (member: RestCanaryState, endpoint: Endpoint, key: number): void => {
     const askedAtMs = nowMs();
     const path = `/hazelcast/rest/maps/${map}/quorate-canary-${key}`;
     const stop = startStopwatch();
-    const read = readOnce({ address, port }, path);
-    const hanging: HangingRead = { key, askedAtMs, ended: follow() };
+    const socket = openSocket(endpoint);
+    const kept = keepSocket({ awaits: () => 'evidence', close: () => socket.destroy() });
+    const read = readOnce(socket, endpoint, path);
+    const hanging: HangingRead = { key, askedAtMs, socket, kept, ended: follow() };
     async function follow(): Promise<void> {
       const isAnswered = await read;
       const tookMs = stop();
+      kept.release();
       member.hanging.delete(hanging);
       if (isAnswered) noteReply(member, { key, tookMs }, nowMs());
     }
@@ -204,8 +213,7 @@ const keysOf = ({ hanging }: RestCanaryState): ReadonlySet<number> => new Set([.
  * Any byte counts as a response. Returns `false` if the connection ends without one, and stays pending until either
  * happens.
  */
-const readOnce = async ({ address, port }: Endpoint, path: string): Promise<boolean> => {
-  const socket = connect({ host: address, port });
+const readOnce = async (socket: Socket, { address, port }: Endpoint, path: string): Promise<boolean> => {
   // A hanging read must not keep the process alive.
   socket.unref();
   const { promise, resolve } = Promise.withResolvers<boolean>();

@@ -1,7 +1,6 @@
 /** One round: probes all members of a request concurrently, and runs the prober's connectivity self-test. */
 
 import { isIPv4 } from 'node:net';
-import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { setImmediate } from 'node:timers/promises';
 import type { Fleet } from '../config/fleet.ts';
 import { isMembersPort } from '../config/member-port.ts';
@@ -15,8 +14,10 @@ import { withClosedPorts } from './closed-port.ts';
 import { connectionsOf, type FleetConnections } from './connections.ts';
 import type { ProbeResponses, ResponsesByMember } from './evaluate/responses.ts';
 import { balancersOf, networksOf } from './networks.ts';
+import { type Pass, withoutOwnFaults } from './own-faults.ts';
 import { type InstanceProbeOptions, probeInstance } from './probe-instance.ts';
 import type { ProbeReply } from './protocol.ts';
+import { beginRound, type RunningRound } from './sockets.ts';
 
 /**
  * The limits for the probe deadline that a caller requests. The minimum allows for a network round trip with one
@@ -25,9 +26,8 @@ import type { ProbeReply } from './protocol.ts';
 const DEADLINE_MS = { min: 100, max: RECHECK_DEADLINE_MS };
 /**
  * How many members are probed concurrently. The limit is high, because a member that waits for its turn and then hangs
- * makes the round exceed its deadline. It still fits the available file descriptors: each member uses at most four
- * sockets, and up to 400 more are pooled for canaries. In Lambda, which allows 1,024 descriptors, a request has at most
- * 50 members. Elsewhere Node.js uses the host's hard limit, which is 4,096 or more.
+ * makes the round exceed its deadline. In Lambda a request has at most 50 members. Elsewhere Node.js may use the host's
+ * hard limit of file descriptors, which is 4,096 or more.
  */
 const MAX_CONCURRENT_MEMBERS = 250;
 /**
@@ -42,6 +42,11 @@ const START_BATCH_SIZE = 25;
  * @param signal ends the round early, which makes its reply unusable.
  */
 export const probeRound = async (fleet: Fleet, request: ProbeRequest, signal: AbortSignal): Promise<ProbeReply> => {
+  const round = beginRound();
+  return await runRound(round, fleet, request, signal).finally(round.end);
+};
+
+const runRound = async (round: RunningRound, fleet: Fleet, request: ProbeRequest, signal: AbortSignal): Promise<ProbeReply> => {
   const mayReach = networksOf(fleet);
   const nodes = request.nodes.filter(({ address }) => mayReach(address));
   const outside = request.nodes.filter(({ address }) => isIPv4(address) && !mayReach(address));
@@ -49,8 +54,6 @@ export const probeRound = async (fleet: Fleet, request: ProbeRequest, signal: Ab
   const deadlineMs = clampDeadline(request.probeDeadlineMs);
   const selfTest = new AbortController();
   const bounds = { deadlineMs, signal };
-  const stall = monitorEventLoopDelay({ resolution: 10 });
-  stall.enable();
   const reached = canReachAny(request.balancerAddresses.filter(balancersOf(fleet)), {
     deadlineMs,
     signal: AbortSignal.any([signal, selfTest.signal]),
@@ -71,23 +74,25 @@ export const probeRound = async (fleet: Fleet, request: ProbeRequest, signal: Ab
     skipsMetrics: request.known?.[target.instanceId]?.skipsMetrics === true,
     isLast: questions.isLast,
   });
-  const [rawResponses, crossings] = await Promise.all([
-    probeInstances(fleet, nodes, { ...bounds, extrasOf }),
-    runPeerChecks(connections, questions, { deadlineMs, mayReach, portOf }),
-  ]);
-  const sights = withClosedPorts({ ...fleet, nodes, known: request.known }, rawResponses);
+  const probe = async (members: readonly InstanceRef[]): Promise<Pass> => {
+    const [sights, crossings] = await Promise.all([
+      probeInstances(fleet, members, { ...bounds, extrasOf }),
+      runPeerChecks(connections, questions, { deadlineMs, mayReach, portOf }),
+    ]);
+    return { sights, crossings };
+  };
+  const pass = await withoutOwnFaults(round, { nodes, deadlineMs, probe });
+  if ('failed' in pass) {
+    selfTest.abort();
+    return pass;
+  }
+  const { crossings } = pass;
+  const sights = withClosedPorts({ ...fleet, nodes, known: request.known }, pass.sights);
   noteListedPorts(sights);
   const answered = Object.values(sights).some((responses) => hasAnswered(fleet, responses));
   // An unreachable load balancer must not slow down a round in which members respond.
   if (answered) selfTest.abort();
   const sighted = (await reached) || answered;
-  stall.disable();
-  const stalledMs = Math.round(stall.max / 1e6);
-  if (stalledMs > deadlineMs / 2 && Object.values(sights).some(isSilent)) {
-    return {
-      failed: `it stood still for ${stalledMs} ms itself, so its time-outs say nothing about the nodes`,
-    };
-  }
   // The check for unserved data is skipped in a final check or a recheck. Those rounds probe only some members, so the
   // others would be mistaken for data owners outside the group.
   const unserved = questions.isLast ? undefined : await connections.unserved({ ...request, nodes, sights });

@@ -12,6 +12,7 @@ import type { RawRound, ResponsesByMember } from '../../prober/evaluate/response
 import { probeResultsOf } from '../../prober/evaluate/results.ts';
 import {
   BALANCER_ADDRESSES_MAX,
+  failedPreview,
   PEER_CHECKS_MAX,
   type ProbeReply,
   type ProberRequest,
@@ -82,19 +83,10 @@ export const lambdaProber = (functionName: string, client: LambdaClient): Prober
       const question = { preview: { ...request, balancerAddresses } };
       const deadline = within(request.deadlineMs + WARM_MARGIN_MS, signal);
       const answer = await invokeRaw({ client, functionName }, question, deadline);
-      if ('token' in request && answer.ok && isRefusal(answer.value))
-        return { observer: functionName, ...WITHOUT_TOKEN };
+      const failure = answer.ok ? failureIn(answer.value) : null;
+      if ('token' in request && failure?.startsWith(REFUSED) === true) return { observer: functionName, ...WITHOUT_TOKEN };
       const reply = answer.ok ? readPreview(answer.value) : answer;
-      return {
-        observer: functionName,
-        ...(reply.ok
-          ? reply.value
-          : {
-              answer: 'silent',
-              detail: `the prober failed: ${reply.error}`,
-              isProberFailure: true,
-            }),
-      };
+      return { observer: functionName, ...(reply.ok ? reply.value : failedPreview(failure ?? reply.error)) };
     },
   };
 };
@@ -111,9 +103,9 @@ const WITHOUT_TOKEN = {
   detail: "an older prober cannot send the rule's token until the deploy has finished",
 } as const;
 
-const isRefusal = (answer: unknown): boolean => {
+const failureIn = (answer: unknown): string | null => {
   const reply = readReply(answer);
-  return reply.ok && 'failed' in reply.value && reply.value.failed.startsWith(REFUSED);
+  return reply.ok && 'failed' in reply.value ? reply.value.failed : null;
 };
 
 /**

@@ -7,8 +7,9 @@
  */
 import type { Address } from '../../core/model/observed/identity.ts';
 import type { Endpoint } from '../attempt.ts';
-import type { ProbeFailure } from '../failure.ts';
+import { NOT_PROBED, type ProbeFailure } from '../failure.ts';
 import { oncePerObject } from '../recent.ts';
+import type { PendingUse } from '../sockets.ts';
 import { within } from '../within.ts';
 import { createMetricsReader, type MigrationMetrics } from './measured.ts';
 import {
@@ -94,6 +95,8 @@ export interface MemberConnection {
   readonly layout: () => ClusterLayout;
   /** The maps that exist on the member. Never rejects. */
   readonly maps: () => Promise<readonly string[]>;
+  /** What closing the connection would lose. */
+  readonly awaits: () => PendingUse;
   readonly close: () => void;
 }
 
@@ -128,7 +131,7 @@ export const openConnection = async (
   const plain = await openOver(settings, endpoint, false);
   if (isOpenConnection(plain) || plain.answer !== 'wrong' || plain.cause !== 'closed') return plain;
   const secured = await openOver(settings, endpoint, true);
-  return isOpenConnection(secured) || secured.answer === 'unwelcome' ? secured : plain;
+  return isOpenConnection(secured) || secured.answer === 'unwelcome' || secured === NOT_PROBED ? secured : plain;
 };
 
 const openOver = async (
@@ -214,10 +217,18 @@ const memberConnectionOf = (
     const owner = owners.get(partition);
     return owner === uuid || members.some((each) => each.uuid === owner) ? owner : undefined;
   };
+  const unanswered = { answer: 0, evidence: 0 };
+  const sendRead = async (name: string, partition: number, use: keyof typeof unanswered): ReturnType<Peer['ask']> => {
+    unanswered[use] += 1;
+    const response = await peer.ask(readIn(name, partition));
+    unanswered[use] -= 1;
+    return response;
+  };
   const read = async (partition: number): Promise<ReadOutcome> => {
     const owner = ownerOf(partition);
     const stop = startStopwatch();
-    const response = await peer.ask(readIn(map, partition));
+    // A read of another member's partition is a peer check, which gives its result again within one round.
+    const response = await sendRead(map, partition, owner === uuid ? 'evidence' : 'answer');
     const tookMs = stop();
     // Hazelcast retries a waiting read on the partition's next owner, whose reply says nothing about the first owner.
     if (response === null || ownerOf(partition) !== owner) return { outcome: 'lost' };
@@ -246,7 +257,7 @@ const memberConnectionOf = (
     },
     read,
     serviceOf: async (name, partition) => {
-      const response = await peer.ask(readIn(name, partition));
+      const response = await sendRead(name, partition, 'evidence');
       return response === null ? 'unknown' : serviceIn(response);
     },
     layout: () => ({ ...pushed.latest(), partitionCount: partitions }),
@@ -254,6 +265,7 @@ const memberConnectionOf = (
       const response = await peer.ask(LIST_OBJECTS);
       return response === null ? [] : mapsIn(response);
     },
+    awaits: () => (['evidence', 'answer'] as const).find((use) => unanswered[use] > 0) ?? 'nothing',
     close: peer.close,
   };
 };

@@ -1,8 +1,7 @@
 /** One client-protocol socket to a member. An error closes this connection and affects nothing else. */
-import { connect, type Socket } from 'node:net';
-import { connect as secure } from 'node:tls';
 import type { Endpoint } from '../attempt.ts';
 import { failureOf, type ProbeFailure, wrong } from '../failure.ts';
+import { openSocket } from '../sockets.ts';
 import { correlationOf, createReader, encode, type ProtocolMessage, type Request, typeOf } from './frames.ts';
 
 export interface Peer {
@@ -32,14 +31,12 @@ const isResponseTo = (message: ProtocolMessage, { type }: AwaitedResponse): bool
  * @param onEvent receives the events that the member pushes.
  */
 export const connectPeer = (
-  { address, port }: Endpoint,
+  endpoint: Endpoint,
   isSecure: boolean,
   onEvent: (event: ProtocolMessage) => void,
 ): Peer => {
-  const to = { host: address, port };
-  // The certificate is not verified: it is issued for a name, and the prober connects by address. Nothing secret is
-  // sent.
-  const socket: Socket = isSecure ? secure({ ...to, rejectUnauthorized: false }) : connect(to);
+  // Nothing secret is sent, so an unverified certificate does no harm.
+  const socket = openSocket(endpoint, isSecure);
   const open = new Map<number, AwaitedResponse>();
   const read = createReader();
   let lastCorrelationId = 0;

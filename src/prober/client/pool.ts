@@ -1,21 +1,16 @@
-/** One prober's connection pool: long-lived connections, their candidate replacements, and backoff after failures. */
+/**
+ * One fleet's connection pool: long-lived connections, their candidate replacements, and backoff after failures. The
+ * process's budget (sockets.ts) may close a connection between two rounds, and the next use then opens a new one.
+ */
+import { NOT_PROBED } from '../failure.ts';
+import { IDLE_MS, type KeptSocket, keepSocket } from '../sockets.ts';
 import { type ConnectFailure, isOpenConnection, type MemberConnection } from './connection.ts';
 
-/**
- * A connection that has not been used for this long is closed. The time is twice the longest interval between two probe
- * rounds, and below the 300 s after which the member would close the connection.
- */
-const IDLE_MS = 120_000;
 /**
  * The minimum interval between two scans for idle or broken connections. Scanning on every request would cost more than
  * the requests themselves.
  */
 const SWEEP_MS = 1_000;
-/**
- * The most connections that the pool keeps open. This is far fewer than the file descriptors that the other probes
- * leave free.
- */
-const CONNECTIONS_MAX = 400;
 /**
  * How long to wait before reconnecting after a failure. The wait doubles with each further failure, but stays short
  * because a member that has just started accepts clients a few seconds later.
@@ -35,6 +30,7 @@ export type HostPort = `${string}:${number}`;
 
 interface PooledConnection {
   readonly line: MemberConnection;
+  readonly socket: KeptSocket;
   usedAtMs: number;
 }
 
@@ -64,26 +60,32 @@ export const createPool = (
   open: (hostPort: HostPort) => Promise<MemberConnection | ConnectFailure>,
   nowMs: () => number,
 ): ConnectionPool => {
-  // Entries are in the order of their last use.
   const kept = new Map<HostPort, PooledConnection>();
   const fresh = new Map<HostPort, PooledConnection>();
   const opening = new Map<string, ConnectAttempt>();
   const backoffs = new Map<string, ConnectBackoff>();
 
-  const put = (connections: Map<HostPort, PooledConnection>, hostPort: HostPort, line: MemberConnection): void => {
-    const before = connections.get(hostPort)?.line;
-    if (before !== undefined && before !== line) before.close();
+  const drop = (connections: Map<HostPort, PooledConnection>, hostPort: HostPort): void => {
+    const pooled = connections.get(hostPort);
     connections.delete(hostPort);
-    connections.set(hostPort, { line, usedAtMs: nowMs() });
+    pooled?.socket.release();
+    pooled?.line.close();
+  };
+  const put = (connections: Map<HostPort, PooledConnection>, hostPort: HostPort, line: MemberConnection): void => {
+    drop(connections, hostPort);
+    const socket = keepSocket({ awaits: line.awaits, close: () => drop(connections, hostPort) });
+    connections.set(hostPort, { line, socket, usedAtMs: nowMs() });
+  };
+  const dropAll = (isDropped: (pooled: PooledConnection) => boolean): void => {
+    for (const connections of [kept, fresh]) {
+      for (const [hostPort, pooled] of connections) if (isDropped(pooled)) drop(connections, hostPort);
+    }
   };
   let sweptAtMs = -Infinity;
-  const sweep = (connections: Map<HostPort, PooledConnection>): void => {
-    for (const [hostPort, { line, usedAtMs }] of connections) {
-      const isIdle = nowMs() - usedAtMs > IDLE_MS;
-      if (!isIdle && line.failure() === null && connections.size <= CONNECTIONS_MAX) continue;
-      line.close();
-      connections.delete(hostPort);
-    }
+  const sweep = (): void => {
+    sweptAtMs = nowMs();
+    dropAll(({ line, usedAtMs }) => sweptAtMs - usedAtMs > IDLE_MS || line.failure() !== null);
+    for (const [key, { untilMs }] of backoffs) if (sweptAtMs - untilMs > IDLE_MS) backoffs.delete(key);
   };
   const wasFrozen = (startedAtMs: number): boolean => nowMs() - startedAtMs > FROZEN_ABOVE_MS;
   const backOff = (key: string, because: ConnectFailure): void => {
@@ -97,7 +99,7 @@ export const createPool = (
     const isSuperseded = opening.get(key)?.startedAtMs !== startedAtMs;
     if (!isSuperseded) opening.delete(key);
     if (!isOpenConnection(line)) {
-      if (!wasFrozen(startedAtMs)) backOff(key, line);
+      if (!wasFrozen(startedAtMs) && line !== NOT_PROBED) backOff(key, line);
     } else if (isSuperseded) {
       line.close();
     } else {
@@ -119,24 +121,21 @@ export const createPool = (
   };
   return {
     kept: async (hostPort) => {
-      if (nowMs() - sweptAtMs >= SWEEP_MS || kept.size > CONNECTIONS_MAX) {
-        sweptAtMs = nowMs();
-        sweep(kept);
-        sweep(fresh);
-      }
+      if (nowMs() - sweptAtMs >= SWEEP_MS) sweep();
       const found = kept.get(hostPort);
       if (found === undefined || found.line.failure() !== null) return await once('kept', hostPort);
-      put(kept, hostPort, found.line);
+      found.usedAtMs = nowMs();
+      found.socket.use();
       return found.line;
     },
     fresh: async (hostPort) => await once('fresh', hostPort),
     promote: (hostPort, line) => {
-      if (fresh.get(hostPort)?.line !== line) return;
+      const candidate = fresh.get(hostPort);
+      if (candidate?.line !== line) return;
+      candidate.socket.release();
       fresh.delete(hostPort);
       put(kept, hostPort, line);
     },
-    close: () => {
-      for (const { line } of [...kept.values(), ...fresh.values()]) line.close();
-    },
+    close: () => dropAll(() => true),
   };
 };

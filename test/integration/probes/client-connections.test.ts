@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { type ConnectFailure, isOpenConnection, type MemberConnection } from '../../../src/prober/client/connection.ts';
 import { createPool, type HostPort } from '../../../src/prober/client/pool.ts';
-import type { ProbeFailure } from '../../../src/prober/failure.ts';
+import { NOT_PROBED, type ProbeFailure } from '../../../src/prober/failure.ts';
 
 const ADDRESS = '10.0.0.1:5701';
 const LOGIN_REJECTED: ConnectFailure = { answer: 'unwelcome', why: 'credentials' };
@@ -28,6 +28,7 @@ const setUpPool = () => {
       failure: () => (record.isOpen ? null : CLOSED_BY_PEER),
       partitionsOf: async () => await Promise.resolve([0]),
       read: async () => await Promise.resolve({ outcome: 'replied', tookMs: 1 }),
+      awaits: () => 'nothing',
       close: () => {
         record.isClosed = true;
         record.isOpen = false;
@@ -73,11 +74,12 @@ describe('the pooled connection', () => {
     expect(opened.map(({ isClosed }) => isClosed)).toEqual([true, false]);
   });
 
-  it('is evicted, least recently used first, when the pool exceeds 400', async () => {
-    const { lines, opened } = setUpPool();
-    for (let n = 0; n <= 400; n += 1) await lines.kept(`10.1.${n >> 8}.${n & 255}:5701`);
-    await lines.kept('10.1.0.2:5701');
-    expect(opened.filter(({ isClosed }) => isClosed).map(({ address }) => address)).toEqual(['10.1.0.0:5701']);
+  it("is tried again at once after the prober's own shortage", async () => {
+    const { lines, state } = setUpPool();
+    state.refusal = NOT_PROBED;
+    await lines.kept(ADDRESS);
+    state.refusal = null;
+    expect(isOpenConnection(await lines.kept(ADDRESS))).toBe(true);
   });
 
   it.each([

@@ -33,7 +33,9 @@ const verifying = (port: number, verify: { path?: string; host?: string; status?
 
 const sendPreview = async (fleet: Fleet, balancerAddresses: readonly string[] = ['127.0.0.1']) => {
   const request = { fleet: fleet.name, balancerAddresses, deadlineMs: 1_000 };
-  return await preview(fleet, request, new AbortController().signal);
+  const reply = await preview(fleet, request, new AbortController().signal);
+  if ('failed' in reply) throw new Error(reply.failed);
+  return reply;
 };
 
 /** A load balancer with a rule for the preview header. Requests without the header go to the old group, which fails. */

@@ -25,6 +25,8 @@ export interface MemberBehavior {
   readonly ownersOnRead?: MemberBehavior['members'];
   /** The error with which the member responds to a map read. */
   readonly readError?: string;
+  /** The member responds to no map read. */
+  readonly isStuck?: boolean;
   /** The maps that exist. If absent, the member does not respond to a listing. */
   readonly maps?: readonly string[];
 }
@@ -115,7 +117,7 @@ const answersTo = (
     case 0x20_0e_00:
       return [answer(asked, Buffer.concat([Buffer.from([state]), Buffer.alloc(8)]))];
     case 0x01_12_00:
-      return answersToRead(asked, behavior);
+      return behavior.isStuck === true ? [] : answersToRead(asked, behavior);
     case 0x20_01_00: {
       const { migrations } = behavior;
       // A real member responds only when it has new metrics. This mock has one set, so follow-up requests get no
@@ -129,6 +131,8 @@ const answersTo = (
   }
 };
 
+const viewsByList = new WeakMap<MemberBehavior['members'], ReturnType<typeof viewsOf>>();
+
 /**
  * Creates a mock member. The member list is encoded in advance because the mock runs in the prober's process: encoding
  * 10,000 entries takes 0.5 s of CPU, which would stall the prober during a probe.
@@ -137,7 +141,8 @@ const answersTo = (
  *   protocol header.
  */
 export const createMember = (behavior: MemberBehavior): ((socket: Socket, first: Buffer) => void) => {
-  const views = viewsOf(behavior);
+  const views = viewsByList.get(behavior.members) ?? viewsOf(behavior);
+  viewsByList.set(behavior.members, views);
   return (socket, first) => {
     const read = createReader();
     const hear = (chunk: Buffer): void => {

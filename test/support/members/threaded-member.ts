@@ -70,6 +70,7 @@ export class ThreadedMember {
       serviceOf: async () => await Promise.resolve('unknown'),
       layout: () => ({ members: [], owners: new Map(), partitionCount: 0 }),
       maps: async () => await Promise.resolve([]),
+      awaits: () => 'nothing',
       close: closed.resolve,
     };
   }
