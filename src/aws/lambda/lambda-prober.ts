@@ -111,6 +111,9 @@ const failureIn = (answer: unknown): string | null => {
 /**
  * Splits a request into slices of members, one for each invocation of the prober. Returns at least one slice, so that
  * the prober's self-test also runs for an empty fleet.
+ *
+ * A peer check goes to the slice of the member that is asked. That slice knows the member's port, and has a connection
+ * to it that the canary keeps working.
  */
 export const sliceRequest = (request: ProbeRequest): readonly ProbeRequest[] => {
   const { length } = request.nodes;
@@ -118,32 +121,31 @@ export const sliceRequest = (request: ProbeRequest): readonly ProbeRequest[] => 
   // should be very small.
   const size = Math.ceil(length / Math.ceil(length / SLICE_MEMBERS_MAX));
   const slices = length === 0 ? [[]] : slicesOf(request.nodes, size);
+  const sliceOf = new Map(slices.flatMap((nodes, index) => nodes.map(({ instanceId }) => [instanceId, index])));
+  const crossings = Map.groupBy(request.questions.crossings, ({ via }) => sliceOf.get(via.instanceId) ?? 0);
   return slices.map((nodes, index) => ({
     fleet: request.fleet,
     side: request.side,
     nodes: nodes.map(plain),
     balancerAddresses: request.balancerAddresses.slice(0, BALANCER_ADDRESSES_MAX),
     probeDeadlineMs: request.probeDeadlineMs,
-    questions: extraProbesFor(request.questions, nodes, index === 0),
+    questions: extraProbesFor({ ...request.questions, crossings: crossings.get(index) ?? [] }, nodes),
     ...(request.known !== undefined && { known: pickMembers(request.known, nodes) }),
   }));
 };
 
 /**
  * Selects the extra probes for one slice of a request. Each slice repeats the unanswered requests (`confirm`) of its
- * own members. Only the first slice asks members whether they reach other members (`crossings`).
+ * own members. Peer checks beyond the limit get no result, which is no evidence, so the most urgent must come first.
  */
 const extraProbesFor = (
   { turn, confirm, isLast, crossings, safety }: ExtraProbes,
   nodes: readonly InstanceRef[],
-  isFirst: boolean,
 ): ExtraProbes => ({
   turn,
   confirm: pickMembers(confirm, nodes),
   isLast,
-  crossings: isFirst
-    ? crossings.slice(0, PEER_CHECKS_MAX).map(({ via, to }) => ({ via: plain(via), to: plain(to) }))
-    : [],
+  crossings: crossings.slice(0, PEER_CHECKS_MAX).map(({ via, to }) => ({ via: plain(via), to: plain(to) })),
   safety,
 });
 
@@ -270,7 +272,7 @@ const merge = (
   const sighted = rounds.some((round) => round.sighted);
   const counted = rounds.filter((round) => round.sighted === sighted);
   const crossings = counted.flatMap((round) => round.crossings);
-  const [missed] = failures;
+  const missed = failures[0] ?? (counted.length < rounds.length ? 'it failed its self-test for some members' : undefined);
   const unserved = unservedIn(counted.map((round) => round.unserved));
   const rest = {
     observer,

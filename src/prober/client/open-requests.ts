@@ -4,11 +4,14 @@
  *
  * An unanswered request stays queued on the member, so it is repeated only every 30 s. If the response arrives late,
  * the next round reports it.
+ *
+ * A request counts as unanswered only in a round in which the member answers something else on the same connection.
+ * Otherwise the member may be hung or the connection broken, and the link was never tested.
  */
 import type { CanaryAbsence } from '../evaluate/responses.ts';
 import { within } from '../within.ts';
 import { PATIENCE_MS, type ReadOutcome } from './connection.ts';
-import type { PeerCheckRequest, Requester, SendResult } from './requester.ts';
+import type { PeerCheckRequest, Requester, SendResult, SentRequest } from './requester.ts';
 
 /** The state of a request, as a round reports it. */
 export type PeerCheckStatus =
@@ -28,6 +31,13 @@ export interface PendingRequests {
 }
 
 const REPEAT_MS = 30_000;
+/** How long to wait for the response before the connection is tested. Healthy members reply within 10 ms (measured). */
+const TEST_CONNECTION_AFTER_MS = 100;
+/**
+ * A late response is reported only for this long, which spans two rounds. A link that is checked in rotation has its
+ * next turn much later, and may have broken since.
+ */
+const RESPONSE_VALID_MS = 5_000;
 /** The requests of members that are gone are dropped after this long. */
 const FORGET_MS = 600_000;
 
@@ -38,6 +48,9 @@ interface PendingRequest {
   /** How many copies of the request are in flight. */
   underWay: number;
   outcome: ReadOutcome | null;
+  endedAtMs: number;
+  /** For the connection of the latest copy. */
+  isHeard: SentRequest['isHeard'];
   readonly ended: PromiseWithResolvers<void>;
 }
 
@@ -49,7 +62,8 @@ export const createPendingRequests = (requester: Pick<Requester, 'ask'>, nowMs: 
     if ('absent' in sent) return;
     const before = pendingByKey.get(key);
     const isSame = before?.outcome === null && before.partition === sent.partition;
-    const open = isSame ? before : newPendingRequest(sent.partition, nowMs());
+    const open = isSame ? before : newPendingRequest(sent, nowMs());
+    open.isHeard = sent.isHeard;
     open.lastAskedAtMs = nowMs();
     open.underWay += 1;
     pendingByKey.set(key, open);
@@ -60,6 +74,7 @@ export const createPendingRequests = (requester: Pick<Requester, 'ask'>, nowMs: 
     open.underWay -= 1;
     if (outcome.outcome === 'lost' && open.underWay > 0) return;
     open.outcome ??= outcome;
+    open.endedAtMs = nowMs();
     open.ended.resolve();
   };
   const send = async (key: string, request: PeerCheckRequest): Promise<SendResult> => {
@@ -78,7 +93,7 @@ export const createPendingRequests = (requester: Pick<Requester, 'ask'>, nowMs: 
       return forMs < PATIENCE_MS ? null : { says: 'silent', partition, forMs };
     }
     pendingByKey.delete(key);
-    return outcome.outcome === 'lost' ? null : { says: 'ended', partition, outcome };
+    return outcome.outcome === 'lost' || nowMs() - open.endedAtMs > RESPONSE_VALID_MS ? null : { says: 'ended', partition, outcome };
   };
   const sweep = (): void => {
     for (const [key, { lastAskedAtMs }] of pendingByKey) {
@@ -96,21 +111,34 @@ export const createPendingRequests = (requester: Pick<Requester, 'ask'>, nowMs: 
       const begun = sending.get(key) ?? send(key, { ...request, partition });
       sending.set(key, begun);
       const sent = await within(begun, deadlineMs);
-      if (sent === 'late') return takeStatus(key) ?? { says: 'absent', why: 'notConnected' };
-      if ('absent' in sent) return takeStatus(key) ?? { says: 'absent', why: sent.absent };
+      if (sent === 'late') return NOT_CONNECTED;
+      if ('absent' in sent) return { says: 'absent', why: sent.absent };
     }
-    const leftMs = Math.max(0, deadlineMs - (nowMs() - begunMs));
-    await within(pendingByKey.get(key)?.ended.promise ?? Promise.resolve(), leftMs);
-    return takeStatus(key) ?? { says: 'absent', why: 'notConnected' };
+    const isHeard = await awaitResponse(pendingByKey.get(key), () => Math.max(0, deadlineMs - (nowMs() - begunMs)));
+    const latest = takeStatus(key);
+    return latest === null || (latest.says === 'silent' && !isHeard) ? NOT_CONNECTED : latest;
   };
   return { ask };
 };
 
-const newPendingRequest = (partition: number, nowMs: number): PendingRequest => ({
+const NOT_CONNECTED: PeerCheckStatus = { says: 'absent', why: 'notConnected' };
+
+/** Waits until the request ends or no time is left. Returns whether the member answered something else meanwhile. */
+const awaitResponse = async (open: PendingRequest | undefined, leftMs: () => number): Promise<boolean> => {
+  if (open === undefined) return false;
+  const ended = open.ended.promise;
+  if ((await within(ended, Math.min(TEST_CONNECTION_AFTER_MS, leftMs() / 2))) !== 'late') return false;
+  const heard = within(open.isHeard(), leftMs());
+  return (await within(ended, leftMs())) === 'late' && (await heard) === true;
+};
+
+const newPendingRequest = ({ partition, isHeard }: SentRequest, nowMs: number): PendingRequest => ({
   partition,
+  isHeard,
   askedAtMs: nowMs,
   lastAskedAtMs: nowMs,
   underWay: 0,
   outcome: null,
+  endedAtMs: Infinity,
   ended: Promise.withResolvers(),
 });

@@ -17,10 +17,15 @@ export interface PeerCheckRequest {
   readonly turn: number;
 }
 
-/** Either a request that was sent and may complete later, or the reason why it could not be sent. */
-export type SendResult =
-  | { readonly partition: number; readonly ended: Promise<ReadOutcome> }
-  | { readonly absent: CanaryAbsence };
+/** A request that was sent, and may complete later. */
+export interface SentRequest {
+  readonly partition: number;
+  readonly ended: Promise<ReadOutcome>;
+  /** Resolves with true when the member answers, on the request's connection, a question that needs no other member. */
+  readonly isHeard: () => Promise<boolean>;
+}
+
+export type SendResult = SentRequest | { readonly absent: CanaryAbsence };
 
 export interface Requester {
   /** Never rejects. Takes a few seconds at most, because connecting has its own timeout. */
@@ -43,6 +48,7 @@ export const createRequester = (pool: ConnectionPool): Requester => ({
     const owned = await connection.partitionsOf(owner);
     const partition = owned.find((each) => each === wanted) ?? owned[turn % owned.length];
     if (partition === undefined) return { absent: 'noPartition' };
-    return { partition, ended: connection.read(partition) };
+    const isHeard = async (): Promise<boolean> => (await connection.state()).says !== 'lost';
+    return { partition, ended: connection.read(partition), isHeard };
   },
 });

@@ -194,6 +194,26 @@ describe('a fleet of 120 members', () => {
     expect(round).toEqual({ ...roundWith(responsesOf(requestOf(40))), missed });
   });
 
+  it('asks each peer check in the slice of the member that is asked', async () => {
+    const { nodes } = requestOf(120);
+    const outsider = { instanceId: 'i-999', address: '10.0.9.9' };
+    const crossings = [nodes[100]!, nodes[50]!, outsider].map((via) => ({ via, to: nodes[0]! }));
+    await runRound(respondForAll, requestOf(120, { questions: { ...NO_EXTRA_PROBES, crossings } }));
+    const asked = endpoint?.invocations.map(({ request }) => [
+      request.nodes[0]?.instanceId,
+      request.questions.crossings.map(({ via }) => via.instanceId),
+    ]);
+    expect(Object.fromEntries(asked ?? [])).toEqual({ 'i-0': ['i-999'], 'i-40': ['i-50'], 'i-80': ['i-100'] });
+  });
+
+  it('says why members have no result when only their slice fails the self-test', async () => {
+    const round = await runRound(({ returns, request }) => {
+      const sighted = request.nodes[0]?.instanceId === 'i-0';
+      returns({ sighted, sights: responsesOf(request), crossings: [], refused: [] });
+    }, requestOf(120));
+    expect(round).toEqual({ ...roundWith(responsesOf(requestOf(40))), missed: expect.stringContaining('self-test') });
+  });
+
   it('fails the self-test when every slice fails it', async () => {
     const round = await runRound(
       ({ returns, request }) => returns({ sighted: false, sights: responsesOf(request), crossings: [], refused: [] }),

@@ -11,6 +11,8 @@ export class Member implements Pick<Requester, 'ask'> {
   readonly #held: ((outcome: ReadOutcome) => void)[] = [];
   answers: ReadOutcome | 'holds' = REPLY;
   connects: boolean | 'hangs' = true;
+  /** Whether the member answers requests that need no other member. */
+  isResponsive = true;
   owned: readonly number[] = [3, 5, 8];
 
   async ask(question: PeerCheckRequest): Promise<SendResult> {
@@ -24,7 +26,8 @@ export class Member implements Pick<Requester, 'ask'> {
     const ended = Promise.withResolvers<ReadOutcome>();
     if (this.answers === 'holds') this.#held.push(ended.resolve);
     else ended.resolve(this.answers);
-    return { partition: chosen, ended: ended.promise };
+    const isHeard = async (): Promise<boolean> => this.isResponsive || (await new Promise<never>(() => {}));
+    return { partition: chosen, ended: ended.promise, isHeard };
   }
 
   /** Resolves all pending requests. */

@@ -43,6 +43,23 @@ describe('a peer witness', () => {
     expect(await cross()).toBe('ok');
   });
 
+  it('reports no broken link while it answers nothing itself', async () => {
+    member.answers = 'holds';
+    expect(await cross()).toBe('silent');
+    member.isResponsive = false;
+    expect(await cross()).toBe('none');
+    member.isResponsive = true;
+    expect(await cross()).toBe('silent');
+  });
+
+  it('does not report the late response of an earlier turn of the rotation', async () => {
+    member.answers = 'holds';
+    await cross();
+    member.release(REPLY);
+    await vi.advanceTimersByTimeAsync(20_000);
+    expect(await cross()).toBe('silent');
+  });
+
   it('that could not be queried reports nothing', async () => {
     member.connects = false;
     expect(await cross()).toBe('none');
