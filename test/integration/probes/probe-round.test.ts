@@ -88,13 +88,22 @@ describe('a probe round', () => {
     expect(clampDeadline(wantedMs)).toBe(expectedMs);
   });
 
-  it('blames no member when the prober itself stalled', async () => {
-    const mockMember = await nodes.start(() => undefined);
-    const reply = round(fleetAt(mockMember.port), requestOf([mockMember.address], { probeDeadlineMs: 200 }));
-    await new Promise((resolve) => setTimeout(resolve, 50));
-    const untilMs = performance.now() + 600;
+  const stalledRound = async (mockMember: { port: number; address: string }, stallMs: number): Promise<ProbeReply> => {
+    const reply = round(fleetAt(mockMember.port), requestOf([mockMember.address], { probeDeadlineMs: 400 }));
+    const untilMs = performance.now() + stallMs;
     while (performance.now() < untilMs);
-    expect(await reply).toMatchObject({ failed: expect.stringContaining('stood still') });
+    return await reply;
+  };
+
+  it('blames no member when the prober itself stalled', async () => {
+    const reply = await stalledRound(await nodes.start(() => undefined), 1_100);
+    expect(reply).toMatchObject({ failed: expect.stringContaining('stood still') });
+  });
+
+  it('probes again after a short stall, and then finds a hung member', async () => {
+    const hung = await nodes.start(() => undefined);
+    expect(await stalledRound(hung, 250)).toMatchObject({ sights: { 'i-0': { health: { answer: 'silent' } } } });
+    expect(hung.requests.filter((each) => each.includes('HEAD'))).toHaveLength(2);
   });
 });
 

@@ -19,13 +19,13 @@ export interface StubOptions {
   readonly members: number;
   readonly isRestOff?: boolean;
   /**
-   * A `hung` member accepts connections and never responds. A `stuck` one responds to everything but map reads. A
-   * member that is `slowOnBackups` never tells whether its backups are in sync.
+   * A `stuck` member responds to everything but map reads. A member that is `slowOnBackups`
+   * never tells whether its backups are in sync.
    */
   readonly faultOf?: (fleet: number, member: number) => StubFault | undefined;
 }
 
-type StubFault = 'hung' | 'stuck' | 'slowOnBackups';
+type StubFault = 'stuck' | 'slowOnBackups';
 
 export interface StubFleets {
   readonly fleets: readonly StubFleet[];
@@ -81,7 +81,7 @@ export const startStubFleets = async (options: StubOptions): Promise<StubFleets>
       const server = createServer({ noDelay: true }, (socket) => {
         sockets.add(socket);
         socket.on('error', () => undefined).once('close', () => sockets.delete(socket));
-        socket.once('data', (first: Buffer) => fault === 'hung' || serve(socket, first));
+        socket.once('data', (first: Buffer) => serve(socket, first));
       });
       servers.push(server);
       await once(server.listen(port, host), 'listening');
