@@ -41,10 +41,7 @@ interface ProbeWork {
 export const shortageText = (code: string): string =>
   `it could not open a connection itself (${code}), so its results say nothing about the members`;
 
-export const withoutOwnFaults = async (
-  round: RunningRound,
-  work: ProbeWork,
-): Promise<Pass | ProberFailure> => {
+export const withoutOwnFaults = async (round: RunningRound, work: ProbeWork): Promise<Pass | ProberFailure> => {
   const begunMs = performance.now();
   const first = await watchPass(round, work);
   if (first.doubted.length === 0) return first;

@@ -100,11 +100,7 @@ export const createRestCanary = (map: string, nowMs: () => number): RestCanary =
   const members = new Map<string, RestCanaryState>();
 
   const memberOf = (name: string): RestCanaryState => {
-    for (const [each, { lookedAtMs, hanging }] of members) {
-      if (nowMs() - lookedAtMs <= FORGET_MS) continue;
-      for (const { socket } of hanging) socket.destroy();
-      members.delete(each);
-    }
+    forgetOld(members, nowMs());
     const member = members.get(name) ?? newState();
     members.set(name, member);
     member.lookedAtMs = nowMs();
@@ -186,6 +182,14 @@ export const createRestCanary = (map: string, nowMs: () => number): RestCanary =
     ask,
     isClogged: (target) => (members.get(nameOf(target))?.hanging.size ?? 0) > 0,
   };
+};
+
+const forgetOld = (members: Map<string, RestCanaryState>, nowMs: number): void => {
+  for (const [name, { lookedAtMs, hanging }] of members) {
+    if (nowMs - lookedAtMs <= FORGET_MS) continue;
+    for (const { socket } of hanging) socket.destroy();
+    members.delete(name);
+  }
 };
 
 const noteReply = (member: RestCanaryState, reply: NonNullable<RestCanaryState['heard']>, atMs: number): void => {

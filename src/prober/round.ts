@@ -46,7 +46,12 @@ export const probeRound = async (fleet: Fleet, request: ProbeRequest, signal: Ab
   return await runRound(round, fleet, request, signal).finally(round.end);
 };
 
-const runRound = async (round: RunningRound, fleet: Fleet, request: ProbeRequest, signal: AbortSignal): Promise<ProbeReply> => {
+const runRound = async (
+  round: RunningRound,
+  fleet: Fleet,
+  request: ProbeRequest,
+  signal: AbortSignal,
+): Promise<ProbeReply> => {
   const mayReach = networksOf(fleet);
   const nodes = request.nodes.filter(({ address }) => mayReach(address));
   const outside = request.nodes.filter(({ address }) => isIPv4(address) && !mayReach(address));

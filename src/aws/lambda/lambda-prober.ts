@@ -84,7 +84,8 @@ export const lambdaProber = (functionName: string, client: LambdaClient): Prober
       const deadline = within(request.deadlineMs + WARM_MARGIN_MS, signal);
       const answer = await invokeRaw({ client, functionName }, question, deadline);
       const failure = answer.ok ? failureIn(answer.value) : null;
-      if ('token' in request && failure?.startsWith(REFUSED) === true) return { observer: functionName, ...WITHOUT_TOKEN };
+      if ('token' in request && failure?.startsWith(REFUSED) === true)
+        return { observer: functionName, ...WITHOUT_TOKEN };
       const reply = answer.ok ? readPreview(answer.value) : answer;
       return { observer: functionName, ...(reply.ok ? reply.value : failedPreview(failure ?? reply.error)) };
     },
@@ -272,7 +273,8 @@ const merge = (
   const sighted = rounds.some((round) => round.sighted);
   const counted = rounds.filter((round) => round.sighted === sighted);
   const crossings = counted.flatMap((round) => round.crossings);
-  const missed = failures[0] ?? (counted.length < rounds.length ? 'it failed its self-test for some members' : undefined);
+  const missed =
+    failures[0] ?? (counted.length < rounds.length ? 'it failed its self-test for some members' : undefined);
   const unserved = unservedIn(counted.map((round) => round.unserved));
   const rest = {
     observer,

@@ -93,7 +93,9 @@ export const createPendingRequests = (requester: Pick<Requester, 'ask'>, nowMs: 
       return forMs < PATIENCE_MS ? null : { says: 'silent', partition, forMs };
     }
     pendingByKey.delete(key);
-    return outcome.outcome === 'lost' || nowMs() - open.endedAtMs > RESPONSE_VALID_MS ? null : { says: 'ended', partition, outcome };
+    return outcome.outcome === 'lost' || nowMs() - open.endedAtMs > RESPONSE_VALID_MS
+      ? null
+      : { says: 'ended', partition, outcome };
   };
   const sweep = (): void => {
     for (const [key, { lastAskedAtMs }] of pendingByKey) {

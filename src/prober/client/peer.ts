@@ -30,11 +30,7 @@ const isResponseTo = (message: ProtocolMessage, { type }: AwaitedResponse): bool
  * Requests are buffered until the connection is established.
  * @param onEvent receives the events that the member pushes.
  */
-export const connectPeer = (
-  endpoint: Endpoint,
-  isSecure: boolean,
-  onEvent: (event: ProtocolMessage) => void,
-): Peer => {
+export const connectPeer = (endpoint: Endpoint, isSecure: boolean, onEvent: (event: ProtocolMessage) => void): Peer => {
   // Nothing secret is sent, so an unverified certificate does no harm.
   const socket = openSocket(endpoint, isSecure);
   const open = new Map<number, AwaitedResponse>();
