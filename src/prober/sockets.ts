@@ -5,7 +5,6 @@
  */
 import { connect, type Socket } from 'node:net';
 import { connect as secure } from 'node:tls';
-import type { Endpoint } from './attempt.ts';
 import { shortageIn } from './failure.ts';
 
 /** Lambda allows 1,024 file descriptors. Node.js uses 24 itself (measured), and the rest is left to Lambda's runtime. */
@@ -49,7 +48,10 @@ const kept = new Map<SocketOwner, number>();
 const rounds = new Set<{ readonly begunMs: number; shortage: string | null }>();
 
 /** @param isSecure uses TLS without verifying the certificate: it is issued for a name, and probes connect by address */
-export const openSocket = ({ address, port }: Endpoint, isSecure = false): Socket => {
+export const openSocket = (
+  { address, port }: { readonly address: string; readonly port: number },
+  isSecure = false,
+): Socket => {
   if (open.size >= SOCKETS_MAX) shrinkTo(SOCKETS_MAX - CLOSED_AT_ONCE);
   const to = { host: address, port };
   const socket = isSecure ? secure({ ...to, rejectUnauthorized: false }) : connect(to);

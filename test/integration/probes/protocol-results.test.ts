@@ -73,11 +73,11 @@ describe('probe results', () => {
   });
 
   it('share one array for equal lists, also across replies', () => {
-    const lists = [sent, sent].flatMap((reply) => {
+    const arrays = [sent, sent].flatMap((reply) => {
       const read = readEvaluatedReply(JSON.parse(JSON.stringify(reply)));
       return Object.values(read.ok ? read.value.findings : {}).flatMap(({ members }) => (members ? [members] : []));
     });
-    expect(new Set(lists).size).toBe(sent.lists.length);
+    expect(new Set(arrays).size).toBe(sent.lists.length);
   });
 
   it('are rejected if they refer to a missing list', () => {
