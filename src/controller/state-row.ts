@@ -14,6 +14,7 @@ import { EMPTY_GROUP_STATE, GroupState } from '../core/model/stored/group.ts';
 import { printable } from '../text/printable.ts';
 import { StateUnreadable } from './errors.ts';
 import type { Row } from './ports.ts';
+import { MemberLists, withListsOnce, withListsRestored } from './stored-lists.ts';
 
 const Columns = v.object({
   version: v.pipe(v.number(), v.integer(), v.minValue(1)),
@@ -40,6 +41,7 @@ const StoredState = v.looseObject({
   schema: v.literal(1),
   ...GroupState.entries,
   ...StoredFleetState.entries,
+  memberLists: v.exactOptional(MemberLists),
   inFlight: v.nullable(Eviction),
   finishing: v.optional(v.array(Eviction), []),
   failover: v.optional(
@@ -91,7 +93,8 @@ const stateOf = (fleet: string, text: string): State => {
   }
   const parsed = v.safeParse(StoredState, value);
   if (!parsed.success) throw unreadable(fleet, 'state', parsed.issues);
-  return unflattened(parsed.output);
+  const { memberLists, ...row } = parsed.output;
+  return withListsRestored(unflattened(row), memberLists);
 };
 
 /**
@@ -194,7 +197,7 @@ const TEXT_MAX = 2_000;
 
 /** Serializes the state in the format that both stores write. */
 export const textOfState = (state: State): string =>
-  JSON.stringify(flattened(state), (name, value: unknown) =>
+  JSON.stringify(flattened(withListsOnce(state)), (name, value: unknown) =>
     typeof value === 'string' ? truncated(value, TEXT_MAX) : name === MEMORY_TREND_FIELD ? undefined : value,
   );
 

@@ -8,6 +8,7 @@
 import * as v from 'valibot';
 import { Incident } from '../../core/model/stored/history.ts';
 import { HostEvidence } from './evidence.ts';
+import { withListsOnce } from './lists.ts';
 
 export const FORMAT_NAME = 'quorate-recording';
 export const FORMAT_VERSION = 1;
@@ -173,7 +174,8 @@ export type Counts = v.InferOutput<typeof Counts>;
 export const RecordingLine = v.variant('type', [Header, RecordedTick, EvidenceLine, Scope, Requests, Counts]);
 export type RecordingLine = v.InferOutput<typeof RecordingLine>;
 
-export const textOf = (line: RecordingLine): string => `${JSON.stringify(line)}\n`;
+export const textOf = (line: RecordingLine): string =>
+  `${JSON.stringify(line.type === 'tick' ? withListsOnce(line) : line)}\n`;
 
 /**
  * Returns the safety blocks in a plan. To work with plans of any Quorate version, it searches every array field of the

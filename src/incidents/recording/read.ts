@@ -9,6 +9,7 @@ import * as v from 'valibot';
 import { QuorateError } from '../../controller/errors.ts';
 import { parseJson } from '../../text/parse-json.ts';
 import { FORMAT_NAME, FORMAT_VERSION, RecordingLine } from './format.ts';
+import { withListsRestored } from './lists.ts';
 
 /** The input is not a recording, has a newer format, or is too large. The message is one line and includes the fix. */
 export class RecordingRefused extends QuorateError {
@@ -17,10 +18,10 @@ export class RecordingRefused extends QuorateError {
 
 /**
  * The size limit of an uncompressed recording. It is enough for nearly three hours of an incident with 20 members, or
- * half an hour with 50.
+ * half an hour with 200.
  */
 export const UNPACKED_MAX_BYTES = 1024 ** 3;
-/** The size limit of one line of a recording. For comparison, the line of one tick with 50 members takes 0.5 MB. */
+/** The size limit of one line of a recording. For comparison, version 0.4 wrote 7 MB for a tick of 200 members. */
 const LINE_MAX_BYTES = 16 * 1024 ** 2;
 
 /** Marks the place of lines that were cut off or corrupt. */
@@ -47,7 +48,7 @@ interface ReadRecordingOptions {
 
 /**
  * Matches a member's list of cluster members in a tick's JSON text. Every member lists every other one, in both the
- * observation and the state, so with 20 members these lists are most of a tick. Removing them from the text is faster
+ * observation and the state, so where they are written in full they are most of a tick. Removing them from the text is faster
  * than parsing them. The pattern cannot match inside a JSON string, because quotes are escaped there.
  */
 const MEMBER_LISTS =
@@ -97,7 +98,7 @@ const entryOf = (text: string): RecordingEntry | null => {
     );
   }
   if (!KNOWN_TYPES.includes(json.type)) return null;
-  const parsed = v.safeParse(RecordingLine, json);
+  const parsed = v.safeParse(RecordingLine, withListsRestored(json));
   return parsed.success ? parsed.output : DAMAGE;
 };
 

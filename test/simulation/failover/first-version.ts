@@ -41,7 +41,7 @@ const asText = (
 /** @param contents the export statements of the bundle's entry point */
 const buildFirst = async (folder: string, contents: string, commit = COMMIT): Promise<string> => {
   mkdirSync(folder, { recursive: true });
-  const archive = execFileSync('git', ['archive', commit, 'src'], { maxBuffer: 1e8 });
+  const archive = execFileSync('git', ['archive', commit, 'src', 'package.json'], { maxBuffer: 1e8 });
   execFileSync('tar', ['-x', '-C', folder], { input: archive });
   const outfile = join(folder, 'built.mjs');
   await build({
@@ -82,6 +82,18 @@ export const loopOfLastRelease = async (scratch: string): Promise<typeof runLoop
   const built = await import(await buildFirst(join(scratch, LAST_RELEASE), contents, LAST_RELEASE));
   return async (deps, options) =>
     await built.runLoop({ ...deps, store: asText(deps.store, built.rowOf, built.textOfState) }, options);
+};
+
+type Reader = Pick<typeof import('../../../src/incidents/recording/read.ts'), 'readRecording'> &
+  Pick<typeof import('../../../src/incidents/recording/replay.ts'), 'replay'> &
+  Pick<typeof import('../../../src/incidents/report/summary.ts'), 'reportOf'>;
+
+/** The functions with which the CLI of 0.4.0 reads a recording. @param scratch the folder in which they are built */
+export const readerOfLastRelease = async (scratch: string): Promise<Reader> => {
+  const contents = `export { readRecording } from './src/incidents/recording/read.ts';
+    export { replay } from './src/incidents/recording/replay.ts';
+    export { reportOf } from './src/incidents/report/summary.ts';`;
+  return await import(await buildFirst(join(scratch, `${LAST_RELEASE}-reader`), contents, LAST_RELEASE));
 };
 
 type Wire = Pick<typeof import('../../../src/prober/protocol.ts'), 'readReply' | 'readRequest'>;
