@@ -8,6 +8,7 @@ import { peerVerdict } from '../diagnosis/peers.ts';
 import { applicationsFailingUsers, PATIENCE_MS } from '../diagnosis/request-failures.ts';
 import { findingsOf, isRefusal, isSilent } from '../diagnosis/round.ts';
 import type { Assessment } from '../model/actions.ts';
+import type { Diagnosis } from '../model/diagnosis.ts';
 import { instanceIn } from '../model/observation.ts';
 import type { Address, InstanceId } from '../model/observed/identity.ts';
 import type { Instance, Inventory } from '../model/observed/inventory.ts';
@@ -80,7 +81,8 @@ export const failingShareOf = (situation: EstimateContext, inventory: Inventory)
   const members = new Map(situation.nodes.map((node) => [node.address, node.instanceId]));
   // Only members that some target still lists can own sessions. A member that every target has dropped delays no
   // request.
-  const owners = new Set(targets.flatMap(({ instanceId }) => ownersOf(situation, instanceId)));
+  const lists = new Set(targets.map(({ instanceId }) => ownersOf(situation, instanceId)));
+  const owners = new Set([...lists].flat());
   const owning = [...members].filter(([at]) => owners.has(at));
   const waiting = new Map(owning.map(([at, id]) => [at, ownerShare(situation, id)]));
   // An owner that has only paused fails no request, but it explains failed application checks as well.
@@ -89,15 +91,22 @@ export const failingShareOf = (situation: EstimateContext, inventory: Inventory)
   const applications = applicationsFailingUsers(situation.policy, nodes, observation);
   const isOneWaiting =
     [...delaying, unserved].filter((share) => share > 0).length === 1 || activeGroupState(state).cuts.length > 0;
+  // Targets with the same list and no cut link wait for the same owners.
+  const atOwnersOf = new Map([...lists].map((list) => [list, mean(list.map((owner) => waiting.get(owner) ?? 0))]));
+  const cutPeers = cutPeersOf(situation);
   return mean(
     targets.map(({ instanceId, address, ec2State }) => {
       if (ec2State !== 'running') return 1;
-      const atOwners = mean(
-        ownersOf(situation, instanceId).map((owner) => {
-          const isCut = isLinkCut(situation, [instanceId, members.get(owner) ?? '']);
-          return owner !== address && isCut ? 1 : (waiting.get(owner) ?? 0);
-        }),
-      );
+      const list = ownersOf(situation, instanceId);
+      const cut = cutPeers.get(instanceId);
+      const atOwners =
+        (cut === undefined ? atOwnersOf.get(list) : undefined) ??
+        mean(
+          list.map((owner) => {
+            const isCut = cut?.has(members.get(owner) ?? '') === true;
+            return owner !== address && isCut ? 1 : (waiting.get(owner) ?? 0);
+          }),
+        );
       const atData = Math.min(1, atOwners + unserved);
       // If a single unresponsive data owner or a cut link explains the failures, failed application checks are not
       // counted. One such owner can fail a deep health check on every member, although most requests succeed.
@@ -150,10 +159,12 @@ const byProbers = (
 ): number => {
   const findings = findingsOf(instanceId, observation.rounds);
   const reached = findings.filter(({ judgement }) => judgement.says !== 'unreached');
-  const condition = nodes.find((node) => node.instanceId === instanceId)?.condition;
-  if (condition === 'Ghost' || (findings.length === 0 && condition === 'Dead')) return 1;
-  const isReachedByPeer = peerVerdict(instanceId, observation.rounds, cluster.core) === 'reached';
-  const isSilenceHarmless = isReachedByPeer || paused.includes(instanceId);
+  const isGone = ({ condition }: Diagnosis): boolean =>
+    condition === 'Ghost' || (findings.length === 0 && condition === 'Dead');
+  if (nodes.some((node) => isGone(node) && node.instanceId === instanceId)) return 1;
+  const isSilenceHarmless =
+    findings.some(isSilent) &&
+    (peerVerdict(instanceId, observation.rounds, cluster.core) === 'reached' || paused.includes(instanceId));
   if (findings.length > 0 && reached.length === 0) return isSilenceHarmless ? 0 : 1;
   return mean(reached.filter((each) => !(isSilenceHarmless && isSilent(each))).map(shareOf));
 };
@@ -166,7 +177,7 @@ const targetShare = (situation: EstimateContext, instanceId: InstanceId): number
   const { nodes, core } = activeGroupState(situation.state);
   const { lastView = null, listedSinceMs = null, coreUuid = null } = nodes[instanceId] ?? {};
   const isIsland = coreUuid !== null && lastView?.length === 1 && listedSinceMs === null && core.length > 1;
-  return isIsland || situation.nodes.some((node) => node.instanceId === instanceId && node.isAlone)
+  return isIsland || situation.nodes.some((node) => node.isAlone && node.instanceId === instanceId)
     ? 1
     : byProbers(situation, instanceId, ({ judgement }) =>
         judgement.says === 'fails' && judgement.evidence !== 'stuck' ? 1 : 0,
@@ -208,17 +219,25 @@ const ownersOf = ({ state, observation }: Assessment, instanceId: InstanceId): r
 };
 
 /**
- * Whether the network link between two members is cut. Failed peer checks do not show that if either member has
+ * By member, the peers to which its network link is cut. Failed peer checks do not show a cut if either member has
  * recently failed its probes or has no process any more, because a member that was frozen (by a GC pause, for example)
  * or has just left misses peer checks too.
  */
-const isLinkCut = ({ state, observation, paused }: EstimateContext, ends: readonly InstanceId[]): boolean => {
+const cutPeersOf = ({
+  state,
+  observation,
+  paused,
+}: EstimateContext): ReadonlyMap<InstanceId, ReadonlySet<InstanceId>> => {
   const { cuts, nodes } = activeGroupState(state);
   const isGone = (id: InstanceId): boolean => findingsOf(id, observation.rounds).every(isRefusal);
-  return (
-    cuts.some((cut) => ends.includes(cut.via) && ends.includes(cut.to) && !paused.includes(linkName(cut))) &&
-    !ends.some((id) => isGone(id) || hasRecentFailures(nodes[id] ?? { owed: {} }))
-  );
+  const mayMissChecks = (id: InstanceId): boolean => isGone(id) || hasRecentFailures(nodes[id] ?? { owed: {} });
+  const peers = new Map<InstanceId, Set<InstanceId>>();
+  for (const cut of cuts) {
+    if (paused.includes(linkName(cut)) || mayMissChecks(cut.via) || mayMissChecks(cut.to)) continue;
+    peers.set(cut.via, (peers.get(cut.via) ?? new Set<InstanceId>()).add(cut.to));
+    peers.set(cut.to, (peers.get(cut.to) ?? new Set<InstanceId>()).add(cut.via));
+  }
+  return peers;
 };
 
 /**

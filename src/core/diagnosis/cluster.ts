@@ -59,8 +59,9 @@ export const clusterOf = (parts: ClusterInputs): ClusterDiagnosis => {
   const count = `${healthyCount.length} of ${seats.length} members healthy (quorum: ${quorumOf(seats.length)})`;
   if (healthyCount.length < quorumOf(seats.length)) return diagnoseWithoutQuorum(parts, healthyCount.length, count);
   const unhealthy = nodes.filter(({ condition }) => !isHealthyCondition(condition) && condition !== 'Starting');
-  const complete = seats.every(({ instanceId }) =>
-    isHealthyCondition(nodes.find((node) => node.instanceId === instanceId)?.condition),
+  const conditions = new Map(nodes.map(({ instanceId, condition }) => [instanceId, condition]));
+  const complete = seats.every(
+    ({ instanceId }) => instanceId !== null && isHealthyCondition(conditions.get(instanceId)),
   );
   const chosen = operatorClusterState(rounds);
   const because = chosen === null ? count : `${count}, in the cluster state ${chosen}`;
@@ -124,9 +125,12 @@ const diagnoseWithoutQuorum = (parts: ClusterInputs, healthyCount: number, count
  * eviction.
  */
 const stalledMembers = ({ nodes, known, core, seats }: ClusterInputs): number => {
+  if (nodes.every(({ condition }) => condition !== 'Stuck')) return 0;
   const responsive = nodes.filter((node) => node.isResponsive === true && seats.some(isSame(node)));
+  const views = new Set(responsive.map(({ instanceId }) => known[instanceId]?.view));
+  const listed = new Map([...views].map((view) => [view, new Set(view)]));
   const lists = (one: Diagnosis, other: Diagnosis): boolean =>
-    known[one.instanceId]?.view?.includes(other.address) === true;
+    listed.get(known[one.instanceId]?.view)?.has(other.address) === true;
   const together = responsive.filter(
     (node) => responsive.filter((other) => lists(node, other) && lists(other, node)).length >= quorumOf(seats.length),
   );
@@ -195,12 +199,14 @@ export const memberSlotsAfter = (
   const staying = inventory.instances
     .filter((instance) => !isLeaving(instance) && !isStopped(instance))
     .map(({ instanceId }) => instanceId);
+  const isStaying = new Set(staying);
   const kept = seats.map(({ seat, instanceId }): MemberSlot => {
-    const stays = instanceId !== null && (staying.includes(instanceId) || isMissing(nodes[instanceId], inventory));
+    const stays = instanceId !== null && (isStaying.has(instanceId) || isMissing(nodes[instanceId], inventory));
     return { seat, instanceId: stays ? instanceId : null };
   });
+  const seated = new Set(kept.map(({ instanceId }) => instanceId));
   const joiners = staying
-    .filter((id) => kept.every((seat) => seat.instanceId !== id))
+    .filter((id) => !seated.has(id))
     .filter((id) => {
       const listedSinceMs = nodes[id]?.listedSinceMs ?? null;
       return listedSinceMs !== null && listedSinceMs <= stableBeforeMs;

@@ -5,6 +5,7 @@
 
 import type { Diagnosed } from '../model/actions.ts';
 import type { GroupDiagnosis } from '../model/diagnosis.ts';
+import { createListTable } from '../model/list-table.ts';
 import type { Observation } from '../model/observation.ts';
 import { type Address, type InstanceId, isSame, oppositeGroup } from '../model/observed/identity.ts';
 import { type Instance, type Inventory, isDetached } from '../model/observed/inventory.ts';
@@ -38,7 +39,15 @@ import {
   onlyMemberFailingRequests,
   requestFailuresAfter,
 } from './request-failures.ts';
-import { canaryRejectedSince, findingsOf, unansweredIn, type Verdict, verdictOf } from './round.ts';
+import {
+  canaryRejectedSince,
+  findingsOf,
+  sameAddresses,
+  unansweredIn,
+  type Verdict,
+  verdictOf,
+  withSharedLists,
+} from './round.ts';
 import { runTimers, STOPPED_TIMERS, type Timers } from './timers.ts';
 
 /** Operations in progress, which explain some of what is observed. */
@@ -71,12 +80,15 @@ const diagnoseGroup = (
   // The group's health check grace period is about new instances. A restarted process that runs alone must not get it.
   const restartPolicy = { ...given, startupGraceMs: learnedGraceOf(given, state.boots) };
   const policyOf = ({ memory }: ProbedNode): Policy => (memory.coreUuid === null ? policy : restartPolicy);
-  const rounds = withEc2Addresses(observed.rounds, memberIdentities(state, observed));
+  const rounds = withSharedLists(withEc2Addresses(observed.rounds, memberIdentities(state, observed)));
   const observation = { ...observed, rounds };
   if (!observation.inventory.ok) return withoutInventory(policy, state, observation);
   const inventory = observation.inventory.value;
   const { nowMs } = observation;
-  const seen = inventory.instances.map((instance) => judgeInstance(policy, state, observation, instance));
+  const share = viewSharer(state);
+  const seen = inventory.instances
+    .map((instance) => judgeInstance(policy, state, observation, instance))
+    .map((each) => ({ ...each, memory: { ...each.memory, ...share(each.memory) } }));
   const members = findMajorityPartition(withoutNewCluster(seen, operations), state, inventory, rounds);
   const { core, listed } = members;
   const unserved = onlyMemberFailingRequests(core, rounds);
@@ -105,7 +117,8 @@ const diagnoseGroup = (
   const { nodes, memory } = diagnoseNodes(judged, { ...context, policyOf }, state, inventory);
   const seats = memberSlotsAfter(state.seats, inventory, memory, nowMs - policy.stableAfterMs);
   const [loss, patienceMs] = [state.loss, policy.startupGraceMs];
-  const inside = nodes.filter(({ instanceId }) => !isHealthyAndDetached(judged, instanceId));
+  const detached = judged.filter(isHealthyAndDetached);
+  const inside = nodes.filter((node) => !detached.some(({ instance }) => isSame(instance)(node)));
   const found = clusterOf({
     observation,
     nodes: inside,
@@ -135,6 +148,22 @@ const diagnoseGroup = (
       clusterSinceMs: cluster.condition === state.cluster ? state.clusterSinceMs : nowMs,
     },
   };
+};
+
+type Views = Pick<MemberState, 'view' | 'lastView'>;
+
+/**
+ * Returns a function that gives members with equal lists one array. A list that has not changed keeps the array that it
+ * has in `before`, so comparing two states does not compare the lists' contents.
+ */
+const viewSharer = (before: GroupState): ((member: Views) => Views) => {
+  const table = createListTable(sameAddresses);
+  const share = ({ view, lastView }: Views): Views => ({
+    view: view && table.shared(view),
+    lastView: lastView && table.shared(lastView),
+  });
+  Object.values(before.nodes).forEach(share);
+  return share;
 };
 
 /**
@@ -217,9 +246,10 @@ const withoutInventory = (policy: Policy, state: GroupState, observation: Observ
     loss,
     patienceMs,
   });
+  const share = viewSharer(state);
   const nodes = Object.entries(state.nodes).map(([instanceId, node]) => {
     const seen = evaluateRound(policy, state, observation, { ...node, instanceId });
-    const lists = listsAfter({ ...node, instanceId }, seen.verdict, observation.rounds);
+    const lists = share(listsAfter({ ...node, instanceId }, seen.verdict, observation.rounds));
     return [instanceId, { ...node, ...lists, ...seen.process, ...seen.timers }] as const;
   });
   return {
@@ -274,7 +304,7 @@ const judgeInstance = (policy: Policy, state: GroupState, observation: Observati
     ...before
   } = known?.address === instance.address ? known : newNodeMemory(instance, observation);
   const { instanceId, tagged } = instance;
-  const peers = Object.keys(state.nodes).filter((id) => id !== instanceId);
+  const peers = (): readonly InstanceId[] => Object.keys(state.nodes).filter((id) => id !== instanceId);
   const { verdict, process, timers } = evaluateRound(policy, state, observation, {
     ...before,
     instanceId,
@@ -365,10 +395,8 @@ const newNodeMemory = (instance: Instance, observation: Observation): MemberStat
 });
 
 /** A healthy member that was detached from the group does not degrade the cluster. */
-const isHealthyAndDetached = (judged: readonly ProbedNode[], id: InstanceId): boolean =>
-  judged.some(
-    ({ instance, verdict }) => instance.instanceId === id && isDetached(instance) && verdict.verdict === 'works',
-  );
+const isHealthyAndDetached = ({ instance, verdict }: ProbedNode): boolean =>
+  isDetached(instance) && verdict.verdict === 'works';
 
 /**
  * Members that were healthy before and are not now, or that fail the load balancer's health check. Their failure may

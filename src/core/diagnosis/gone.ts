@@ -27,7 +27,7 @@ export const ghostsOf = (
   const present = new Map(inventory.instances.map((each) => [each.instanceId, each]));
   return Object.entries(nodes).flatMap(([instanceId, memory]) => {
     const isListed = memory.hasWorked && listed.has(memory.address);
-    if (!isListed || isReused(inventory, { ...memory, instanceId })) return [];
+    if (!isListed) return [];
     const isTerminated = present.get(instanceId)?.ec2State === 'terminated' || inventory.departed.includes(instanceId);
     const isMissing =
       !present.has(instanceId) &&
@@ -35,7 +35,9 @@ export const ghostsOf = (
       inventory.outside?.includes(instanceId) !== true &&
       memory.missingSinceMs !== null &&
       inventory.readAtMs - memory.missingSinceMs >= GONE_AFTER_MS;
-    return isTerminated || isMissing ? [{ instanceId, memory }] : [];
+    return (isTerminated || isMissing) && !isReused(inventory, { ...memory, instanceId })
+      ? [{ instanceId, memory }]
+      : [];
   });
 };
 

@@ -230,9 +230,9 @@ const outageAfter = (situation: Diagnosed, outage: HostOutage, node: Diagnosis):
  */
 const hasFailingMaster = (situation: Diagnosed, node: Diagnosis): boolean => {
   const { state, cluster, nodes, observation } = situation;
-  const masters = cluster.core.map((id) => activeGroupState(state).nodes[id]?.view?.[0]);
+  const masters = new Set(cluster.core.map((id) => activeGroupState(state).nodes[id]?.view?.[0]));
   return nodes
-    .filter(({ address }) => address !== node.address && masters.includes(address))
+    .filter(({ address }) => address !== node.address && masters.has(address))
     .some(({ instanceId, suspicion }) => suspicion !== null || findingsOf(instanceId, observation.rounds).length === 0);
 };
 

@@ -30,12 +30,12 @@ const SEVERE_LATENCY_TOLERANCE_MS = 60_000;
 
 /**
  * Updates the member's record of late canary replies with this probe round.
- * @param peers the other members. This member counts as very slow only while they answer in time.
+ * @param peers returns the other members. This member counts as very slow only while they answer in time.
  */
 export const lateAfter = (
   policy: Policy,
   { late: before, instanceId }: Pick<MemberState, 'late'> & { readonly instanceId: InstanceId },
-  peers: readonly InstanceId[],
+  peers: () => readonly InstanceId[],
   observation: Observation,
 ): MemberState['late'] => {
   const { rounds, nowMs } = observation;
@@ -47,7 +47,7 @@ export const lateAfter = (
   const tookMs = Math.round(Math.min(...replies.map(({ slowestMs }) => slowestMs)));
   if (tookMs < LATE_MS) return known && { ...known, crawlingSinceMs: null };
   const isSeverelySlow =
-    replies.every(({ fastestMs }) => fastestMs > SEVERE_LATENCY_MS) && peersAnswerInTime(policy, peers, observation);
+    replies.every(({ fastestMs }) => fastestMs > SEVERE_LATENCY_MS) && peersAnswerInTime(policy, peers(), observation);
   const crawlingSinceMs = isSeverelySlow ? (known?.crawlingSinceMs ?? nowMs) : null;
   return { sinceMs: known?.sinceMs ?? nowMs, seenAtMs: nowMs, tookMs, crawlingSinceMs };
 };

@@ -49,7 +49,8 @@ export const processIn = (
 ): Process => {
   const { instanceId, address } = before;
   const own = roundList(instanceId, rounds)?.find((each) => each.address === address);
-  const lists = listsOfOthers(instanceId, rounds);
+  // The others' lists are searched only when they are needed, which is not the case for a member that reports its UUID.
+  const lists = own === undefined || before.uuid === '' ? listsOfOthers(instanceId, rounds) : [];
   const name = own?.uuid ?? agreedUuidIn(lists, address);
   const uuid = name ?? before.uuid;
   const findings = findingsOf(instanceId, rounds);
@@ -100,12 +101,16 @@ const mergeAnswered = (all: Answered, more: Answered): Answered => ({
 export const isRefusal = ({ judgement }: ProbeResult): boolean =>
   judgement.says === 'fails' && judgement.isRefused === true;
 
-const listsOfOthers = (instanceId: InstanceId, rounds: readonly Round[]): readonly (readonly ViewMember[])[] =>
-  rounds
-    .filter(passedSelfTest)
-    .flatMap(({ findings }) =>
-      Object.entries(findings).flatMap(([id, { members }]) => (id === instanceId || members === null ? [] : [members])),
-    );
+/** The lists that the other members have reported. An array that several of them share is returned once. */
+const listsOfOthers = (instanceId: InstanceId, rounds: readonly Round[]): readonly (readonly ViewMember[])[] => {
+  const lists = new Set<readonly ViewMember[]>();
+  for (const { findings } of rounds.filter(passedSelfTest)) {
+    for (const [id, { members }] of Object.entries(findings)) {
+      if (id !== instanceId && members !== null) lists.add(members);
+    }
+  }
+  return [...lists];
+};
 
 /** The UUID that all these lists give for the address; `null`: they disagree, or none has one. */
 const agreedUuidIn = (lists: readonly (readonly ViewMember[])[], address: string): string | null => {

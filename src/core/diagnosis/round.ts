@@ -5,6 +5,7 @@
  * second: a JVM in back-to-back full collections still answers occasionally. If one prober cannot reach the host while
  * another can, that is evidence about the network, not about the member, and the probers disagree.
  */
+import { createListTable } from '../model/list-table.ts';
 import type { Address, InstanceId } from '../model/observed/identity.ts';
 import type { Instance } from '../model/observed/inventory.ts';
 import {
@@ -57,7 +58,29 @@ export const REPLY_MAX_MS = 10_000;
 
 /** The findings of all working probers for one member. */
 export const findingsOf = (instanceId: InstanceId, rounds: readonly Round[]): readonly ProbeResult[] =>
-  rounds.filter(passedSelfTest).flatMap(({ findings }) => findings[instanceId] ?? []);
+  // Every tick calls this many times for each member, and `flatMap` takes several times as long.
+  rounds
+    .map((round) => (passedSelfTest(round) ? round.findings[instanceId] : undefined))
+    .filter((finding) => finding !== undefined);
+
+/** Gives all findings with equal member lists one array, so that later comparisons find them identical at once. */
+export const withSharedLists = (rounds: readonly Round[]): readonly Round[] => {
+  const table = createListTable(sameMembers);
+  return rounds.map((round) => {
+    if (!passedSelfTest(round)) return round;
+    const findings = Object.entries(round.findings).map(
+      ([id, finding]) => [id, { ...finding, members: finding.members && table.shared(finding.members) }] as const,
+    );
+    return { ...round, findings: Object.fromEntries(findings) };
+  });
+};
+
+const sameMembers = (a: readonly ViewMember[], b: readonly ViewMember[]): boolean =>
+  a.length === b.length &&
+  a.every(
+    ({ address, uuid, hasNeighbour }, at) =>
+      b[at]?.address === address && b[at].uuid === uuid && b[at].hasNeighbour === hasNeighbour,
+  );
 
 /** No process listens on the member's port. */
 export const isRefusal = ({ judgement }: ProbeResult): boolean =>
@@ -130,13 +153,13 @@ export const roundList = (instanceId: InstanceId, rounds: readonly Round[]): rea
   const lists = findingsOf(instanceId, rounds).flatMap(({ members }) => (members === null ? [] : [members]));
   const [first] = lists;
   if (first === undefined) return null;
-  return lists.every((list) => sameAddresses(addressesOf(list), addressesOf(first))) ? first : null;
+  return lists.every((list) => list === first || sameAddresses(addressesOf(list), addressesOf(first))) ? first : null;
 };
 
 export const addressesOf = (list: readonly ViewMember[]): readonly Address[] => list.map(({ address }) => address);
 
 export const sameAddresses = (a: readonly Address[], b: readonly Address[]): boolean =>
-  a.length === b.length && a.every((address, index) => address === b[index]);
+  a === b || (a.length === b.length && a.every((address, index) => address === b[index]));
 
 /** The partition whose canary read went unanswered in this round, to be checked again; `null`: none. */
 export const unansweredIn = (instanceId: InstanceId, rounds: readonly Round[]): number | null =>

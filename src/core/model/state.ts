@@ -149,8 +149,8 @@ export const listedOn = (
   { nodes }: Pick<GroupState, 'nodes'>,
   targets: readonly { readonly address: string }[],
 ): string | undefined =>
-  Object.values(nodes)
-    .flatMap(({ view }) => view ?? [])
+  [...new Set(Object.values(nodes).map(({ view }) => view ?? []))]
+    .flat()
     .find((each) => targets.some(({ address }) => address === each));
 
 /** Updates the stored state of one member of the active group. An unknown member is ignored. */

@@ -41,8 +41,9 @@ export const syncedMembers = (
   members: Facts['members'],
 ): readonly SyncedMember[] => {
   const side = activeGroupState(state);
+  const byAddress = Map.groupBy(Object.entries(side.nodes), ([, { address }]) => address);
   return backupsOf(side).members.map(({ address, sinceMs }) => {
-    const known = nodeAt(side.nodes, address);
+    const known = nodeAt(Object.fromEntries(byAddress.get(address) ?? []), address);
     if (known === undefined) {
       const isListed = core.length > 0 && core.every((id) => side.nodes[id]?.lastView?.includes(address) === true);
       const isIntact = sinceMs === 0 && isListed;

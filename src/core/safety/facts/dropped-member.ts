@@ -51,14 +51,18 @@ export const runsOutsideCluster = (
 /** The members that respond, and list each other without the hung one. Empty unless they are a quorum. */
 export const quorumThatDropped = (diagnosed: Diagnosed, instanceId: InstanceId): readonly InstanceId[] => {
   const { seats, nodes } = activeGroupState(diagnosed.state);
-  const victim = diagnosed.nodes.find(isSame({ instanceId }));
+  const victim = diagnosed.nodes.find((node) => node.condition === 'Dead' && node.instanceId === instanceId);
   if (victim === undefined || !hangsOutsideCluster(diagnosed, victim)) return [];
   const lists = (one: InstanceId, other: InstanceId): boolean =>
     nodes[one]?.lastView?.includes(nodes[other]?.address ?? '') === true;
   const working = seats
     .flatMap((seat) => seat.instanceId ?? [])
     .filter((id) => worksForOneProber(diagnosed, id) || isHeldUpBy(diagnosed, id, victim));
-  const isTogether = working.every((one) => !lists(one, instanceId) && working.every((other) => lists(one, other)));
+  // Members with equal lists share one array, so one of them stands for all.
+  const listers = new Map(working.map((id) => [nodes[id]?.lastView, id])).values();
+  const isTogether = [...listers].every(
+    (one) => !lists(one, instanceId) && working.every((other) => lists(one, other)),
+  );
   const isQuorum = seats.length >= MIN_MEMBERS_FOR_QUORUM && working.length >= quorumOf(seats.length);
   return isTogether && isQuorum ? working : [];
 };

@@ -115,6 +115,7 @@ export const holdsUpSplit = (
 export const reachesNoPeer = ({ policy, state, cluster, observation }: Diagnosed, instanceId: InstanceId): boolean => {
   const { cuts, nodes } = activeGroupState(state);
   const cut = disconnectedPeers(instanceId, cuts, observation.nowMs - policy.faultToleranceMs);
+  if (cut.length === 0) return false;
   const peers = cluster.core.filter((id) => id !== instanceId);
   if (peers.length === 0 || !peers.every((id) => cut.includes(id))) return false;
   return ![instanceId, ...peers].some((id) => hasRecentFailures(nodes[id] ?? { owed: {} }));
