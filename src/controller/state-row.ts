@@ -197,9 +197,27 @@ const TEXT_MAX = 2_000;
 
 /** Serializes the state in the format that both stores write. */
 export const textOfState = (state: State): string =>
-  JSON.stringify(flattened(withListsOnce(state)), (name, value: unknown) =>
+  JSON.stringify(flattened(withListsOnce(withFewHostDetails(state))), (name, value: unknown) =>
     typeof value === 'string' ? truncated(value, TEXT_MAX) : name === MEMORY_TREND_FIELD ? undefined : value,
   );
+
+/**
+ * The most hosts of all fences whose last output is stored. The loss of a zone among 200 members has 67 fences on 133
+ * hosts each, and their output would not fit into the row.
+ */
+const HOST_DETAILS_MAX = 60;
+
+/** The output is only shown, and only for a failed host. Each fence's first failed host therefore comes first. */
+const withFewHostDetails = (state: State): State => {
+  const failed = state.fences.flatMap(({ hosts }) => hosts.find(({ status }) => status === 'failed') ?? []);
+  const all = new Set([...failed, ...state.fences.flatMap(({ hosts }) => hosts)]);
+  const kept = new Set([...all].slice(0, HOST_DETAILS_MAX));
+  const fences = state.fences.map((fence) => ({
+    ...fence,
+    hosts: fence.hosts.map((host) => (kept.has(host) ? host : { ...host, detail: '' })),
+  }));
+  return { ...state, fences };
+};
 
 /** Memory trends are stored outside the row (controller/memory-trends.ts). */
 const MEMORY_TREND_FIELD = 'filling';

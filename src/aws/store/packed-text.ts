@@ -6,9 +6,9 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import type { AttributeValue } from '@aws-sdk/client-dynamodb';
 
 /**
- * The maximum size of a text after decompression. The largest state is that of 1,000 members, each with a list of all
- * members: 27 MB, which compresses to 0.3 MB and just fits DynamoDB's 0.4 MB item limit. Anything larger was not
- * written by Quorate.
+ * The maximum size of a text after decompression. The largest state is that of 1,000 members as version 0.4 wrote it,
+ * each with a list of all members: 27 MB, which compresses to 0.3 MB and just fits DynamoDB's 0.4 MB item limit.
+ * Anything larger was not written by Quorate.
  */
 const LENGTH_MAX = 32 * 1024 * 1024;
 

@@ -79,7 +79,11 @@ describe('the recording of a large fleet', () => {
     recorded = await record({ ...FLEET, troubles: [hang(4, 20)], untilMs: T0 + 50_000 });
   });
 
-  const inFull = async (): Promise<Buffer> => packed(await Array.fromAsync(readRecording([recorded.bytes])));
+  const inFull = async (): Promise<Buffer> => {
+    const lines: object[] = [];
+    for await (const line of readRecording([recorded.bytes])) lines.push(line);
+    return packed(lines);
+  };
 
   it('has each list once, and replays without a difference', async () => {
     const calm = linesIn(recorded.bytes).findLast((line) => line.type === 'tick' && line.atMs < T0 + 20_000);

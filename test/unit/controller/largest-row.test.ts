@@ -57,13 +57,19 @@ const refused = operators.map(
 
 const bytesOf = (value: unknown): number => Buffer.byteLength(JSON.stringify(value));
 
-const NODES = 20;
+const NODES = 200;
+/** The members of one of three zones. */
+const VICTIMS = 67;
+
+const hex = (seed: string): string => createHash('sha256').update(seed).digest('hex');
+const idOf = (n: number, side = 'green'): string => `i-${hex(`${side} ${n}`).slice(0, 17)}`;
+
 /** The free-text fields of evictions, replacements and failovers: reasons and AWS responses. */
 const TEXTS = new Set(['because', 'detail', 'expected', 'undoneFor', 'abortedFor']);
 
 /**
- * The worst-case state: every field is set, each external text has its maximum length, and the fences on three peers
- * are not lifted yet.
+ * The worst-case state: every field is set, each external text has its maximum length, both groups have the largest
+ * size, every member has a list of its own, and a whole zone is fenced.
  */
 const worstState = (): State => {
   let texts = 0;
@@ -82,23 +88,45 @@ const worstState = (): State => {
   const [host] = fence.hosts;
   const many = <T>(count: number, one: (n: number) => T): readonly T[] =>
     Array.from({ length: count }, (_, n) => one(n));
-  const addresses = many(NODES, (n) => `10.77.${n}.4`);
+  const groupOf = (side: string) => {
+    const ids = many(NODES, (n) => idOf(n, side));
+    const addresses = many(NODES, (n) => `10.77.${Number.parseInt(hex(`${side} at ${n}`).slice(0, 2), 16)}.${n}`);
+    const members = addresses.map((address, n) => {
+      const uuid = hex(`${side} uuid ${n}`).slice(0, 32);
+      return [ids[n], { ...node, address, uuid, coreUuid: uuid, view: addresses, lastView: addresses.toSpliced(n, 1) }];
+    });
+    return {
+      nodes: Object.fromEntries(members),
+      core: ids,
+      seats: ids.map((instanceId, seat) => ({ seat, instanceId })),
+    };
+  };
+  const peers = many(NODES - VICTIMS, (n) => idOf(VICTIMS + n));
+  const outputs = many(NODES, (n) => textOf(300, `host ${n}`));
   return {
-    ...withGroupState(state, state.active, {
-      nodes: Object.fromEntries(
-        addresses.map((address, n) => [`i-${n}`, { ...node, address, view: addresses, lastView: addresses }]),
-      ),
-    }),
+    ...withGroupState(withGroupState(state, 'green', groupOf('green')), 'blue', groupOf('blue')),
     evictions: [
       {
         ...inFlight,
         rungs: many(5, (n) => ({ ...rung, detail: textOf(2_000, `rung ${n}`) })),
       },
+      ...many(VICTIMS - 1, (n) => ({
+        ...inFlight,
+        instanceId: idOf(n),
+        isFinishing: true as const,
+        rungs: many(5, (at) => ({ ...rung, detail: 'done', commandId: hex(`${n} ${at}`).slice(0, 32) })),
+      })),
     ],
-    fences: many(3, (n) => ({
+    fences: many(VICTIMS, (n) => ({
       ...fence,
+      instanceId: idOf(n),
       // A host's last output is truncated when it is read (src/aws/ssm/command-results.ts).
-      hosts: many(NODES, (at) => ({ ...host, detail: textOf(300, `host ${n} ${at}`) })),
+      hosts: peers.map((instanceId, at) => ({
+        ...host,
+        instanceId,
+        commandId: hex(`${n} ${Math.floor(at / 50)}`).slice(0, 32),
+        detail: outputs[at] ?? '',
+      })),
     })),
     orders: refused.slice(-20),
     incident: {
@@ -146,9 +174,9 @@ describe('the row of a fleet', () => {
     const all = stateBytes + bytesOf(orders) + bytesOf(pause);
 
     expect(operators.every(({ by, reason }) => v.is(By, by) && v.is(Reason, reason))).toBe(true);
-    // The measured size is 216,864 bytes, well below DynamoDB's limit of 400 KB.
-    expect(all).toBeLessThan(220_000);
-    expect(all).toBeGreaterThan(210_000);
+    // The measured size is 324,156 bytes, below DynamoDB's limit of 400 KB.
+    expect(all).toBeLessThan(330_000);
+    expect(all).toBeGreaterThan(320_000);
   });
 
   it('truncates a reason that an older version accepted, before any decision uses it', () => {
