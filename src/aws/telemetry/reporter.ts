@@ -48,8 +48,11 @@ const FRUGAL_METRICS_EVERY_MS = 300_000;
 const EARLY_MS = 5_000;
 /** Maximum entries per PutEvents request. */
 const EVENTS_PER_CALL = 10;
-/** The maximum number of unsent events that are queued for later ticks. On overflow the oldest are dropped. */
-const UNSENT_MAX = 200;
+/**
+ * The maximum number of unsent events that are queued for later ticks: five changes of each of 200 members. On overflow
+ * the oldest are dropped, with a warning.
+ */
+const UNSENT_MAX = 1_000;
 /**
  * After sending events, messages, metrics or incident records has failed, that kind is not sent for this long, so that
  * the failure does not slow down every tick.
@@ -126,7 +129,9 @@ const createQueue = (channel: string, { clients, settings, clock, log }: AwsRepo
   const attempt = createAttempt(channel, { clock, log });
   let unsent: readonly PutEventsRequestEntry[] = [];
   return async (events: readonly QuorateEvent[], abortSignal: AbortSignal): Promise<void> => {
-    unsent = [...unsent, ...events.map((event) => entryOf(settings, event))].slice(-UNSENT_MAX);
+    const all = [...unsent, ...events.map((event) => entryOf(settings, event))];
+    if (all.length > UNSENT_MAX) log.warn(`unsent ${channel} were dropped`, { count: all.length - UNSENT_MAX });
+    unsent = all.slice(-UNSENT_MAX);
     await attempt(unsent.length > 0, async () => {
       for (const slice of slicesOf(unsent, EVENTS_PER_CALL)) {
         const command = new PutEventsCommand({ Entries: [...slice] });

@@ -249,6 +249,12 @@ describe('the reporter', () => {
     expect(sentEvents()[1]).toEqual(['ClusterConditionChanged']);
   });
 
+  it('warns when it drops unsent events', async () => {
+    answer({ PutEvents: jsonError('AccessDeniedException', 'no') });
+    await ticks([{ ...QUIET, changes: Array.from({ length: 1_001 }, () => STARTING.changes[0]!) }], 0);
+    expect(warnings()).toContain('unsent events were dropped');
+  });
+
   it('sends at most ten events in one call', async () => {
     const changes = Array.from({ length: 12 }, () => STARTING.changes[0]!);
     await ticks([{ ...QUIET, changes }], 0);
