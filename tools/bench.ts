@@ -23,6 +23,8 @@ import {
   writeReport,
 } from './bench/report.ts';
 import { estimateMs, playRuns } from './bench/runs.ts';
+import { measureSizes, measureSoak } from './bench/size/measure.ts';
+import { sizeGoals, sizeSection } from './bench/size/section.ts';
 import { measureStartup } from './bench/startup.ts';
 import { WATCH_S } from './bench/table/layout.ts';
 import { unmet } from './bench/verdict.ts';
@@ -42,6 +44,27 @@ const benchRecorder = async (options: Options, before: readonly Report[]): Promi
   const published = before.at(-1);
   if (options.publish && published) await publish(CHECKOUT, { ...published, recorder });
   return recorderRows({ recorder }).every(({ isMet }) => isMet) ? 0 : 1;
+};
+
+/** Each size has the controller memory that it needs. */
+const SIZES = [
+  { members: 20, memoryMb: 192 },
+  { members: 50, memoryMb: 256 },
+  { members: 100, memoryMb: 384 },
+  { members: 200, memoryMb: 640 },
+] as const;
+
+/** Handles `--size` and `--soak`. With `--publish`, only their figures on the page are replaced. */
+const benchSize = async (options: Options, before: readonly Report[]): Promise<number> => {
+  const machine = await describeMachine();
+  const measured = {
+    ...(options.size && { size: { machine, runs: await measureSizes(SIZES) } }),
+    ...(options.soak && { soak: { machine, ...(await measureSoak(SIZES[0])) } }),
+  };
+  console.log(sizeSection(measured).join('\n'));
+  const published = before.at(-1);
+  if (options.publish && published) await publish(CHECKOUT, { ...published, ...measured });
+  return sizeGoals(measured).every(({ isMet }) => isMet) ? 0 : 1;
 };
 
 const isPartial = ({ only, sections, controllers }: Options): boolean =>
@@ -120,6 +143,7 @@ const main = async (argv: readonly string[]): Promise<number> => {
     return 0;
   }
   if (options.recorder) return await benchRecorder(options, before);
+  if (options.size || options.soak) return await benchSize(options, before);
   const plan = planOf(options, before, []);
   tellPlan(plan);
   if (options.plan) {

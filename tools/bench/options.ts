@@ -21,6 +21,8 @@ Exit 1 when a goal was not met. To fill the table, or to resume: npm run bench -
   --limit N         stop after N runs
   --watch S         watch each run of the table for at most S seconds (default ${WATCH_S}); shorter runs cannot be published
   --recorder        measure only the recorder and reports; needs no lab
+  --size            measure only the controller with 20 to 200 members; needs Linux, but no lab
+  --soak            measure only its memory over 10,000 ticks
   --start, --test   also time npm start, npm test`;
 
 export interface Options {
@@ -34,6 +36,8 @@ export interface Options {
   readonly sections: readonly Section[];
   readonly controllers: readonly Controller[];
   readonly recorder: boolean;
+  readonly size: boolean;
+  readonly soak: boolean;
   readonly start: boolean;
   readonly test: boolean;
   /** Runs only what has no result in any earlier report. */
@@ -60,6 +64,8 @@ export const readOptions = (argv: readonly string[]): Options => {
       controller: { type: 'string', multiple: true, default: [] },
       missing: { type: 'boolean', default: false },
       recorder: { type: 'boolean', default: false },
+      size: { type: 'boolean', default: false },
+      soak: { type: 'boolean', default: false },
       start: { type: 'boolean', default: false },
       test: { type: 'boolean', default: false },
       plan: { type: 'boolean', default: false },

@@ -2,6 +2,7 @@
 import { failureSection, otherRunsSection } from './other-runs.ts';
 import { recorderSection } from './recorder/section.ts';
 import type { Report } from './report.ts';
+import { sizeSection } from './size/section.ts';
 import { startupSection } from './startup-section.ts';
 import { METHOD, tableSection } from './table/section.ts';
 
@@ -33,6 +34,7 @@ export const pageOf = (report: Report): string => {
     failureSection(report),
     startupSection(report),
     recorderSection(report),
+    sizeSection(report),
     MOVED_SECTIONS,
   ];
   return `${sections

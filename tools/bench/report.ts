@@ -41,6 +41,24 @@ const sessionSchema = v.object({
   runs: v.array(runSchema),
 });
 
+const sizeSchema = v.object({
+  members: v.number(),
+  memoryMb: v.number(),
+  tickCpuMs: v.number(),
+  ticksPerMinute: v.number(),
+  /** From the start of a hang until its kill is sent; `null`: it never was. */
+  killMs: v.nullable(v.number()),
+  peakMb: v.number(),
+  stateBytes: v.number(),
+  tickBytes: v.number(),
+});
+
+const soakSchema = v.object({
+  members: v.number(),
+  memoryMb: v.number(),
+  samples: v.array(v.object({ ticks: v.number(), residentMb: v.number(), heapMb: v.number() })),
+});
+
 const reportSchema = v.object({
   sessions: v.array(sessionSchema),
   startup: v.object({
@@ -61,6 +79,8 @@ const reportSchema = v.object({
       reports: v.array(v.object({ minutes: v.number(), ticks: v.number(), cpuMs: v.number(), bytes: v.number() })),
     }),
   ),
+  size: v.optional(v.object({ machine: machineSchema, runs: v.array(sizeSchema) })),
+  soak: v.optional(v.object({ machine: machineSchema, ...soakSchema.entries })),
   /** End-to-end timings of the README's commands. */
   commands: v.array(v.object({ command: v.string(), goalMs: v.number(), wallMs: v.number(), exitCode: v.number() })),
 });
@@ -69,6 +89,8 @@ export type Machine = Readonly<v.InferOutput<typeof machineSchema>>;
 export type PlayedRun = Readonly<v.InferOutput<typeof runSchema>>;
 export type Session = Readonly<v.InferOutput<typeof sessionSchema>>;
 export type Report = Readonly<v.InferOutput<typeof reportSchema>>;
+export type SizeRun = Readonly<v.InferOutput<typeof sizeSchema>>;
+export type Soak = Readonly<v.InferOutput<typeof soakSchema>>;
 export type Startup = Omit<Report['startup'], 'machine'>;
 export type CommandTime = Readonly<Report['commands'][number]>;
 
@@ -101,10 +123,14 @@ export const merge = (before: readonly Report[], now: Report): Report => {
   }
   const commands = new Map(reports.flatMap((each) => each.commands).map((timed) => [timed.command, timed]));
   const recorder = reports.findLast((each) => each.recorder !== undefined)?.recorder;
+  const size = reports.findLast((each) => each.size !== undefined)?.size;
+  const soak = reports.findLast((each) => each.soak !== undefined)?.soak;
   return {
     sessions,
     startup: reports.findLast(({ startup }) => startup.proberImportMs.length > 0)?.startup ?? now.startup,
     ...(recorder && { recorder }),
+    ...(size && { size }),
+    ...(soak && { soak }),
     commands: [...commands.values()],
   };
 };

@@ -44,6 +44,7 @@ interface GroupOptions {
   readonly targetGroups?: readonly string[];
   readonly more?: string;
   readonly ids?: readonly string[];
+  readonly desired?: number;
   /** Lifecycle states by instance. The default is `InService`. */
   readonly lifecycles?: Readonly<Record<string, string>>;
 }
@@ -54,6 +55,7 @@ export const groupXml = ({
   targetGroups = [BLUE],
   more = '',
   ids = IDS,
+  desired = 3,
   lifecycles = {},
 }: GroupOptions = {}): WireAnswer => {
   const instances = ids.map((id, index) =>
@@ -62,8 +64,8 @@ export const groupXml = ({
     ),
   );
   const group = [
-    `<AutoScalingGroupName>${FLEET.group}</AutoScalingGroupName><MinSize>3</MinSize><MaxSize>4</MaxSize>`,
-    '<DesiredCapacity>3</DesiredCapacity><DefaultCooldown>300</DefaultCooldown><HealthCheckType>EC2</HealthCheckType>',
+    `<AutoScalingGroupName>${FLEET.group}</AutoScalingGroupName><MinSize>3</MinSize><MaxSize>${desired + 1}</MaxSize>`,
+    `<DesiredCapacity>${desired}</DesiredCapacity><DefaultCooldown>300</DefaultCooldown><HealthCheckType>EC2</HealthCheckType>`,
     `<CreatedTime>${LAUNCHED_AT}</CreatedTime><Instances>${instances.join('')}</Instances>`,
     `<Tags>${member(`<Key>quorate:fleet</Key><Value>${tag}</Value>`)}${tags}</Tags>`,
     `<TargetGroupARNs>${targetGroups.map(member).join('')}</TargetGroupARNs>${more}`,

@@ -78,7 +78,7 @@ const SCHEDULING: Readonly<Record<string, string>> = {
   DELETE: 'DeleteSchedule',
 };
 
-const callOf = async (request: IncomingMessage): Promise<WireCall> => {
+export const callOf = async (request: IncomingMessage): Promise<WireCall> => {
   const body = await text(request);
   const target = request.headers['x-amz-target'];
   if (typeof target === 'string') {
