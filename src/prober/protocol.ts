@@ -56,10 +56,10 @@ export type PreviewReply = Pick<Preview, 'answer' | 'detail' | 'status'>;
 
 export const Instance = v.pipe(v.string(), v.regex(/^i-[0-9A-Za-z]{1,40}$/));
 /**
- * The most peer checks in one request. This is enough to check a few suspect members through each of their peers, but
- * prevents checking every pair of members.
+ * The most peer checks in one request. A round of 200 members has up to 400 for suspect members, or as many for broken
+ * links, and 100 in rotation (core/diagnosis/peer-checks.ts).
  */
-export const PEER_CHECKS_MAX = 24;
+export const PEER_CHECKS_MAX = 512;
 
 const InstanceRefSchema = v.strictObject({
   instanceId: Instance,

@@ -166,19 +166,26 @@ const plain = ({ instanceId, address }: InstanceRef): InstanceRef => ({ instance
 
 type ProberResponse = ProbeReply | EvaluatedReply;
 
-/**
- * A prober that was rolled back to an older version rejects the `known` field, so the request is repeated without it.
- */
+/** The most peer checks that a prober of version 0.4 or older accepts. */
+const OLDER_PEER_CHECKS_MAX = 24;
+
+/** A prober that was rolled back to an older version rejects what it does not know, so the request is repeated with less. */
 const invokeWithFallback = async (
   prober: ProberFunction,
   question: ProbeRequest,
   signal: AbortSignal,
 ): Promise<ProberResponse> => {
   const reply = await invoke(prober, question, signal);
-  const { known, ...legacyRequest } = question;
-  return known !== undefined && 'failed' in reply && reply.failed.startsWith(REFUSED)
-    ? await invoke(prober, legacyRequest, signal)
-    : reply;
+  const older = 'failed' in reply && reply.failed.startsWith(REFUSED) ? olderFormOf(question) : null;
+  return older === null ? reply : await invokeWithFallback(prober, older, signal);
+};
+
+const olderFormOf = (request: ProbeRequest): ProbeRequest | null => {
+  const { known, ...withoutKnown } = request;
+  const { questions } = request;
+  if (questions.crossings.length > OLDER_PEER_CHECKS_MAX)
+    return { ...request, questions: { ...questions, crossings: questions.crossings.slice(0, OLDER_PEER_CHECKS_MAX) } };
+  return known === undefined ? null : withoutKnown;
 };
 
 const invoke = async (prober: ProberFunction, question: ProbeRequest, signal: AbortSignal): Promise<ProberResponse> => {

@@ -16,11 +16,6 @@ const PEERS_ASKED = 2;
  * members are healthy. At other times it checks one for each member, up to this number.
  */
 const THOROUGH_LINKS = 20;
-/**
- * The least for a large cluster. A check covers two members, so half a check for each member covers them all in every round. The number is a little
- * lower, because one request to a prober has room for 50 members and 24 checks.
- */
-const LINKS_PER_MEMBER = 24 / 50;
 /** Multiples of the golden ratio spread evenly, whatever the interval between two rounds. */
 const GOLDEN_RATIO = (1 + Math.sqrt(5)) / 2;
 
@@ -32,10 +27,12 @@ export const peerChecksOfRound = (
 ): PeerChecks => {
   const isSuspected = state.symptomsSinceMs !== null || state.cuts.length > 0;
   const fewest = isThorough || isSuspected ? THOROUGH_LINKS : Math.min(core.length, THOROUGH_LINKS);
+  // A check covers two members, so a large cluster too has every member in one.
+  const pairs = Math.floor(core.length / 2);
   const all = [
     ...checksOfSuspects(state, core),
     ...checksOfBrokenLinks(state, core),
-    ...rotatingChecks(core, turn, Math.max(fewest, Math.floor(core.length * LINKS_PER_MEMBER))),
+    ...rotatingChecks(core, turn, Math.max(fewest, pairs)),
   ];
   return [...new Map(all.map((each) => [`${each.via.instanceId} ${each.to.instanceId}`, each])).values()];
 };

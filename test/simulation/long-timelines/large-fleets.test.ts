@@ -99,34 +99,6 @@ describe('a zone vanishes', () => {
     expect(secondOf(played, 'kill i-9')! - secondOf(played, 'kill i-5')!).toBeGreaterThan(0.5);
   });
 
-  it('a controller that dies between the plan and its actions leaves evictions that its successor completes', async () => {
-    let hasDied = false;
-    const played = await play(
-      6,
-      {
-        ...FLEET,
-        nodes: 9,
-        readsMetrics: true,
-        adapt: (deps) => ({
-          ...deps,
-          actuator: {
-            ...deps.actuator,
-            performBatch: async (...all) => {
-              if (hasDied) return await deps.actuator.performBatch!(...all);
-              hasDied = true;
-              throw new Died('act');
-            },
-          },
-        }),
-      },
-      inZone(vanish, 2, 3, 75),
-    );
-
-    expect(hasDied).toBe(true);
-    expect(actionsOf(played, 'replace').toSorted()).toEqual(['replace i-2', 'replace i-5', 'replace i-8']);
-    expect(played.state).toMatchObject({ evictions: [], fences: [] });
-  });
-
   it('a fence that shows no effect stays while its member fails', async () => {
     const played = await play(4, { ...FLEET, nodes: 5 }, [failingAction('fence', 'useless', 1), vanish(2)]);
 
@@ -139,6 +111,33 @@ describe('a zone vanishes', () => {
     expect(played.truth.fenced()).toEqual([]);
     expect(played.state!.fences).toEqual([]);
   });
+});
+
+it('the controller dies between a joint plan and its actions, and its successor completes the evictions', async () => {
+  let hasDied = false;
+  const played = await play(
+    6,
+    {
+      ...FLEET,
+      nodes: 9,
+      adapt: (deps) => ({
+        ...deps,
+        actuator: {
+          ...deps.actuator,
+          performBatch: async (...all) => {
+            if (hasDied) return await deps.actuator.performBatch!(...all);
+            hasDied = true;
+            throw new Died('act');
+          },
+        },
+      }),
+    },
+    inZone(vanish, 2, 3, 75),
+  );
+
+  expect(hasDied).toBe(true);
+  expect(actionsOf(played, 'replace').toSorted()).toEqual(['replace i-2', 'replace i-5', 'replace i-8']);
+  expect(played.state).toMatchObject({ evictions: [], fences: [] });
 });
 
 describe('at any size', () => {
@@ -159,7 +158,7 @@ describe('at any size', () => {
   it('a crash loop of 15 members is recognized in each', async () => {
     const played = await play(
       3,
-      { ...FLEET, nodes: 45, restartsAlways: true, backupCount: 2, placesByZone: true },
+      { ...FLEET, nodes: 45, restartsAlways: true },
       inZone(processFault({ kind: 'crashLoop', upMs: 20_000 }), 2, 15),
     );
 
