@@ -16,18 +16,23 @@ const instancesOf = ({ region }: Stage): readonly string[] =>
 const zoneC = (stage: Stage): readonly string[] =>
   instancesOf(stage).filter((id) => stage.region.instances.require(id).zone === 'c');
 
-/** The victims' instances are still draining when the run ends, so their hosts could return. */
+/** A victim's host can return until its instance is terminated, so its fence must last that long. */
 const keptFencedOut = async (played: Played): Promise<readonly string[]> => {
-  const { victims, peers, launched } = played;
+  const { stage, victims, peers, launched } = played;
+  const goneAtMs = ({ instanceId }: Played['victim']): number =>
+    stage.region.instances.require(instanceId).terminatedAtMs ?? Infinity;
   const survivors = peers.filter(({ instanceId }) => victims.every((each) => each.instanceId !== instanceId));
   const rules = await Promise.all(survivors.map(fencesOn));
   const missing = survivors.flatMap(({ instanceId }, index) =>
     victims
+      .filter((victim) => goneAtMs(victim) === Infinity)
       .filter(({ address }) => !rules[index]?.some((rule) => rule.split(' ').includes(address)))
       .map((victim) => `${instanceId} does not fence ${victim.instanceId}`),
   );
+  const firstGoneAtMs = Math.min(...victims.map(goneAtMs));
+  const isLiftedEarly = commandsOfKind(played, 'lift').some(({ requestedAtMs }) => requestedAtMs < firstGoneAtMs);
   return [
-    ...(commandsOfKind(played, 'lift').length === 0 ? [] : ['a fence was lifted while its host could return']),
+    ...(isLiftedEarly ? ['a fence was lifted while its host could return'] : []),
     ...missing,
     ...(launched.length === victims.length
       ? []
