@@ -113,11 +113,12 @@ interface OpenCommand {
 }
 
 export const openCommands = (state: State): readonly OpenCommand[] => [
+  // Fences come first, because a slow SSM may answer only the first reads of a tick.
+  ...openFenceCommands(state.fences),
   ...[...operationsOf(state), ...(state.asked ?? [])].flatMap(({ commandId, instanceId }) =>
     commandId === null || instanceId === null ? [] : [{ commandId, instanceIds: [instanceId] }],
   ),
-  ...openFenceCommands(state.fences),
-];
+  ];
 
 /** One command may serve several fences. */
 const openFenceCommands = (fences: State['fences']): readonly OpenCommand[] => {

@@ -131,6 +131,8 @@ export interface EvictionContext extends Pick<Assessment, 'policy'> {
   readonly peers: Peers;
   /** The fence (firewall rules on the peers that block the victim's address); `null` if none was started. */
   readonly fence: Fence | null;
+  /** A command's result could not be read for a host of the fence, so the fence may be in place there. */
+  readonly isFenceUnread?: boolean;
   readonly seats: number;
   readonly nowMs: number;
 }
@@ -400,7 +402,7 @@ const withFence = (step: EvictionProgress, context: EvictionContext): EvictionPr
 
 /**
  * Waits for the peers' hosts to report on the fence. If it fails, or shows no effect by its deadline, the next step follows.
- * A fence that a peer has applied stays meanwhile, because its effect may only be late. It is lifted if its victim is
+ * A fence that a peer has applied, or may have, stays meanwhile, because its effect may only be late. It is lifted if its victim is
  * healthy again, unless that is the Hazelcast master and the fence is half applied (see fence.ts).
  */
 const followFence = (eviction: Eviction, rung: EvictionStep, context: EvictionContext): EvictionProgress => {
@@ -415,7 +417,8 @@ const followFence = (eviction: Eviction, rung: EvictionStep, context: EvictionCo
   // The next round may confirm that the victim has left.
   if (fence !== null && !context.listedLast && nowMs < rung.startedAtMs + FENCE_EFFECT_DUE_MS)
     return wait(eviction, context);
-  const isStaying = fence !== null && (isPartialMasterFence(fence) || (isApplied(fence) && !context.isHealthy));
+  const isInPlace = fence !== null && (isApplied(fence) || context.isFenceUnread === true);
+  const isStaying = fence !== null && (isPartialMasterFence(fence) || (isInPlace && !context.isHealthy));
   const detail = `${fenceFailureReason(fence)}; ${isStaying ? describeStaying(fence) : 'undone'}`;
   return wait(withStepOutcome(eviction, 'fence', 'failed', detail), {
     fence: fence === null || isStaying ? fence : rollBackFence(fence),

@@ -402,6 +402,7 @@ const contextOf = (tick: PlanContext, eviction: Eviction): EvictionContext => {
     inventory.ok &&
     inventory.value.outside?.includes(instanceId) === true &&
     nowMs < eviction.startedAtMs + tick.policy.ghostPatienceMs;
+  const fence = state.fences.find((each) => each.fence === eviction.fence) ?? null;
   const commandId = commandInFlight(eviction);
   const command = commands.find((each) => each.commandId === commandId) ?? null;
   return {
@@ -425,7 +426,10 @@ const contextOf = (tick: PlanContext, eviction: Eviction): EvictionContext => {
     killSign: killSignOf(findingsOf(instanceId, observation.rounds), command),
     probedAtMs: observation.startedAtMs,
     peers: peersOf(tick, eviction),
-    fence: state.fences.find(({ fence }) => fence === eviction.fence) ?? null,
+    fence,
+    isFenceUnread: commands.some(
+      (each) => each.status === 'unknown' && fence?.hosts.some(isSame(each)),
+    ),
     seats: activeGroupState(state).seats.length,
     nowMs,
   };

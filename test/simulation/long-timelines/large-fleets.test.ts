@@ -1,9 +1,10 @@
 /** Several faults at once in large fleets. `play` also applies the users' judge and the rules against harm. */
 import { describe, expect, it } from 'vitest';
 import { instanceOf } from '../../support/core/observations.ts';
-import { FAULTS, failingAction, inZone, processFault } from '../stories/faults.ts';
+import { afterAction, FAULTS, failingAction, inZone, processFault } from '../stories/faults.ts';
 import { actionsOf, play, secondOf } from '../stories/play.ts';
-import type { Played } from '../world/drive.ts';
+import { story } from '../stories/story.ts';
+import { drive, type Played } from '../world/drive.ts';
 import { at } from '../world/faults.ts';
 import { PRODUCTION } from '../world/fleet.ts';
 import { Died } from '../world/stage.ts';
@@ -105,6 +106,19 @@ describe('a zone vanishes', () => {
     expect(earlyLifts(played)).toEqual([]);
   });
 
+  it('a fence that has worked stays although its results cannot be read', async () => {
+    const unread = { at: at(), what: 'unread', as: 'throttled', read: 'commandResults', lastsMs: 90_000 } as const;
+    // No member list is read until the fence's effect is overdue.
+    const blind = ['probe-a', 'probe-b'].map((observer) =>
+      afterAction('fence', { at: at(), what: 'blind', observer, lastsMs: 20_000 }),
+    );
+    const isDown = afterAction('fence', { ...unread, read: 'group', lastsMs: 20_000 });
+    const played = await play(6, { ...FLEET, nodes: 9 }, [unread, isDown, ...blind, ...inZone(vanish, 1, 3)]);
+
+    expect(earlyLifts(played)).toEqual([]);
+    expect(actionsOf(played, 'replace')).toHaveLength(3);
+  });
+
   it('a shared lift that SSM rejects is repeated for each host', async () => {
     const played = await play(4, { ...FLEET, nodes: 15 }, [failingAction('lift', 'failed', 1), vanish(2)]);
 
@@ -156,12 +170,10 @@ describe('at any size', () => {
   });
 
   it('a crash loop of 15 members is recognized in each', async () => {
-    const played = await play(
-      3,
-      { ...FLEET, nodes: 45, restartsAlways: true },
-      inZone(processFault({ kind: 'crashLoop', upMs: 20_000 }), 2, 15),
-    );
+    const loops = inZone(processFault({ kind: 'crashLoop', upMs: 20_000 }), 2, 15);
+    const played = await drive(story('', 3, { ...FLEET, nodes: 45, restartsAlways: true }, loops).script);
 
+    expect(played.harms).toEqual([]);
     expect(played.state!.summary!.crashLoops).toHaveLength(15);
   });
 
