@@ -118,7 +118,7 @@ export const openCommands = (state: State): readonly OpenCommand[] => [
   ...[...operationsOf(state), ...(state.asked ?? [])].flatMap(({ commandId, instanceId }) =>
     commandId === null || instanceId === null ? [] : [{ commandId, instanceIds: [instanceId] }],
   ),
-  ];
+];
 
 /** One command may serve several fences. */
 const openFenceCommands = (fences: State['fences']): readonly OpenCommand[] => {

@@ -427,9 +427,7 @@ const contextOf = (tick: PlanContext, eviction: Eviction): EvictionContext => {
     probedAtMs: observation.startedAtMs,
     peers: peersOf(tick, eviction),
     fence,
-    isFenceUnread: commands.some(
-      (each) => each.status === 'unknown' && fence?.hosts.some(isSame(each)),
-    ),
+    isFenceUnread: commands.some((each) => each.status === 'unknown' && fence?.hosts.some(isSame(each))),
     seats: activeGroupState(state).seats.length,
     nowMs,
   };

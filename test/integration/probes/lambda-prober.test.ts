@@ -2,6 +2,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { lambdaProber } from '../../../src/aws/lambda/lambda-prober.ts';
 import type { ProbeRequest } from '../../../src/controller/ports.ts';
 import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
+import { REFUSED } from '../../../src/prober/protocol.ts';
 import { type Invocation, type LambdaEndpoint, lambdaEndpoint, refuse } from '../../support/aws/lambda-endpoint.ts';
 import type { Round } from '../../support/members/evaluated.ts';
 import { NO_EXTRA_PROBES } from '../../support/members/extra-probes.ts';
@@ -204,6 +205,20 @@ describe('a fleet of 120 members', () => {
       request.questions.crossings.map(({ via }) => via.instanceId),
     ]);
     expect(Object.fromEntries(asked ?? [])).toEqual({ 'i-0': ['i-999'], 'i-40': ['i-50'], 'i-80': ['i-100'] });
+  });
+
+  it('asks an older prober, which accepts 24 peer checks, for the first of them', async () => {
+    const { nodes } = requestOf(30);
+    const crossings = nodes.slice(1).map((via) => ({ via, to: nodes[0]! }));
+    const round = await runRound(
+      (invocation) =>
+        invocation.request.questions.crossings.length > 24
+          ? invocation.returns({ failed: `${REFUSED}: questions.crossings is too long` })
+          : respondForAll(invocation),
+      requestOf(30, { questions: { ...NO_EXTRA_PROBES, crossings } }),
+    );
+    expect(endpoint?.invocations.at(-1)?.request.questions.crossings).toEqual(crossings.slice(0, 24));
+    expect(Object.keys(round.sights)).toHaveLength(30);
   });
 
   it('says why members have no result when only their slice fails the self-test', async () => {

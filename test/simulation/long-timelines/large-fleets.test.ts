@@ -7,7 +7,7 @@ import { story } from '../stories/story.ts';
 import { drive, type Played } from '../world/drive.ts';
 import { at } from '../world/faults.ts';
 import { PRODUCTION } from '../world/fleet.ts';
-import { Died } from '../world/stage.ts';
+import { Died, type Stage } from '../world/stage.ts';
 
 const FLEET = { ...PRODUCTION, drainMs: 60_000, failover: 'tell', policy: { restart: true } } as const;
 const vanish = FAULTS['host-gone'];
@@ -188,4 +188,21 @@ describe('at any size', () => {
     expect(actionsOf(played, 'kill')).toHaveLength(4);
     expect(pages(played)).toEqual([]);
   });
+});
+
+// docs/deploy.md, "Size limits", states these steps.
+it.each([
+  [17, 50, 300],
+  [3, 20, 60],
+])('a scale-in by %i of %i members in %i s is handed over, and one more pages', async (step, nodes, drainS) => {
+  const scaleInBy = async (count: number) => {
+    const happen = ({ truth }: Stage) => truth.groups.blue.scale(0, nodes - count, truth.nowMs);
+    const fleet = { ...FLEET, nodes, drainMs: drainS * 1_000 };
+    return await drive(story('', 8, fleet, [{ at: at(), what: 'event', happen }]).script);
+  };
+  const largest = await scaleInBy(step);
+
+  expect(largest.users.lostShare).toBe(0);
+  expect(largest.messages).toEqual([]);
+  expect(pages(await scaleInBy(step + 1))).toEqual([expect.stringContaining('AWS is taking')]);
 });

@@ -76,8 +76,11 @@ describe('the search draws', () => {
     },
   );
 
-  it('fleets of 1 to 21 members', () => {
-    expect(new Set(SCRIPTS.map(({ nodes }) => nodes))).toEqual(new Set(Array.from({ length: 21 }, (_, n) => n + 1)));
+  it('every size of fleet up to 21 members, and larger ones up to 50', () => {
+    const sizes = SCRIPTS.map(({ nodes }) => nodes);
+    expect(sizes).toEqual(expect.arrayContaining(Array.from({ length: 21 }, (_, n) => n + 1)));
+    expect(Math.max(...sizes)).toBeGreaterThan(45);
+    expect(Math.max(...sizes)).toBeLessThanOrEqual(50);
   });
 });
 

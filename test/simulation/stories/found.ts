@@ -398,6 +398,9 @@ export const FOUND: readonly Story[] = [
     ],
   ),
   wideStory('one link-cut among 21 members is found in rotation', { nodes: 21 }, [FAULTS['link-cut'](2, 20)]),
+  wideStory('a link-cut among 30 members waits for its turn', { nodes: 30 }, [
+    { at: at(20), what: 'link', nodes: [1, 17], lastsMs: 60_000 },
+  ]),
   wideStory('lost sessions are paged among 17 members', { nodes: 17, bootMs: 5_000 }, [
     FAULTS.crash(4, 20),
     FAULTS.crash(5, 20),

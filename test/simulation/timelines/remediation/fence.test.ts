@@ -74,14 +74,17 @@ describe('the fence by peers', () => {
     expect(actionsOf(played, 'lift')).toEqual([]);
   });
 
-  it.each([
-    ['every peer refuses it', refusing(['i-2', 'i-3']), [agentsDown([2, 3]), hostGone(1)], ['lift i-2', 'lift i-3']],
-
-    ['it does not help', {}, [failingAction('fence', 'useless'), hostGone(3)], ['lift i-1', 'lift i-2']],
-  ])('is undone everywhere when %s', async (_, fleet, faults, lifts) => {
-    const played = await play(0.4, fleet, faults);
-    expect(commandsOf(played)).toEqual(expect.arrayContaining(lifts));
+  it('is undone everywhere when every peer refuses it', async () => {
+    const played = await play(0.4, refusing(['i-2', 'i-3']), [agentsDown([2, 3]), hostGone(1)]);
+    expect(commandsOf(played)).toEqual(expect.arrayContaining(['lift i-2', 'lift i-3']));
     expect(actionsOf(played, 'replace')).toHaveLength(1);
+  });
+
+  it('stays although it does not help, until the instance is gone', async () => {
+    const played = await play(1.2, { drainMs: 20_000 }, [failingAction('fence', 'useless'), hostGone(3)]);
+    expect(actionsOf(played, 'replace')).toHaveLength(1);
+    expect(secondOf(played, 'lift')).toBeGreaterThan(secondOf(played, 'replace')! + 5);
+    expect(commandsOf(played)).toEqual(expect.arrayContaining(['lift i-1', 'lift i-2']));
   });
 
   it('stays on its way while the hosts are silent, and is lifted when the instance is gone', async () => {
