@@ -33,7 +33,8 @@ export const perform = async (
   const results = new Map<Action, ActionResult | undefined>();
   const made = new Map<Action['kind'], number>();
   for (const batch of Map.groupBy(acts, callOf).values()) {
-    const [first] = batch as [Action];
+    const [first] = batch;
+    if (first === undefined) continue;
     const ms = Math.min(untilMs - clock.nowMs(), ACTION_DEADLINE_MS);
     const late = ms > 0 ? null : 'the lease was about to end';
     const why = refusal === null || isRestoringAction(first) ? late : `${refusal.rail}: ${refusal.reason}`;
@@ -44,7 +45,7 @@ export const perform = async (
         ? batch.map((each) => deferred(each, clock.nowMs(), why))
         : count > CALLS_PER_KIND_MAX && 'target' in first
           ? batch.map((each) => postponed(each, clock.nowMs()))
-          : await call(deps, state, batch, AbortSignal.timeout(ms));
+          : await call(deps, state, first, batch, AbortSignal.timeout(ms));
     for (const [at, each] of batch.entries()) results.set(each, own[at]);
   }
   return acts.map((act) => ({
@@ -63,16 +64,20 @@ const batchKeyOf = (act: Action): string | null => {
   return [act.kind, act.notAfterMs, act.kind === 'fence' && act.untilMs, act.seats, ...act.hosts].join(' ');
 };
 
+/** Only actions with the same key are grouped. */
+const isBatch = (acts: readonly Action[]): acts is Batch => acts.length > 1;
+
 const call = async (
   { actuator }: Deps,
   state: State,
+  first: Action,
   batch: readonly Action[],
   signal: AbortSignal,
 ): Promise<readonly ActionResult[]> => {
   const { active: side, following } = state;
-  if (batch.length > 1 && actuator.performBatch)
-    return await actuator.performBatch(batch as Batch, side, signal, following?.group);
-  const act = withReachedPort(batch[0] as Action, state);
+  if (isBatch(batch) && actuator.performBatch)
+    return await actuator.performBatch(batch, side, signal, following?.group);
+  const act = withReachedPort(first, state);
   if (act.kind !== 'ask') return [await actuator.perform(act, side, signal, following?.group)];
   const asked = await actuator.ask?.(act, side, signal);
   return [asked ?? { ...deferred(act, 0, 'hosts cannot be asked'), outcome: 'skipped' }];

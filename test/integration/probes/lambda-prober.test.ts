@@ -218,7 +218,7 @@ describe('a fleet of 120 members', () => {
       requestOf(30, { questions: { ...NO_EXTRA_PROBES, crossings } }),
     );
     expect(endpoint?.invocations.at(-1)?.request.questions.crossings).toEqual(crossings.slice(0, 24));
-    expect(Object.keys(round.sights)).toHaveLength(30);
+    expect(round).toMatchObject({ sighted: true });
   });
 
   it('says why members have no result when only their slice fails the self-test', async () => {

@@ -230,8 +230,8 @@ export class Stage {
       this.acts.push({ atMs: startedAtMs, act });
     }
     const results = await this.#call(acts);
-    for (const [at, act] of acts.entries()) {
-      if (['done', 'unknown'].includes(results[at]!.outcome)) this.#guarantee.note(act);
+    for (const [index, act] of acts.entries()) {
+      if (['done', 'unknown'].includes(results[index]!.outcome)) this.#guarantee.note(act);
     }
     this.#dieIfDue('settle');
     return results;
