@@ -45,7 +45,7 @@ export const perform = async (
         ? batch.map((each) => deferred(each, clock.nowMs(), why))
         : count > CALLS_PER_KIND_MAX && 'target' in first
           ? batch.map((each) => postponed(each, clock.nowMs()))
-          : await call(deps, state, first, batch, AbortSignal.timeout(ms));
+          : await call(deps, state, [first, ...batch.slice(1)], AbortSignal.timeout(ms));
     for (const [at, each] of batch.entries()) results.set(each, own[at]);
   }
   return acts.map((act) => ({
@@ -70,14 +70,13 @@ const isBatch = (acts: readonly Action[]): acts is Batch => acts.length > 1;
 const call = async (
   { actuator }: Deps,
   state: State,
-  first: Action,
-  batch: readonly Action[],
+  batch: readonly [Action, ...Action[]],
   signal: AbortSignal,
 ): Promise<readonly ActionResult[]> => {
   const { active: side, following } = state;
   if (isBatch(batch) && actuator.performBatch)
     return await actuator.performBatch(batch, side, signal, following?.group);
-  const act = withReachedPort(first, state);
+  const act = withReachedPort(batch[0], state);
   if (act.kind !== 'ask') return [await actuator.perform(act, side, signal, following?.group)];
   const asked = await actuator.ask?.(act, side, signal);
   return [asked ?? { ...deferred(act, 0, 'hosts cannot be asked'), outcome: 'skipped' }];
