@@ -351,18 +351,27 @@ handle_peer() {
   lift
 }
 
-# Prints the exit code and the result for each peer. A peer that fails does not hold up the others.
+# Prints the fence number, the exit code and the result for each peer. A peer that fails does not hold up the others.
 handle_peers() {
   started=0
   for each in ${peers//\// }; do
     (
-      said=$(select_peer "$each" && handle_peer)
-      echo "$? ${said##*$'\n'}"
+      select_peer "$each"
+      said=$(handle_peer)
+      echo "$SSM_Fence $? ${said##*$'\n'}"
     ) &
     started=$((started + 1))
     [ "$((started % peers_at_once))" -ne 0 ] || wait
   done
   wait
+}
+
+# Prints the fence numbers of the peers that have failed or have no result, each after a space.
+failed_fences() { # results
+  for each in ${peers//\// }; do
+    select_peer "$each"
+    case $'\n'$1 in *$'\n'"$SSM_Fence 0 "*) ;; *) printf ' %s' "$SSM_Fence" ;; esac
+  done
 }
 
 check_parameters
@@ -386,8 +395,10 @@ fences=$(writable_folder "$root/run/quorate/fences" "$root/var/lib/quorate/fence
 if [ "$peer_count" -eq 1 ]; then handle_peer; fi
 
 results=$(handle_peers)
-done_count=$(echo "$results" | grep -c '^0 ')
+done_count=$(echo "$results" | grep -c '^[0-9]* 0 ')
 [ "$SSM_Action" = fence ] && verb=fenced || verb=lifted
 if [ "$done_count" -eq "$peer_count" ]; then finish 0 "$verb $peer_count peers"; fi
-failure=$(echo "$results" | grep -v -m 1 '^0 ') || failure='20 failed: a peer has no result'
-finish "${failure%% *}" "${failure#* } ($done_count of $peer_count peers $verb)"
+failure=$(echo "$results" | cut -d ' ' -f 2- | grep -v -m 1 '^0 ') || failure='20 failed: a peer has no result'
+# The controller reads this list to judge each fence separately (src/core/remediation/fence.ts).
+[ "$done_count" -eq 0 ] && failed= || failed="; failed fences:$(failed_fences "$results")"
+finish "${failure%% *}" "${failure#* } ($done_count of $peer_count peers $verb$failed)"

@@ -19,7 +19,7 @@
  */
 import type { Action, ActionOutcome, Assessment, PlanContext } from '../model/actions.ts';
 import { isEvictable } from '../model/diagnosis.ts';
-import type { CommandResult } from '../model/observed/commands.ts';
+import type { CommandResult, CommandStatus } from '../model/observed/commands.ts';
 import { type Address, type InstanceId, type InstanceRef, targetOf } from '../model/observed/identity.ts';
 import type { Instance, Inventory } from '../model/observed/inventory.ts';
 import { activeGroupState, evictionsOf } from '../model/state.ts';
@@ -137,6 +137,19 @@ const pendingHost = (instanceId: InstanceId, wanted: FencedHost['wanted'], asked
   detail: '',
 });
 
+/**
+ * The end of the output of a command that has failed for only some of its peers (infra/host/fence-peer.sh). The list has
+ * fence numbers, because the output is truncated and instance ids are long. A truncated list does not match.
+ */
+const FAILED_FENCES = /; failed fences: ([0-9 ]+)\)$/;
+
+/** Whether the host has done its part for this fence. A failure without a list concerns all fences of the command. */
+export const hasSucceededFor = (result: CommandStatus, fence: number): boolean => {
+  if (result.status !== 'failed') return result.status === 'succeeded';
+  const failed = FAILED_FENCES.exec(result.detail)?.[1]?.split(' ');
+  return failed !== undefined && !failed.includes(`${fence}`);
+};
+
 /** Records each host's command result. */
 const withResults = (fence: Fence, results: readonly CommandResult[]): Fence => ({
   ...fence,
@@ -145,8 +158,8 @@ const withResults = (fence: Fence, results: readonly CommandResult[]): Fence => 
     const result = results.find(
       ({ commandId, instanceId }) => commandId === host.commandId && instanceId === host.instanceId,
     );
-    if (result === undefined) return host;
-    if (result.status === 'succeeded') return { ...host, status: 'done', detail: result.detail };
+    if (result === undefined || result.status === 'pending') return host;
+    if (hasSucceededFor(result, fence.fence)) return { ...host, status: 'done', detail: result.detail };
     return result.status === 'failed' ? { ...host, status: 'failed', detail: result.detail } : host;
   }),
 });

@@ -1,5 +1,6 @@
 /** One fence command for several peers, against a real kernel. */
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { hasSucceededFor } from '../../../src/core/remediation/fence.ts';
 import {
   ADDRESS,
   createFenceBench,
@@ -56,12 +57,19 @@ describe.skipIf(missingForBench() !== '')('the fence document, with several peer
     expect(await bench.traces()).toBe('');
   });
 
-  it('fences the others if it refuses one, and fails', async () => {
-    expect(await bench.order({ ...TWO, MorePeers: `${INSTANCE.third},8,${ADDRESS.router}` })).toMatchObject({
-      exitCode: 14,
-      lastLine: `refused: ${ADDRESS.router} is a gateway (1 of 2 peers fenced)`,
-    });
+  it('fences the others if it refuses some, and names the fences that have failed', async () => {
+    const MorePeers = `${INSTANCE.third},8,${ADDRESS.router}/${INSTANCE.fourth},17,${ADDRESS.router}`;
+    const { exitCode, lastLine } = await bench.order({ ...TWO, Fence: '7', MorePeers, Seats: '7' });
+    const succeededIn = (detail: string) =>
+      [7, 8, 17].filter((fence) => hasSucceededFor({ status: 'failed', detail }, fence));
+
+    expect(exitCode).toBe(14);
+    expect(lastLine).toBe(`refused: ${ADDRESS.router} is a gateway (1 of 3 peers fenced; failed fences: 8 17)`);
     expect(await fencedAddresses()).toEqual([ADDRESS.peer]);
+    expect(succeededIn(lastLine)).toEqual([7]);
+    // A truncated list, or the output of an older document, proves nothing.
+    expect(succeededIn(lastLine.replace(' 17)', '...'))).toEqual([]);
+    expect(succeededIn(lastLine.replace(/;.*/, ')'))).toEqual([]);
   });
 
   it.each([

@@ -1,7 +1,7 @@
 /** Several faults at once in large fleets. `play` also applies the users' judge and the rules against harm. */
 import { describe, expect, it } from 'vitest';
 import { instanceOf } from '../../support/core/observations.ts';
-import { afterAction, FAULTS, failingAction, inZone, processFault } from '../stories/faults.ts';
+import { afterAction, event, FAULTS, failingAction, inZone, processFault } from '../stories/faults.ts';
 import { actionsOf, play, secondOf } from '../stories/play.ts';
 import { story } from '../stories/story.ts';
 import { drive, type Played } from '../world/drive.ts';
@@ -98,6 +98,17 @@ describe('a zone vanishes', () => {
 
     expect(actionsOf(played, 'kill')).toEqual(['kill i-2', 'kill i-5', 'kill i-9']);
     expect(secondOf(played, 'kill i-9')! - secondOf(played, 'kill i-5')!).toBeGreaterThan(0.5);
+  });
+
+  it.each([
+    ['ordinary members', 2],
+    ['members with the master', 1],
+  ])('%s: a member that the hosts refuse to fence does not undo the other fences', async (_, first) => {
+    const refusing = event(-1, ({ truth }) => truth.hosts.unfenceable.add(truth.nodes[first + 5]!));
+    const played = await play(4, { ...FLEET, nodes: 9 }, [refusing, ...inZone(vanish, first, 3)]);
+
+    expect(new Set(earlyLifts(played).map(({ act }) => instanceOf(act)))).toEqual(new Set([`i-${first + 6}`]));
+    expect(actionsOf(played, 'replace')).toHaveLength(3);
   });
 
   it('a fence that shows no effect stays while its member fails', async () => {

@@ -82,6 +82,10 @@ export class Hosts {
   readonly #results = new Map<string, { readonly atMs: number; readonly status: CommandStatus }>();
   /** When the controller first learned that a host had refused to kill a newer process. */
   readonly refusals = new Map<Node, number>();
+  /** The members that every host refuses to fence. */
+  readonly unfenceable = new Set<Node>();
+  /** The numbers of the refused fences, by command. */
+  readonly #refusedFences = new Map<string, ReadonlySet<number>>();
   readonly #truth: Truth;
   readonly #draw: (below: number) => number;
 
@@ -97,6 +101,8 @@ export class Hosts {
 
   send(commandId: string, node: Node, act: HostAct, isUseless: boolean): void {
     const { nowMs, groups } = this.#truth;
+    if (act.kind === 'fence' && this.unfenceable.has(this.#truth.find(act.target.instanceId)!))
+      this.#refusedFences.set(commandId, new Set(this.#refusedFences.get(commandId)).add(act.fence));
     const [minMs, maxMs] = groups[node.side].size.ssmMs ?? SSM_MS;
     const arrivesAtMs = nowMs + minMs + this.#draw(maxMs - minMs + 1);
     const dueAtMs = Math.max(arrivesAtMs, (act.kind === 'kill' && act.ifSilentAtMs) || 0);
@@ -148,8 +154,12 @@ export class Hosts {
     if (act.kind === 'ask') return succeeded(serviceOf(node, group.size, nowMs));
     if (nowMs > act.notAfterMs) return { status: 'failed', detail: 'refused: late', exitCode: LATE };
     if (act.kind === 'fence' || act.kind === 'lift') {
-      if (!isUseless) group.firewalls.obey(node, this.#truth.find(act.target.instanceId)!, act);
-      return succeeded('done');
+      const refused = [...(this.#refusedFences.get(command.commandId) ?? [])];
+      if (!isUseless && !refused.includes(act.fence))
+        group.firewalls.obey(node, this.#truth.find(act.target.instanceId)!, act);
+      // A command has one result for all of its peers (infra/host/fence-peer.sh).
+      const detail = `refused: it is a gateway (some peers fenced; failed fences: ${refused.join(' ')})`;
+      return refused.length === 0 ? succeeded('done') : { status: 'failed', detail, exitCode: 14 };
     }
     const isRunning = nowMs >= node.spawnedAtMs;
     if (act.kind === 'kill' && isRunning && node.spawnedAtMs > act.startedBeforeMs) {
