@@ -68,6 +68,10 @@ const withStepOutcome = (
   detail: string,
 ): Eviction => withStep(eviction, name, { outcome, detail });
 
+/** Begins the fence step anew, so that the hosts have its full time to report on a repeated command. */
+export const withFenceStepRestarted = (eviction: Eviction, context: EvictionContext): Eviction =>
+  beginStep(withEvictedAt(eviction, context), 'fence', context.nowMs, context.nowMs + context.policy.fenceDeadlineMs);
+
 /** Marks the termination as done. The instance is gone, whether or not Quorate terminated it. */
 export const withTerminationDone = (eviction: Eviction): Eviction =>
   withStepOutcome(eviction, evictionStepOf(eviction, 'terminate') ? 'terminate' : 'replace', 'done', 'gone');

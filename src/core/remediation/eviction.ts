@@ -34,9 +34,10 @@ import {
   firstEvictionSteps,
   needsFinalCheck,
   nextEvictionStep,
+  withFenceStepRestarted,
   withTerminationDone,
 } from './eviction-steps.ts';
-import { isPartialMasterFence, peerIds, peersOf } from './fence.ts';
+import { hasUnrecordedFence, isPartialMasterFence, peerIds, peersOf } from './fence.ts';
 import { killSignOf } from './kill-effect.ts';
 import { endsInRestart, newRestart } from './restart-begin.ts';
 import { isDeregisteredByOthers, withSparedMember } from './reversible/registrations.ts';
@@ -191,6 +192,11 @@ export const planEviction = (tick: PlanContext, eviction: Eviction): PlanAndStat
     return idlePlan(tick, endEviction(state, observation, eviction, detail));
   }
   if (isRestarted(eviction, context) && !hasUsedUpGrace(tick, eviction)) return restartDiagnosis(tick, eviction);
+  if (hasUnrecordedFence(tick, eviction)) {
+    // The next round may confirm that the victim has left. Nobody is then told that it still holds up requests.
+    if (context.listed === true && !context.listedLast) return idlePlan(tick, state);
+    return idlePlan(tick, withEviction(state, withFenceStepRestarted(confirmed(eviction, tick), context)));
+  }
   if (eviction.confirmedAtMs === null && !context.isGone) {
     return tick.holds.length > 0 ? blockedPlan(tick, state, tick.holds) : resume(tick, eviction);
   }

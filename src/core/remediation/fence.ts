@@ -273,7 +273,9 @@ const maintainFence = (tick: PlanContext, asked: Fence, inventory: Inventory): F
     mayRun: present.includes(asked.instanceId) || outside.includes(asked.instanceId),
     isHealthy: tick.facts.members.get(asked.instanceId)?.isHealthy === true,
   };
-  const isNeeded = evictionsOf(state).some((each) => isNeededFor(each, asked, victim));
+  const isNeeded = evictionsOf(state).some(
+    (each) => isNeededFor(each, asked, victim) || (each.fence === asked.fence && hasUnrecordedFence(tick, each)),
+  );
   const before = withResults(asked, commands);
   const isLifting = !isNeeded || before.hosts.some((host) => host.wanted === 'lift');
   // The fence is neither renewed nor extended while all actions are blocked, or if the victim's instance is outside the
@@ -358,6 +360,28 @@ const isNeededFor = (
     standing.hosts.some(({ wanted }) => wanted === 'fence') &&
     (standing.isMaster || !victim.isHealthy);
   return (isTried || isKept) && (victim.mayRun || eviction.evictedAtMs === null);
+};
+
+/** Hazelcast's default heartbeat timeout. After that, the peers drop a silent member without any fence. */
+const HEARTBEAT_TIMEOUT_MS = 60_000;
+
+/**
+ * Whether the fence of an unconfirmed eviction was sent, by an invocation that died before it could record that. Only
+ * the effect shows it: the victim is still silent, and its peers have dropped it sooner than they would by themselves.
+ * For a master one peer is enough (docs/adr/0006). A fence is sent only after the final check, so that has passed too.
+ */
+export const hasUnrecordedFence = (tick: Assessment, eviction: Eviction): boolean => {
+  const { state, facts, observation } = tick;
+  const { instanceId, address, confirmedAtMs, failingSinceMs } = eviction;
+  if (confirmedAtMs !== null || evictionStepOf(eviction, 'fence') === undefined) return false;
+  const fence = state.fences.find((each) => each.fence === eviction.fence);
+  if (fence === undefined || stateOfFence(fence) === 'failed') return false;
+  const isSilent = facts.members.get(instanceId)?.suspicion?.evidence === 'silence';
+  if (!isSilent || observation.nowMs - failingSinceMs >= HEARTBEAT_TIMEOUT_MS) return false;
+  const { nodes } = activeGroupState(state);
+  const hasDropped = (host: FencedHost): boolean => nodes[host.instanceId]?.lastView?.includes(address) === false;
+  // An ordinary member's fence begins on the master alone.
+  return fence.hosts.some(hasDropped);
 };
 
 /**

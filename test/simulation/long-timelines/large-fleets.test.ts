@@ -1,10 +1,11 @@
 /** Several faults at once in large fleets. `play` also applies the users' judge and the rules against harm. */
 import { describe, expect, it } from 'vitest';
+import type { Action } from '../../../src/core/model/actions.ts';
 import { instanceOf } from '../../support/core/observations.ts';
 import { afterAction, event, FAULTS, failingAction, inZone, processFault } from '../stories/faults.ts';
 import { actionsOf, play, secondOf } from '../stories/play.ts';
 import { story } from '../stories/story.ts';
-import { drive, type Played } from '../world/drive.ts';
+import { drive, type Played, type Script } from '../world/drive.ts';
 import { at } from '../world/faults.ts';
 import { PRODUCTION } from '../world/fleet.ts';
 import { Died, type Stage } from '../world/stage.ts';
@@ -163,6 +164,53 @@ it('the controller dies between a joint plan and its actions, and its successor 
   expect(hasDied).toBe(true);
   expect(actionsOf(played, 'replace').toSorted()).toEqual(['replace i-2', 'replace i-5', 'replace i-8']);
   expect(played.state).toMatchObject({ evictions: [], fences: [] });
+});
+
+describe('the controller dies during a joint plan', () => {
+  /** The invocation dies just before its first call of this kind, and records none of the calls before it. */
+  const dyingBefore = (kind: Action['kind']): Pick<Script, 'adapt'> => {
+    let hasDied = false;
+    const dieAt = (act: Action): void => {
+      if (hasDied || act.kind !== kind) return;
+      hasDied = true;
+      throw new Died('act');
+    };
+    return {
+      adapt: ({ actuator, ...deps }) => ({
+        ...deps,
+        actuator: {
+          ...actuator,
+          perform: async (act, ...rest) => {
+            dieAt(act);
+            return await actuator.perform(act, ...rest);
+          },
+          performBatch: async (acts, ...rest) => {
+            dieAt(acts[0]);
+            return await actuator.performBatch!(acts, ...rest);
+          },
+        },
+      }),
+    };
+  };
+
+  it.each([
+    ['ordinary members', 2],
+    ['members with the master', 1],
+  ])('%s: the fences that it has sent stay until the instances are gone', async (_, first) => {
+    const played = await play(5, { ...FLEET, nodes: 9, ...dyingBefore('kill') }, inZone(vanish, first, 3, 75));
+
+    expect(earlyLifts(played)).toEqual([]);
+    expect(actionsOf(played, 'replace')).toHaveLength(3);
+    expect(played.state).toMatchObject({ evictions: [], fences: [] });
+  });
+
+  it('a zone that returns is spared if no fence was sent', async () => {
+    const fleet = { ...FLEET, nodes: 9, ...dyingBefore('fence') };
+    const played = await play(4, fleet, inZone(offline(30_000), 2, 3, 75));
+
+    expect(actionsOf(played, 'deregister')).not.toEqual([]);
+    expect(actionsOf(played, 'kill', 'fence', 'replace')).toEqual([]);
+  });
 });
 
 describe('at any size', () => {
