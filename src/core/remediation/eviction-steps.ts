@@ -368,7 +368,7 @@ const advanceFence = (eviction: Eviction, context: EvictionContext): FenceDecisi
   // A fence step that has neither a response nor a fence record has not really begun: a check made just before the
   // action stopped it from being sent.
   const isBegun = rung !== undefined && (!hasNoAnswer(rung) || context.fence !== null);
-  if (isBegun) {
+  if (isBegun && !isSkipOutdated(rung, context)) {
     // A replacement does not wait for a late fence, which stays on its way. A restart has nothing else to wait for.
     if (isFenceLate(rung, context) && !context.endsInRestart)
       return { eviction: withStep(eviction, 'fence', { detail: 'no answer yet' }), step: null };
@@ -380,6 +380,10 @@ const advanceFence = (eviction: Eviction, context: EvictionContext): FenceDecisi
   const step = withFence({ ...wait(eviction, { fence: null }), lastLook, reason }, context);
   return { eviction: step.eviction, step: step.acts.length > 0 ? step : null };
 };
+
+/** Whether a master's fence was skipped but is possible now, as when the member that would follow it has been killed. */
+const isSkipOutdated = ({ outcome }: EvictionStep, { peers, seats }: EvictionContext): boolean =>
+  outcome === 'skipped' && peers.isMaster && refusalForFence(peers, seats) === null;
 
 const isFenceDue = (eviction: Eviction, { policy, hostSilent, nowMs }: EvictionContext): boolean => {
   const kill = evictionStepOf(eviction, 'kill');

@@ -438,15 +438,24 @@ const liftAct = (fence: Fence, hosts: readonly InstanceId[], nowMs: number, seat
   seats,
 });
 
-/** The addresses of the members that have vanished and are due for eviction, if the victim is one of them. */
-const vanishedTogether = ({ nodes, observation }: Assessment, victim: InstanceId): ReadonlySet<Address> => {
+/**
+ * The members that are fenced together with a vanished master, if the victim is one of them: those that have vanished
+ * and are due for eviction, and those that their hosts have killed, which stay listed while there is no master.
+ */
+const lostWithMaster = (
+  { state, nodes, observation }: Assessment,
+  victim: InstanceId,
+  master: Address | null,
+): readonly InstanceRef[] => {
   const due = nodes.filter((node) => node.facts.hasVanished && isEvictable(node, observation.nowMs));
-  return new Set(due.some(({ instanceId }) => instanceId === victim) ? due.map(({ address }) => address) : []);
+  if (!due.some(({ address }) => address === master)) return [];
+  const killed = evictionsOf(state).filter((each) => evictionStepOf(each, 'kill')?.outcome === 'done');
+  const lost = [...due, ...killed];
+  return lost.some(({ instanceId }) => instanceId === victim) ? lost : [];
 };
 
 /** The victim's peers, and which member they regard as the master. */
 export const peersOf = (tick: Assessment, { instanceId, address }: InstanceRef): Peers => {
-  const vanished = vanishedTogether(tick, instanceId);
   const { inventory } = tick.observation;
   const known = activeGroupState(tick.state).nodes;
   const hosts = peerIds(tick, instanceId);
@@ -456,16 +465,18 @@ export const peersOf = (tick: Assessment, { instanceId, address }: InstanceRef):
   const [head] = heads;
   const own = new Map(hosts.map((id) => [known[id]?.address ?? '', id] as const));
   const leader = heads.size === 1 && head !== undefined ? head : null;
+  const lost = lostWithMaster(tick, instanceId, leader);
+  const fenced = new Set(lost.map((each) => each.address));
   const instances = new Map((inventory.ok ? inventory.value.instances : []).map((each) => [each.instanceId, each]));
   const silent = new Set(tick.nodes.filter(({ hostSilent }) => hostSilent).map((node) => node.instanceId));
   return {
     hosts,
-    isMaster: leader === address || vanished.has(leader ?? ''),
+    isMaster: leader === address || lost.length > 0,
     master: own.get(leader ?? '') ?? null,
     unreachable: hosts.filter((id) => instances.get(id)?.tagged !== true || silent.has(id)),
     areAgentsOnline: hosts.every((id) => instances.get(id)?.agentOnline === true),
     unknownMembers: [...new Set(views.flat())].filter(
-      (each) => each !== address && !own.has(each) && !vanished.has(each),
+      (each) => each !== address && !own.has(each) && !fenced.has(each),
     ),
   };
 };

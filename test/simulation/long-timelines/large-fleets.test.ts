@@ -112,6 +112,14 @@ describe('a zone vanishes', () => {
     expect(actionsOf(played, 'replace')).toHaveLength(3);
   });
 
+  it('the master is fenced as soon as a hung member, which would follow it, has been killed', async () => {
+    const played = await play(4, { ...FLEET, nodes: 11 }, [...inZone(vanish, 1, 3), FAULTS.hang(9)]);
+
+    expect(secondOf(played, 'fence i-1')).toBeGreaterThan(secondOf(played, 'kill i-9')!);
+    expect(outageS(played)).toBeLessThanOrEqual(25);
+    expect(earlyLifts(played).filter(({ act }) => instanceOf(act) !== 'i-9')).toEqual([]);
+  });
+
   it('a fence that shows no effect stays while its member fails', async () => {
     const played = await play(4, { ...FLEET, nodes: 5 }, [failingAction('fence', 'useless', 1), vanish(2)]);
 
