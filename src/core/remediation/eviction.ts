@@ -143,7 +143,11 @@ const diagnosisOf = (
 
 const evict = (tick: PlanContext, eviction: Eviction, reason: string): PlanAndState => {
   const context = contextOf(tick, eviction);
-  return context.isGone
+  const { isGone, listed, peers } = context;
+  // Only a fence can remove a terminated master. Without one, its eviction would end and begin again in every tick.
+  const isFutile = isGone && listed === true && peers.isMaster && peers.unknownMembers.length > 0;
+  if (isFutile && eviction.begunBy === 'tolerance') return idlePlan(tick, tick.state);
+  return isGone
     ? planOfStep(tick, nextEvictionStep(confirmed(eviction, tick), context))
     : planOfStep(tick, { ...firstEvictionSteps(eviction, context), reason });
 };
@@ -431,13 +435,18 @@ const contextOf = (tick: PlanContext, eviction: Eviction): EvictionContext => {
     endsInRestart: endsInRestart(tick, eviction),
     killSign: killSignOf(findingsOf(instanceId, observation.rounds), command),
     probedAtMs: observation.startedAtMs,
-    peers: peersOf(tick, eviction),
+    peers: peersOf(tick, eviction, (other) => mayBeEvicted(tick, other)),
     fence,
     isFenceUnread: commands.some((each) => each.status === 'unknown' && fence?.hosts.some(isSame(each))),
     seats: activeGroupState(state).seats.length,
     nowMs,
   };
 };
+
+/** Whether a member is being evicted, or the safety rules allow that. */
+const mayBeEvicted = (tick: PlanContext, instanceId: InstanceId): boolean =>
+  tick.state.evictions.some(isSame({ instanceId })) ||
+  blocksFor(tick, { kind: 'kill', purpose: 'eviction', instanceId }).length === 0;
 
 /** Whether any cluster member still lists the victim; `null` when there is no majority partition to ask. */
 const isListed = (tick: PlanContext, { instanceId, address }: Eviction): boolean | null => {

@@ -454,8 +454,15 @@ const lostWithMaster = (
   return lost.some(({ instanceId }) => instanceId === victim) ? lost : [];
 };
 
-/** The victim's peers, and which member they regard as the master. */
-export const peersOf = (tick: Assessment, { instanceId, address }: InstanceRef): Peers => {
+/**
+ * The victim's peers, and which member they regard as the master.
+ * @param mayBeEvicted whether another lost member will be fenced too. The safety rules omit it, because it consults them.
+ */
+export const peersOf = (
+  tick: Assessment,
+  { instanceId, address }: InstanceRef,
+  mayBeEvicted: (other: InstanceId) => boolean = () => true,
+): Peers => {
   const { inventory } = tick.observation;
   const known = activeGroupState(tick.state).nodes;
   const hosts = peerIds(tick, instanceId);
@@ -466,7 +473,7 @@ export const peersOf = (tick: Assessment, { instanceId, address }: InstanceRef):
   const own = new Map(hosts.map((id) => [known[id]?.address ?? '', id] as const));
   const leader = heads.size === 1 && head !== undefined ? head : null;
   const lost = lostWithMaster(tick, instanceId, leader);
-  const fenced = new Set(lost.map((each) => each.address));
+  const fenced = new Set(lost.filter((each) => mayBeEvicted(each.instanceId)).map((each) => each.address));
   const instances = new Map((inventory.ok ? inventory.value.instances : []).map((each) => [each.instanceId, each]));
   const silent = new Set(tick.nodes.filter(({ hostSilent }) => hostSilent).map((node) => node.instanceId));
   return {

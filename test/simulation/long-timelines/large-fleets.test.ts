@@ -120,6 +120,16 @@ describe('a zone vanishes', () => {
     expect(earlyLifts(played).filter(({ act }) => instanceOf(act) !== 'i-9')).toEqual([]);
   });
 
+  it('the master is not fenced while a member that vanished with it is kept', async () => {
+    const kept = { at: at(-20), what: 'kept', nodes: [6], lastsMs: 600_000 } as const;
+    const played = await play(1.5, { ...FLEET, nodes: 9 }, [kept, ...inZone(vanish, 1, 3)]);
+
+    expect(actionsOf(played, 'fence', 'lift')).toEqual([]);
+    expect(actionsOf(played, 'replace')).toEqual(['replace i-1', 'replace i-4']);
+    // Each eviction takes one fence number.
+    expect(played.state!.fence).toBe(2);
+  });
+
   it('a fence that shows no effect stays while its member fails', async () => {
     const played = await play(4, { ...FLEET, nodes: 5 }, [failingAction('fence', 'useless', 1), vanish(2)]);
 
