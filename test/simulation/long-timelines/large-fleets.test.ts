@@ -1,6 +1,7 @@
 /** Several faults at once in large fleets. `play` also applies the users' judge and the rules against harm. */
 import { describe, expect, it } from 'vitest';
 import type { Action } from '../../../src/core/model/actions.ts';
+import { MEMBERS_MAX } from '../../../src/core/model/size-limits.ts';
 import { instanceOf } from '../../support/core/observations.ts';
 import { afterAction, event, FAULTS, failingAction, inZone, processFault } from '../stories/faults.ts';
 import { actionsOf, play, secondOf } from '../stories/play.ts';
@@ -244,6 +245,12 @@ describe('at any size', () => {
 
     expect(actionsOf(played, 'kill')).toEqual(['kill i-6']);
     expect(outageS(played)).toBeLessThanOrEqual(25);
+  });
+
+  it('a group that has outgrown the supported size is still watched', async () => {
+    const played = await play(0.5, { ...FLEET, nodes: MEMBERS_MAX + 1 }, [FAULTS.hang(MEMBERS_MAX + 1)]);
+
+    expect(actionsOf(played, 'kill')).toEqual([`kill i-${MEMBERS_MAX + 1}`]);
   });
 
   it('a crash loop of 15 members is recognized in each', async () => {

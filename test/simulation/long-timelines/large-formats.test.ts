@@ -11,7 +11,7 @@ import { reportOf } from '../../../src/incidents/report/summary.ts';
 import { T0 } from '../../support/core/observations.ts';
 import { linesIn, packed, type Recorded, record } from '../../support/recorded.ts';
 import { hasFirstVersion, loopOfLastRelease, readerOfLastRelease } from '../failover/first-version.ts';
-import { event, FAULTS, once, processFault } from '../stories/faults.ts';
+import { event, FAULTS, inZone, once, processFault } from '../stories/faults.ts';
 import { story } from '../stories/story.ts';
 import { drive, type Played } from '../world/drive.ts';
 import type { Trouble } from '../world/faults.ts';
@@ -70,6 +70,30 @@ describe.skipIf(!hasFirstVersion)('a rollback of a large fleet', () => {
     expect(rolledBack.messages.filter(({ kind }) => kind === 'page')).toEqual([]);
     expect(destructionsIn(rolledBack)).toEqual(destructionsIn(alone));
     expect(outageMsOf(rolledBack)).toBeLessThanOrEqual(outageMsOf(alone) + DEFAULT_POLICY.tickEveryMs);
+  });
+
+  it.each([
+    ['ordinary members', 2],
+    ['members with the master', 1],
+  ])('completes the joint eviction of %s', async (_, first) => {
+    const rollback = once(
+      ({ state }) => state !== null && isFencing(state),
+      event(0, (stage) => stage.deploy(released)),
+    );
+    const played = await drive(
+      story('', 4, { ...FLEET, drainMs: 60_000 }, [...inZone(vanish, first, 3), rollback]).script,
+    );
+    const victims = [first, first + 3, first + 6].map((member) => `i-${member}`);
+
+    expect(played.harms).toEqual([]);
+    expect(destructionsIn(played)).toEqual(
+      new Set(victims.flatMap((id) => [`fence ${id}`, `kill ${id}`, `replace ${id}`])),
+    );
+    const earlyLifts = played.acts.filter(
+      ({ act, atMs }) => act.kind === 'lift' && played.truth.find(act.target.instanceId)!.terminatedAtMs > atMs,
+    );
+    expect(earlyLifts).toEqual([]);
+    expect(played.state).toMatchObject({ evictions: [], fences: [] });
   });
 });
 
