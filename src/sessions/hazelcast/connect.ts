@@ -2,11 +2,11 @@
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { ReplicationCheck } from '../../core/model/replication-check.ts';
 import type {
-  EntryChange,
   SchemaDefinition,
   SessionSource,
   SessionTarget,
   SnapshotSource,
+  SourceEvent,
 } from '../replication/ports.ts';
 import { estimateBytes } from './map-bytes.ts';
 import { readMapSizes } from './map-sizes.ts';
@@ -24,7 +24,7 @@ export interface ReplicationEndpoints {
 /** Never rejects. Takes a few seconds at most, because each member's connection attempt has its own timeout. */
 export const connectClusters = async (
   { from, to, maps }: ReplicationEndpoints,
-  onChange: (change: EntryChange) => void,
+  onChange: (change: SourceEvent) => void,
 ): Promise<Fallible<{ readonly source: SessionSource; readonly target: SessionTarget }>> => {
   const [opened, members] = await Promise.all([openSource(from, maps, onChange), openTarget(to, maps)]);
   if (!opened.ok || !members.ok) {

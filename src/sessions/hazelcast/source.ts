@@ -3,7 +3,7 @@
  */
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { within } from '../../prober/within.ts';
-import type { EntryChange, SessionSource } from '../replication/ports.ts';
+import type { SessionSource, SourceEvent } from '../replication/ports.ts';
 import { decodeEntry } from './entry.ts';
 import { decodeEvent, EVENT_FLAGS } from './events.ts';
 import { decodeKeyPage, keysRequest } from './keys.ts';
@@ -40,7 +40,7 @@ export interface OpenSource {
 export const openSource = async (
   side: ClusterAddresses,
   maps: readonly string[],
-  onChange: ((change: EntryChange) => void) | null,
+  onChange: ((change: SourceEvent) => void) | null,
 ): Promise<Fallible<OpenSource>> => {
   const members = await openMembers(side, async (member) => {
     if (onChange !== null) {
@@ -66,7 +66,7 @@ export const openSource = async (
 const listenAll = async (
   member: ConnectedMember,
   maps: readonly string[],
-  onChange: (change: EntryChange) => void,
+  onChange: (change: SourceEvent) => void,
 ): Promise<boolean> => {
   try {
     await Promise.all(
@@ -76,7 +76,9 @@ const listenAll = async (
         const request = library.MapAddEntryListenerCodec.encodeRequest(name, false, EVENT_FLAGS, true);
         await invokeOnMember(member, request, -1, (message) => {
           const event = decodeEvent(message);
-          if (event !== null) onChange({ ...event, map, partition: partitionOf(member, event.key) });
+          if (event === null) return;
+          if (event.what === 'cleared') onChange({ ...event, map });
+          else onChange({ ...event, map, partition: partitionOf(member, event.key) });
         });
       }),
     );

@@ -2,7 +2,7 @@
  * A queue of keys that changed on the source and are not yet replicated: each key once, oldest first. The value is read
  * when the change is replicated, because an event has no time to live and only the latest state matters.
  */
-import type { EntryChange, EntryKey } from './ports.ts';
+import type { EntryKey, SourceEvent } from './ports.ts';
 
 export interface PendingChange extends EntryKey {
   /** The entry was removed, perhaps before it was put again. */
@@ -14,14 +14,16 @@ export interface PendingChange extends EntryKey {
 type IsChangeReady = (changed: PendingChange) => boolean;
 
 export interface ChangeQueue {
-  readonly hear: (change: EntryChange, nowMs: number) => void;
+  readonly hear: (event: SourceEvent, nowMs: number) => void;
+  /** The maps that were cleared, each with the time of the event. The passes handle these, and then delete them. */
+  readonly cleared: Map<number, number>;
   /** Takes up to `count` ready changes, oldest first. The caller must settle each one or put it back. */
   readonly take: (count: number, isReady: IsChangeReady) => readonly PendingChange[];
   readonly settle: (changed: PendingChange) => void;
   /** Requeues a change that was not fully replicated. It keeps its age, and newer changes to the key apply after it. */
   readonly putBack: (changed: PendingChange, remaining: Pick<PendingChange, 'wasRemoved' | 'wasPut'>) => void;
   readonly unsettled: () => readonly PendingChange[];
-  /** Counts the unsettled changes. `oldestMs` is when the oldest ready change arrived, or `null` if none is ready. */
+  /** Counts the unsettled changes. `oldestMs` is when the oldest ready change or clear arrived, or `null` for none. */
   readonly waiting: (isReady: IsChangeReady) => {
     readonly ready: number;
     readonly stuck: number;
@@ -34,10 +36,14 @@ export const idOf = ({ map, key }: Pick<EntryKey, 'map' | 'key'>): string => `${
 export const createChangeQueue = (): ChangeQueue => {
   const queue = new Map<string, PendingChange>();
   const inFlight = new Set<PendingChange>();
+  const cleared = new Map<number, number>();
   const unsettled = (): readonly PendingChange[] => [...queue.values(), ...inFlight];
   return {
     unsettled,
-    hear: ({ map, partition, key, what }, nowMs) => {
+    cleared,
+    hear: (event, nowMs) => {
+      if (event.what === 'cleared') return void cleared.set(event.map, cleared.get(event.map) ?? nowMs);
+      const { map, partition, key, what } = event;
       const id = idOf({ map, key });
       const before = queue.get(id);
       // The key is copied because it is a slice of a larger buffer.
@@ -71,7 +77,7 @@ export const createChangeQueue = (): ChangeQueue => {
     },
     waiting: (isReady) => {
       let ready = 0;
-      let oldestMs: number | null = null;
+      let oldestMs = cleared.size === 0 ? null : Math.min(...cleared.values());
       for (const changed of unsettled()) {
         if (!isReady(changed)) continue;
         ready += 1;

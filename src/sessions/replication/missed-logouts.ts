@@ -1,8 +1,8 @@
 /**
- * Replicates logouts that happened on the source while no invocation was listening for changes. After such a logout,
- * the copied entry is still on the target but is missing on the source. The copy is removed only if the source cannot
- * have lost the entry in a failure. This file also evicts entries that the target loaded from a shared MapStore at
- * startup and that the source does not have.
+ * Replicates logouts for which no event named the key: those by `IMap.clear()`, and those while no invocation was
+ * listening for changes. After such a logout, the copied entry is still on the target but is missing on the source. The
+ * copy is removed only if the source cannot have lost the entry in a failure. This file also evicts entries that the
+ * target loaded from a shared MapStore at startup and that the source does not have.
  */
 
 import type { ByteBudget } from './byte-budget.ts';

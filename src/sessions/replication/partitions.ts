@@ -52,6 +52,8 @@ interface PartitionState extends MapPartition {
   readSoFar: number;
   /** When the last read attempt failed, or `null` if it did not. */
   failedAtMs: number | null;
+  /** The owner when the map was cleared, until the partition has been read again. */
+  ownerAtClear?: string | null;
 }
 
 /** Where a partition was read from. */
@@ -64,6 +66,10 @@ export interface PartitionTracker {
   readonly carried: (part: MapPartition, from: PartitionReader, entries: number, nowMs: number) => void;
   readonly reading: (part: MapPartition, entries: number) => void;
   readonly failed: (part: MapPartition, nowMs: number) => void;
+  /** Makes every partition of a map urgent. No partition may be being read. */
+  readonly cleared: (map: number, atMs: number) => void;
+  /** `null` if the partition has been read since the map was last cleared. */
+  readonly ownerAtClear: (part: MapPartition) => string | null;
   /** Whether this invocation has read or inherited the partition. */
   readonly wasInSync: (part: MapPartition) => boolean;
   /** The partitions that are in sync now. */
@@ -119,11 +125,18 @@ export const createPartitionTracker = (
       atMs,
       wasCarried: true,
       failedAtMs: null,
+      ownerAtClear: null,
     }));
   return {
     carried,
     reading: (part, readSoFar) => update(part, () => ({ readSoFar })),
     failed: (part, failedAtMs) => update(part, () => ({ failedAtMs, readSoFar: 0 })),
+    cleared: (map, atMs) => {
+      for (const part of byMap[map] ?? []) {
+        update(part, () => ({ reader: null, atMs, ownerAtClear: source.ownerOf(part.partition) }));
+      }
+    },
+    ownerAtClear: ({ map, partition }) => byMap[map]?.[partition]?.ownerAtClear ?? null,
     wasInSync: ({ map, partition }) => (byMap[map]?.[partition]?.reader ?? null) !== null,
     synced: (nowMs) =>
       states

@@ -2,13 +2,14 @@
 import type { Clock } from '../../controller/ports.ts';
 import { ENTRIES_MAX } from '../../core/model/copy-limits.ts';
 import { type ByteBudget, createByteBudget } from './byte-budget.ts';
+import type { ChangeQueue } from './changes.ts';
 import type { CopyCounts, EntryCopier } from './copy-entry.ts';
 import type { ReplicationProgress, SessionCopyJob } from './job.ts';
 import type { KeyLocks } from './key-locks.ts';
 import type { Ledger } from './ledger.ts';
 import { evictLoadedLeftovers, type IsMissingByLogout, replicateMissedLogouts } from './missed-logouts.ts';
 import { mapsIfNothingFound } from './nothing-found.ts';
-import type { PartitionTracker } from './partitions.ts';
+import type { MapPartition, PartitionTracker } from './partitions.ts';
 import { type PassContext, runPass } from './pass.ts';
 import type { SessionSource, SessionTarget } from './ports.ts';
 import { createRateLimiter } from './rate.ts';
@@ -24,6 +25,7 @@ interface PassesContext {
   readonly partitions: PartitionTracker;
   readonly carrier: EntryCopier;
   readonly locks: KeyLocks;
+  readonly changes: Pick<ChangeQueue, 'cleared'>;
   readonly sample: ReadBackSampler;
   readonly reporter: ReplicationReporter;
   readonly status: ReplicationProgress;
@@ -62,12 +64,14 @@ export const rereadIntervalMs = ({ idleMinMs }: ReplicationProgress): number =>
 
 /** Runs until the invocation stops. Never rejects. */
 export const runPasses = async (context: PassesContext): Promise<void> => {
-  const { clock, source, partitions, reporter, sample, status, tally } = context;
+  const { clock, source, changes, partitions, reporter, sample, status, tally } = context;
   const budget = createByteBudget();
   const passContext = passContextOf(context, budget);
   let passedAtMs = clock.nowMs();
   status.isResumed = true;
   while (!reporter.isOver()) {
+    for (const [map, atMs] of changes.cleared) partitions.cleared(map, atMs);
+    changes.cleared.clear();
     const { urgent, old } = partitions.work(clock.nowMs());
     // A predecessor may have left nothing urgent. The first pass is then counted without reading anything.
     const toReread = status.isFirstOver ? old.slice(0, REREAD_BATCH_SIZE) : [];
@@ -104,8 +108,22 @@ const evictLeftovers = async (context: PassesContext, budget: ByteBudget): Promi
   if (!isComplete && !reporter.isOver()) tally.conflicts += 1;
 };
 
+/**
+ * A clear ends sessions without naming them, as do logouts while nobody listens. An entry that is missing after a clear
+ * has ended, unless its partition has changed its owner since, and so may have lost it.
+ * @returns `null` if every logout in the partition has been reported
+ */
+const logoutTestOf = (
+  { source, partitions, hasEnded }: PassesContext,
+  part: MapPartition,
+): IsMissingByLogout | null => {
+  const owner = partitions.ownerAtClear(part);
+  if (owner !== null) return (_, partition) => source.ownerOf(partition) === owner;
+  return partitions.wasInSync(part) ? null : hasEnded;
+};
+
 const passContextOf = (context: PassesContext, budget: ByteBudget): PassContext => {
-  const { clock, job, source, carrier, locks, partitions, sample, status, hasEnded } = context;
+  const { clock, job, source, carrier, locks, partitions, sample, status } = context;
   const { mayWrite, stopped } = context.reporter;
   return {
     source,
@@ -116,10 +134,13 @@ const passContextOf = (context: PassesContext, budget: ByteBudget): PassContext 
     mayWrite,
     stopped,
     isFull: () => context.ledgers.reduce((keys, ledger) => keys + ledger.size(), 0) >= KEYS_MAX,
-    logoutCheckOf: (part) =>
-      hasEnded === null || partitions.wasInSync(part)
-        ? null
-        : async (found) => await replicateMissedLogouts({ ...context, budget, stopped, hasEnded }, part, found),
+    logoutCheckOf: (part) => {
+      const hasEnded = logoutTestOf(context, part);
+      return (
+        hasEnded &&
+        (async (found) => await replicateMissedLogouts({ ...context, budget, stopped, hasEnded }, part, found))
+      );
+    },
     saw: (map, key, { maxIdleMs }) => {
       if (maxIdleMs > 0) status.idleMinMs = Math.min(status.idleMinMs, maxIdleMs);
       if (maxIdleMs >= SESSION_IDLE_MIN_MS) status.sessionIdleMs = Math.min(status.sessionIdleMs, maxIdleMs);

@@ -40,6 +40,14 @@ export interface EntryChange {
   readonly what: 'put' | 'gone' | 'ended';
 }
 
+/** `IMap.clear()` has emptied a map. The event names no keys. */
+export interface MapCleared {
+  readonly map: number;
+  readonly what: 'cleared';
+}
+
+export type SourceEvent = EntryChange | MapCleared;
+
 /** The cluster that is read. Only members with an entry listener are read, so that no change after a read is missed. */
 export interface SessionSource {
   readonly partitionCount: () => number;

@@ -31,13 +31,13 @@ import type { IsMissingByLogout } from './missed-logouts.ts';
 import { createPartitionTracker, type MapPartition, type PartitionTracker } from './partitions.ts';
 import { rereadIntervalMs, runPasses } from './passes.ts';
 import type {
-  EntryChange,
   ReplicationJournal,
   ReplicationRecord,
   ReplicationRow,
   SessionSource,
   SessionTarget,
   SnapshotCheck,
+  SourceEvent,
 } from './ports.ts';
 import { createJournalWriter, type JournalWriter, readJournal } from './recorder.ts';
 import { createReplicationReporter, type ReplicationReporter } from './reporter.ts';
@@ -54,7 +54,7 @@ export interface ReplicationDependencies {
    * Resolves when every responsive member is connected and reports its changes. Never rejects.
    * @param check given to a job that restores a snapshot
    */
-  readonly connect: (hear: (change: EntryChange) => void, check?: SnapshotCheck) => Promise<Connection>;
+  readonly connect: (hear: (change: SourceEvent) => void, check?: SnapshotCheck) => Promise<Connection>;
   readonly random: () => number;
 }
 
@@ -88,7 +88,7 @@ export const replicateSessions = async (
 ): Promise<ReplicationOutcome> => {
   const { clock, connect, row } = dependencies;
   const changes = createChangeQueue();
-  const hear = (change: EntryChange): void => changes.hear(change, clock.nowMs());
+  const hear = (change: SourceEvent): void => changes.hear(change, clock.nowMs());
   let clusters = job.isRestoring === true ? null : await connect(hear);
   try {
     let readers = clusters?.ok === true ? readersOf(clusters.value.source) : null;
@@ -233,7 +233,7 @@ const resumeFromNote = async (
 };
 
 const handOver = async (
-  { clock, job, journal }: InvocationContext,
+  { clock, job, journal, changes }: InvocationContext,
   { partitions, recorder, sample, status, tally }: ReplicationComponents,
   isDrained: (part: MapPartition) => boolean,
 ): Promise<void> => {
@@ -243,7 +243,8 @@ const handOver = async (
   // The successor does not read these partitions, so their share of the first pass is read back here.
   const readBack = status.passes === 0 ? await sample.readBack(clock.nowMs(), status.readBack) : status.readBack;
   const { moved, expired, conflicts } = tally;
-  const synced = partitions.synced(clock.nowMs()).filter(isDrained);
+  // The successor reads a map again whose clear is not replicated yet, and then removes the entries that have ended.
+  const synced = partitions.synced(clock.nowMs()).filter((part) => isDrained(part) && !changes.cleared.has(part.map));
   const idleTimes = { idleMinMs: finiteOrNull(status.idleMinMs), sessionIdleMs: finiteOrNull(status.sessionIdleMs) };
   await writeHandoverNote(journal, job.holder, { synced, moved, expired, conflicts, readBack, ...idleTimes });
 };

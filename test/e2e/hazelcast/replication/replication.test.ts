@@ -136,6 +136,36 @@ describe.skipIf(isMissing)('between two real clusters', () => {
     expect((await running.end()).phase).toBe('ended');
   });
 
+  it('replication ends the sessions of a map that is cleared, and no others', async () => {
+    const names = ['cleared', 'beside'];
+    const mapsOf = async (users: ClusterPair['oldUsers']): Promise<readonly Sessions[]> =>
+      await Promise.all(names.map(async (name) => await users.getMap<string, string>(name)));
+    const [[source, beside], [copy, besideCopy]] = [await mapsOf(clusters.oldUsers), await mapsOf(clusters.freshUsers)];
+    const entries = keysOf('user').map((key): [string, string] => [key, 'before']);
+    await Promise.all([source!.setAll(entries), beside!.setAll(entries)]);
+    const worker = startReplicationWorker(clusters, 9, names);
+    await worker.until('level', ({ phase }) => phase === 'level');
+    await copy!.set('user-1', 'went on in the new cluster');
+    await copy!.set('newcomer', 'logged in there');
+
+    await source!.clear();
+    await source!.set('user-2', 'logged in again');
+
+    await eventually(
+      SOON_MS,
+      'the clear is followed',
+      async () => (await copy!.size()) === 3 && (await copy!.get('user-2')) === 'logged in again',
+    );
+    await worker.until('no lag', ({ lagMs }) => lagMs !== null && lagMs < 1_000);
+    await worker.end();
+    expect(Object.fromEntries(await copy!.entrySet())).toEqual({
+      'user-1': 'went on in the new cluster',
+      'user-2': 'logged in again',
+      newcomer: 'logged in there',
+    });
+    expect(await besideCopy!.size()).toBe(ENTRIES_PER_KIND);
+  });
+
   it('replication replaces a stalled connection to a member that responds on other connections', async () => {
     const source: Sessions = await clusters.oldUsers.getMap('stalled');
     const copy: Sessions = await clusters.freshUsers.getMap('stalled');
