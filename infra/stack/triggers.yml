@@ -41,8 +41,9 @@ Resources:
       Action: lambda:InvokeFunction
       Principal: events.amazonaws.com
       SourceArn: !GetAtt AlarmRule.Arn
-  # Every instance of the region sends notices, and the next tick sees the same. This alias has no failure destination, so that a
-  # mass termination, whose notices expire while the function is throttled, does not raise the alarm `undelivered`.
+  # EC2's notices arrive through this alias, which has no failure destination. Every instance of the region sends notices, so in a
+  # mass termination many expire while the function is throttled. That must not raise the alarm `undelivered`: a lost notice does
+  # no harm, because the next tick reads the same state from EC2.
   NoticesAlias:
     Type: AWS::Lambda::Alias
     Properties:
@@ -52,7 +53,8 @@ Resources:
       FunctionVersion: $LATEST
   NoticesInvokeConfig:
     Type: AWS::Lambda::EventInvokeConfig
-    DependsOn: NoticesAlias
+    # Lambda can reject an update of a function while another is in progress, so this one follows that of the alias `checks`.
+    DependsOn: [NoticesAlias, AlarmChecksInvokeConfig]
     Properties:
       FunctionName: !Ref AlarmLambdaFunction
       Qualifier: notices

@@ -5,6 +5,24 @@ import { Template } from '../../support/package/template.ts';
 
 const PROBERS = ['ProbeDashaLambdaFunction', 'ProbeDashbLambdaFunction'];
 
+it("creates a function's invoke configurations one after the other, because Lambda can reject parallel updates", () => {
+  const { resources } = new Template(packaged('three').out);
+  const configurations = Object.entries(resources).filter(([, { Type }]) => Type === 'AWS::Lambda::EventInvokeConfig');
+  const byFunction = Map.groupBy(configurations, ([, { Properties }]) => JSON.stringify(Properties['FunctionName']));
+  const predecessorsOf = (id: string): readonly string[] =>
+    [resources[id]?.DependsOn ?? []].flat().flatMap((before) => [before, ...predecessorsOf(before)]);
+
+  const unordered = [...byFunction.values()].flatMap((same) => {
+    const ids = same.map(([id]) => id);
+    return ids.filter((id) =>
+      ids.some((other) => id < other && !predecessorsOf(id).includes(other) && !predecessorsOf(other).includes(id)),
+    );
+  });
+
+  expect(Math.max(...[...byFunction.values()].map(({ length }) => length))).toBe(3);
+  expect(unordered).toEqual([]);
+});
+
 it.each([
   ['QueryRole', ['CourierChecksAlias', ...PROBERS]],
   ['DoctorRole', ['CommandChecksAlias', 'CourierChecksAlias', ...PROBERS]],

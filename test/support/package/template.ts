@@ -79,6 +79,7 @@ export const templateInto = packageWith(emptyFunctions);
 const EXAMPLE = 'fleets.example.yml';
 
 export interface Resource {
+  readonly DependsOn?: string | readonly string[];
   readonly Type: string;
   readonly Properties: Readonly<Record<string, unknown>>;
   readonly DeletionPolicy?: string;
