@@ -185,17 +185,23 @@ it('copies a tarball from outside into the repository, so that a clone installs'
 it.each([
   ['https://example.com/quorate-0.4.0.tgz', 'https://example.com/quorate-0.4.0.tgz'],
   ['git+ssh://git@example.com/quorate.git#1234', 'git+ssh://git@example.com/quorate.git#1234'],
+  ['https://ana:p@ss@example.com/quorate.tgz?X-Amz-Signature=1', 'https://example.com/quorate.tgz'],
+  ['git+https://token@example.com/quorate.git?key=1#1234', 'git+https://example.com/quorate.git#1234'],
+  ['git+ssh://git:secret@example.com:ours/quorate.git#1234', 'git+ssh://git@example.com:ours/quorate.git#1234'],
   ['file:quorate-0.4.0.tgz', 'file:../quorate-0.4.0.tgz'],
   [undefined, 'file:../node_modules/quorate'],
-])('depends on the source of the installed package (%s), and never on a version in the registry', (resolved, spec) => {
-  const base = newFolder();
-  const home = join(base, 'node_modules/quorate');
-  mkdirSync(home, { recursive: true });
-  const packages = { 'node_modules/quorate': { resolved } };
-  writeFileSync(join(base, 'node_modules/.package-lock.json'), JSON.stringify({ packages }));
+])(
+  'depends on the source of the installed package (%s), without credentials, and never on a version in the registry',
+  (resolved, spec) => {
+    const base = newFolder();
+    const home = join(base, 'node_modules/quorate');
+    mkdirSync(home, { recursive: true });
+    const packages = { 'node_modules/quorate': { resolved } };
+    writeFileSync(join(base, 'node_modules/.package-lock.json'), JSON.stringify({ packages }));
 
-  expect(specFor(join(base, 'ours'), home)).toBe(spec);
-});
+    expect(specFor(join(base, 'ours'), home)).toBe(spec);
+  },
+);
 
 describe('the proposed health endpoint', () => {
   const group = { Protocol: 'HTTP', Port: 8080, HealthCheckPath: '/up' } as const;

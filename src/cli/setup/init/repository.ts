@@ -16,7 +16,20 @@ const Installed = v.object({
  * Returns the npm spec that installs the running version of Quorate in `folder`: the spec it was installed from, or the
  * checkout itself. It is never a bare version, which npm would look up in its registry, where the name is not ours.
  */
-export const specFor = (folder: string, home: string = HOME): string => {
+export const specFor = (folder: string, home: string = HOME): string => withoutCredentials(installedSpec(folder, home));
+
+/**
+ * Removes the parts of a URL that can hold a password, a token or a signature: the user information and the query. An
+ * SSH URL keeps its user name, which is no secret and is needed to log in.
+ */
+const withoutCredentials = (spec: string): string => {
+  const [, scheme, user = '', rest = ''] = /^([\w+]+:\/\/)(?:([^/]*)@)?(.*)$/.exec(spec) ?? [];
+  if (scheme === undefined) return spec;
+  const login = scheme.includes('ssh') && user !== '' ? `${user.replace(/:.*/, '')}@` : '';
+  return `${scheme}${login}${rest.replace(/\?[^#]*/, '')}`;
+};
+
+const installedSpec = (folder: string, home: string): string => {
   const modules = resolve(home, '..');
   const record = join(modules, '.package-lock.json');
   const checkout = `file:${relative(folder, home)}`;
@@ -30,15 +43,20 @@ export const specFor = (folder: string, home: string = HOME): string => {
 };
 
 /** @returns the files that were written */
-export const writeRepository = (folder: string): readonly string[] => [
-  ...writePackage(folder),
+export const writeRepository = (folder: string, notes: string[]): readonly string[] => [
+  ...writePackage(folder, notes),
   ...vendorTarball(folder),
   ...writeReadme(folder),
   ...writeIgnored(folder),
 ];
 
-const writePackage = (folder: string): readonly string[] =>
+const writePackage = (folder: string, notes: string[]): readonly string[] =>
   writeNew(join(folder, 'package.json'), () => {
+    if (specFor(folder) !== installedSpec(folder, HOME)) {
+      notes.push(
+        "package.json has Quorate's install URL without its credentials and query: give npm or git access in another way, or install from a tarball",
+      );
+    }
     const content = {
       name: basename(resolve(folder)).toLowerCase(),
       private: true,
