@@ -33,6 +33,7 @@ describe.skipIf(skipWithoutMoto)('quorate init', () => {
   let world: World;
   const newFolder = (): string => mkdtempSync(join(inject('scratch'), 'init-'));
   const staging = newFolder();
+  let changesBefore = 0;
 
   beforeAll(async () => {
     bench = await startBench({ concurrencyMax: 10 });
@@ -53,9 +54,47 @@ describe.skipIf(skipWithoutMoto)('quorate init', () => {
 
   const init = async (...args: readonly string[]) => await quorateAt({}, ['init', ...args]);
   const changes = () =>
-    bench.journal.find({ who: 'person' }).filter(({ action }) => !/^(Describe|Get|List)/.test(action));
+    bench.journal
+      .find({ who: 'person' })
+      .slice(changesBefore)
+      .filter(({ action }) => !/^(Describe|Get|List)/.test(action));
   const tagsOf = async (arn: string) =>
     (await bench.clients.elb.send(new DescribeTagsCommand({ ResourceArns: [arn] }))).TagDescriptions?.[0]?.Tags;
+
+  it('asks only for what it cannot find, and shows the rest as a summary that can be edited', async () => {
+    const folder = newFolder();
+    const asked: string[] = [];
+    // The second edit is invalid, and is dropped.
+    const typed = ['1', 'web', '7', 'nonsense', '99', '6', 'other'];
+    const ask = async (question: string): Promise<string> => {
+      asked.push(question);
+      if (question.includes('tags')) return 'no';
+      return asked.some((each) => each.includes('type a number')) ? (typed.shift() ?? '') : '';
+    };
+
+    const { exit, error } = await quorateAt({ ask }, ['init', folder]);
+
+    expect(exit).toBe(0);
+    expect(
+      asked.slice(
+        0,
+        asked.findIndex((each) => each.includes('type a number')),
+      ),
+    ).toEqual(
+      ['Auto Scaling group', 'SSM command', 'quorum is lost', 'Email', 'evict them at once'].map((words) =>
+        expect.stringContaining(words),
+      ),
+    );
+    expect(asked.filter((each) => each.includes('Email'))).toHaveLength(1);
+    expect(error).toMatch(/^ 3 {2}systemd unit +shop\.service$/m);
+    expect(error).toContain('found nonsense; allowed: such as http:8080/health');
+    expect(error).toContain('found 99; allowed: 1 to 13');
+    expect(readFleetsFile(join(folder, 'fleets.yml'))).toMatchObject([
+      { name: 'web', member: { port: 6900, cluster: 'other' }, application: { port: 8081 } },
+    ]);
+    // The later tests count the changes from here.
+    changesBefore = bench.journal.find({ who: 'person' }).length;
+  });
 
   it('changes nothing in AWS without a terminal or a flag, and lists its guesses', async () => {
     const folder = newFolder();

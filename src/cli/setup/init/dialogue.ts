@@ -10,12 +10,8 @@ export interface Dialogue {
   readonly isInteractive: boolean;
   /** Problems and guesses that the user should know about. They are printed at the end. */
   readonly notes: string[];
-  readonly ask: (given: string | undefined, question: string, proposal: string) => Promise<string>;
-  /**
-   * Like `ask`, for an answer that must match a syntax or be `none`.
-   * @throws WrongUsage
-   */
-  readonly askFor: <T>(syntax: Syntax<T>, ...question: Parameters<Dialogue['ask']>) => Promise<T | null>;
+  /** @param label marks the proposal as found, not guessed. In `withSummary`, it is then listed instead of asked. */
+  readonly ask: (given: string | undefined, question: string, proposal: string, label?: string) => Promise<string>;
   /** Asks for consent to anything that touches the account. Without a prompt, a flag or `--yes`, the answer is no. */
   readonly permits: (given: boolean | undefined, question: string) => Promise<boolean>;
 }
@@ -43,19 +39,29 @@ export const createDialogue = (options: InitOptions, terminal: Session): Dialogu
     isInteractive,
     notes: [],
     ask,
-    askFor: async ({ example, parse }, given, question, proposal) => {
-      for (let tries = 1; ; tries += 1) {
-        const text = await ask(given, question, proposal);
-        const value = parse(text);
-        if (value !== null || text === NONE) return value;
-        const problem = `found ${text}; allowed: such as ${example}, or ${NONE}`;
-        if (given !== undefined || tries === TRIES) throw new WrongUsage(problem);
-        terminal.error(problem);
-      }
-    },
     permits: async (given, question) =>
       given ?? (isInteractive ? /^y/i.test(await ask(undefined, question, 'yes')) : options.yes === true),
   };
+};
+
+/**
+ * Like `ask`, for an answer that must match a syntax or be `none`.
+ * @throws WrongUsage
+ */
+export const askFor = async <T>(
+  { ask, terminal }: Dialogue,
+  { example, parse }: Syntax<T>,
+  ...question: Parameters<Dialogue['ask']>
+): Promise<T | null> => {
+  const [given, , , label] = question;
+  for (let tries = 1; ; tries += 1) {
+    const text = await ask(...question);
+    const value = parse(text);
+    if (value !== null || text === NONE) return value;
+    const problem = `found ${text}; allowed: such as ${example}, or ${NONE}`;
+    if (given !== undefined || label !== undefined || tries === TRIES) throw new WrongUsage(problem);
+    terminal.error(problem);
+  }
 };
 
 /** Splits at commas only, because a map name may contain spaces. */

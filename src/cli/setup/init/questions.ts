@@ -3,7 +3,7 @@ import { FLEET_TAG } from '../../../aws/inventory/group.ts';
 import { BY_TAG } from '../../../config/fleet.ts';
 import { WrongUsage } from '../../shared/options.ts';
 import { type Account, type GroupResources, groupAdmitting, orElse } from './aws-groups.ts';
-import { type Dialogue, NONE, splitIds } from './dialogue.ts';
+import { askFor, type Dialogue, NONE, splitIds } from './dialogue.ts';
 import {
   type Application,
   HEALTH,
@@ -15,6 +15,7 @@ import {
 } from './endpoints.ts';
 import { type DiscoveredMemberSettings, readHost, UNREAD_HOST } from './host.ts';
 import { askBalancerGroup, askStandby, type StandbyAnswers } from './standby-questions.ts';
+import { withSummary } from './summary.ts';
 
 export interface Answers extends DeployAnswers {
   readonly fleet: string;
@@ -90,26 +91,41 @@ export interface Discovered {
   readonly around: GroupResources | null;
 }
 
+/** Gives a question its label in the summary, if its proposal was found. */
+const labelIf = (found: unknown, label: string): string | undefined => (found ? label : undefined);
+
 export const askRest = async (dialogue: Dialogue, found: Discovered): Promise<Answers> => {
-  const { ask, askFor, options, notes } = dialogue;
+  const { options } = dialogue;
+  // A name that cannot work is refused before anything runs on a host.
+  if (options.fleet !== undefined || !dialogue.isInteractive) await askName(dialogue, found);
+  const host = found.around === null ? UNREAD_HOST : await readHost(found.around, dialogue);
+  return await withSummary(dialogue, async (draft) => await askAnswers(draft, found, host));
+};
+
+const askAnswers = async (dialogue: Dialogue, found: Discovered, host: DiscoveredMemberSettings): Promise<Answers> => {
+  const { ask, options, notes } = dialogue;
   const { group, around } = found;
   const fleet = await askName(dialogue, found);
-  const host = around === null ? UNREAD_HOST : await readHost(around, dialogue);
+  const blocks = around?.networks.join(', ');
   const networks = await ask(
     options.networks,
     'The IPv4 blocks of its instances',
-    around?.networks.join(', ') || '10.77.0.0/16',
+    blocks || '10.77.0.0/16',
+    labelIf(blocks, 'networks'),
   );
   const member = await askMember(dialogue, host);
   const health =
     around === null || options.health !== undefined
       ? HEALTH.example
       : proposeHealth(healthCheckOf(mainTargetGroup(around)), host.health, notes);
-  const application = await askFor(HEALTH, options.health, 'The health endpoint', health);
-  const memory = await askFor(METRICS, options.metrics, 'JVM metrics', host.metrics ?? NONE);
+  const healthLabel = labelIf(around !== null && health !== NONE, 'health endpoint');
+  const application = await askFor(dialogue, HEALTH, options.health, 'The health endpoint', health, healthLabel);
+  const metricsLabel = labelIf(host.port, 'JVM metrics');
+  const memory = await askFor(dialogue, METRICS, options.metrics, 'JVM metrics', host.metrics ?? NONE, metricsLabel);
   const follows = await askFollow(dialogue, around);
   const question = 'An existing standby group to fail over to, or Enter for none (init --standby adds one later)';
-  const standby = follows ? '' : await ask(options.standbyGroup, question, '');
+  const named = follows ? '' : await ask(options.standbyGroup, question, '', labelIf(around, 'standby group'));
+  const standby = named === NONE ? '' : named;
   const known = { around, host, group: standby, cluster: member.cluster, line: member.version };
   const side = standby === '' ? null : await askStandby(dialogue, known);
   return {
@@ -150,7 +166,8 @@ const askName = async ({ ask, options }: Dialogue, { account, group }: Discovere
   const names = new Map((account?.groups ?? []).map(({ name, tag }) => [name, tag ?? undefined]));
   const own = names.get(group);
   const fallback = options.staging === true ? 'api-staging' : 'api';
-  const name = await ask(options.fleet, 'A short name for it', own ?? fallback);
+  const isFree = account !== null && (own !== undefined || ![...names.values()].includes(fallback));
+  const name = await ask(options.fleet, 'A short name for it', own ?? fallback, labelIf(isFree, 'fleet name'));
   if (own !== undefined && own !== name) {
     throw new WrongUsage(`${group} has the tag ${FLEET_TAG}=${own}: use that name, or remove it`);
   }
@@ -188,20 +205,20 @@ const askMember = async (dialogue: Dialogue, host: DiscoveredMemberSettings): Pr
   const guessed: string[] = [];
   const ask = async (
     given: string | undefined,
-    question: string,
+    [question, label]: readonly [question: string, label: string],
     found: string | undefined,
     fallback: string,
   ): Promise<string> => {
-    const answer = await dialogue.ask(given, question, found ?? fallback);
+    const answer = await dialogue.ask(given, question, found ?? fallback, labelIf(found, label));
     if ((given ?? found) === undefined && answer === fallback) guessed.push(fallback);
     return answer;
   };
   const unit = `The systemd unit that runs the member, or ${NONE} for a container or a script`;
-  const service = await ask(options.service, unit, host.service, 'api-server.service');
-  const port = await ask(options.memberPort, "Hazelcast's port", host.port, '5701');
+  const service = await ask(options.service, [unit, 'systemd unit'], host.service, 'api-server.service');
+  const port = await ask(options.memberPort, ["Hazelcast's port", 'Hazelcast port'], host.port, '5701');
   const line = "Hazelcast's version: 2.x, 3.x, 4.x or 5.x";
-  const version = await ask(options.hazelcast, line, host.line, '5.x');
-  const cluster = await ask(options.cluster, "Hazelcast's cluster name", host.cluster, 'dev');
+  const version = await ask(options.hazelcast, [line, 'Hazelcast version'], host.line, '5.x');
+  const cluster = await ask(options.cluster, ["Hazelcast's cluster name", 'cluster name'], host.cluster, 'dev');
   if (guessed.length > 0) {
     notes.push(`not read from a host, so check them under member: ${guessed.join(', ')}`);
   }
@@ -244,6 +261,7 @@ const askDeploySettings = async (
     options.subnets,
     'Two subnets in different zones that reach the instances, for the probers',
     around?.subnets.join(', ') ?? '',
+    labelIf(around?.subnets.length === 2, "probers' subnets"),
   );
   // The members' own security group is never proposed for the probers. It rarely has a rule that allows traffic from
   // itself on the application's port, and it would give the probers all the network access that the members have.
@@ -251,6 +269,7 @@ const askDeploySettings = async (
     options.securityGroup,
     `A security group for the probers: your own, or ${NEW}`,
     vpc === '' ? '' : NEW,
+    labelIf(vpc, "probers' security group"),
   );
   if (securityGroup === NEW && vpc === '') {
     throw new WrongUsage("a new security group needs the group's VPC, which could not be read");
@@ -277,10 +296,13 @@ const askIngress = async (
   const shared = (first?.securityGroups ?? []).filter((id) =>
     others.every(({ securityGroups }) => securityGroups.includes(id)),
   );
+  const admitting =
+    around === null ? '' : await orElse(groupAdmitting(around.clients, shared, Number(member.port)), '', notes);
   const nodes = await ask(
     options.nodesSecurityGroup,
     "The instances' security group, which gets rules for the probers",
-    around === null ? '' : await orElse(groupAdmitting(around.clients, shared, Number(member.port)), '', notes),
+    admitting,
+    labelIf(admitting, "instances' security group"),
   );
   if (nodes === '') {
     notes.push("the instances' security group is not known: set ingress.nodes in the fleets file");

@@ -61,9 +61,11 @@ export const askBalancerGroup = async (
     const ids = await readBalancerGroups(around.clients.retried.balancing, route);
     return await groupAdmitting(around.clients, ids, route.port);
   };
+  const proposal = await orElse(propose(), '', notes);
   return await ask(
     options.balancerSecurityGroup,
     "The load balancer's security group, which gets a rule for the probers",
-    await orElse(propose(), '', notes),
+    proposal,
+    proposal === '' ? undefined : "load balancer's security group",
   );
 };
