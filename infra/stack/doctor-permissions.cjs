@@ -37,6 +37,7 @@ module.exports = (resources) => {
     allow('SeeRules', ['events:DescribeRule', 'events:ListTargetsByRule'], rules),
     allow('SeeSchedules', 'scheduler:GetSchedule', schedules),
     allow('SeeAlarms', 'cloudwatch:DescribeAlarms', arnOf('cloudwatch', `alarm:${stack}-*`)),
+    allow('SeeTable', 'dynamodb:DescribeTable', { 'Fn::GetAtt': ['StateTable', 'Arn'] }),
     allow('SeeDocuments', 'ssm:DescribeDocument', arnOf('ssm', `document/${stack}-*`)),
     ...(connections.length > 0 ? [allow('SeeConnections', 'events:DescribeConnection', connections)] : []),
   ];

@@ -6,6 +6,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as autoScaling from '@aws-sdk/client-auto-scaling';
 import * as cloudWatch from '@aws-sdk/client-cloudwatch';
+import * as dynamodb from '@aws-sdk/client-dynamodb';
 import { type DynamoDBClient, GetItemCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import * as ec2 from '@aws-sdk/client-ec2';
 import * as balancing from '@aws-sdk/client-elastic-load-balancing-v2';
@@ -79,6 +80,7 @@ const updateIn = async (command: string, pause: string | null) => {
 const SERVICES: Readonly<Record<string, readonly [commands: object, client: string]>> = {
   autoscaling: [autoScaling, 'autoScaling'],
   cloudwatch: [cloudWatch, 'cloudWatch'],
+  dynamodb: [dynamodb, 'dynamodb'],
   lambda: [lambda, 'lambda'],
   scheduler: [scheduler, 'scheduler'],
   ec2: [ec2, 'ec2'],
@@ -141,7 +143,8 @@ const asInApi = (input: Readonly<Record<string, unknown>>): object => {
     return { ...others, AttributeValue: JSON.stringify(others['AttributeValue']) };
   if (NotificationEndpoint !== undefined) return { ...others, Protocol, Endpoint: NotificationEndpoint };
   if (SourceGroup === undefined && Cidr === undefined) return input;
-  const ports = { IpProtocol: Protocol, FromPort: Port, ToPort: Port };
+  const [FromPort, ToPort = FromPort] = String(Port).split('-').map(Number);
+  const ports = { IpProtocol: Protocol, FromPort, ToPort };
   const peer = Cidr === undefined ? { UserIdGroupPairs: [{ GroupId: SourceGroup }] } : { IpRanges: [{ CidrIp: Cidr }] };
   return { ...others, IpPermissions: [{ ...ports, ...peer }] };
 };

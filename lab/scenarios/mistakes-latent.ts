@@ -12,7 +12,9 @@ import {
   CreateNetworkAclEntryCommand,
   DeleteNetworkAclEntryCommand,
   DescribeNetworkAclsCommand,
+  DescribeSecurityGroupsCommand,
   RevokeSecurityGroupEgressCommand,
+  RevokeSecurityGroupIngressCommand,
 } from '@aws-sdk/client-ec2';
 import { AddRoleToInstanceProfileCommand, CreateInstanceProfileCommand, CreateRoleCommand } from '@aws-sdk/client-iam';
 import { CreateKeyCommand } from '@aws-sdk/client-kms';
@@ -167,6 +169,18 @@ const IN_NEXT_LAUNCH: readonly Mistake[] = [
 ];
 
 export const LATENT: readonly Mistake[] = [...ON_THE_WAY_TO_A_READER, ...IN_NEW_CONNECTIONS, ...IN_NEXT_LAUNCH];
+
+export const NARROWED_PORTS: Mistake = {
+  name: "the probers' rule was narrowed to the member's usual port",
+  fails: inBothGroups('launch-network'),
+  plant: async ({ region: { clients }, world: { securityGroups } }) => {
+    const GroupId = securityGroups.nodes;
+    const { SecurityGroups = [] } = await clients.ec2.send(new DescribeSecurityGroupsCommand({ GroupIds: [GroupId] }));
+    const ranges = SecurityGroups[0]?.IpPermissions?.filter(({ FromPort, ToPort }) => FromPort !== ToPort);
+    const rule = { GroupId, IpPermissions: ranges };
+    return await clients.ec2.send(new RevokeSecurityGroupIngressCommand(rule));
+  },
+};
 
 /** The group's minimum size must allow one instance less. */
 export const IN_STANDBY: Mistake = {

@@ -4,6 +4,7 @@
  */
 import { CreateOrUpdateTagsCommand, PutLifecycleHookCommand } from '@aws-sdk/client-auto-scaling';
 import { DescribeAlarmsCommand, DisableAlarmActionsCommand, type MetricAlarm } from '@aws-sdk/client-cloudwatch';
+import { UpdateTableCommand } from '@aws-sdk/client-dynamodb';
 import { CreateSecurityGroupCommand, CreateTagsCommand } from '@aws-sdk/client-ec2';
 import { ModifyTargetGroupCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { DeauthorizeConnectionCommand, DisableRuleCommand, UpdateConnectionCommand } from '@aws-sdk/client-eventbridge';
@@ -45,6 +46,18 @@ const changeAlarm =
 
 export const IN_STACK: readonly Mistake[] = [
   { ...disabledRule('PeopleRule'), fails: ['notify/stack:PeopleRule', 'notify/rule'] },
+  {
+    name: 'the state table is provisioned at one write a second',
+    fails: ['detect/stack:StateTable'],
+    plant: async ({ region, prefix }) =>
+      await region.clients.dynamodb.send(
+        new UpdateTableCommand({
+          TableName: `${prefix}-state`,
+          BillingMode: 'PROVISIONED',
+          ProvisionedThroughput: { ReadCapacityUnits: 1, WriteCapacityUnits: 1 },
+        }),
+      ),
+  },
   {
     name: 'an alarm has a dimension that its metric lacks',
     fails: ['notify/stack:BlindAlarmApi'],

@@ -24,7 +24,7 @@ import { GROUP, STANDBY } from '../aws/world/world.ts';
 import { toService } from '../aws/world/world-security.ts';
 import { PLAN } from '../run/interfaces.ts';
 import { clientsOf, deny, instanceOf, type Mistake, type Site } from './mistake.ts';
-import { LATENT } from './mistakes-latent.ts';
+import { LATENT, NARROWED_PORTS } from './mistakes-latent.ts';
 import { IN_LAUNCH, IN_SAFETY, IN_STACK } from './mistakes-unseen.ts';
 
 const TAG = 'quorate:fleet';
@@ -85,6 +85,7 @@ export const IN_AWS: readonly (readonly Mistake[])[] = [
   [
     NO_SUBSCRIBER,
     ...IN_STACK,
+    NARROWED_PORTS,
     {
       name: 'an instance has no tag',
       fails: ['evict/instance-tags', 'replace/instance-tags'],

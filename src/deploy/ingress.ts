@@ -1,33 +1,37 @@
 /**
- * The ingress rules that admit the probers. The template, `init`'s preview and its Terraform snippet share this list.
+ * The ingress rules that admit the probers. The template, doctor, `init`'s preview and its Terraform snippet share this
+ * list.
  */
 import type { Fleet } from '../config/fleet.ts';
+import { portsFrom } from '../config/member-port.ts';
 import { SELF_TEST_PORTS } from '../config/self-test-ports.ts';
 
-export interface IngressRule {
-  /** The security group that gets the rule. */
-  readonly group: string;
+export interface PortRange {
   readonly fromPort: number;
   readonly toPort: number;
 }
 
-/**
- * How many ports after `member.port` are also opened, because the probers try them too. A restarted Hazelcast member
- * binds the next port if its usual one is still in use.
- */
-const SPARE_MEMBER_PORTS = 7;
+export interface IngressRule extends PortRange {
+  /** The security group that gets the rule. */
+  readonly group: string;
+}
+
 const LAST_PORT = 65_535;
 
+/** The port ranges of each instance that the probers connect to. */
+export const probedPorts = ({ member, application, memory }: Fleet): readonly PortRange[] => [
+  { fromPort: member.port, toPort: Math.min(Math.max(...portsFrom(member.port)), LAST_PORT) },
+  ...[application, memory].flatMap((each) => (each === null ? [] : single(each.port))),
+];
+
+const single = (port: number): PortRange => ({ fromPort: port, toPort: port });
+
 const rulesOf = (fleet: Fleet): readonly IngressRule[] => {
-  const { ingress, member, application, memory } = fleet;
-  if (ingress === undefined) return [];
-  const { nodes, balancer } = ingress;
-  const single = (group: string, port: number) => ({ group, fromPort: port, toPort: port });
-  const lastMemberPort = Math.min(member.port + SPARE_MEMBER_PORTS, LAST_PORT);
+  if (fleet.ingress === undefined) return [];
+  const { nodes, balancer } = fleet.ingress;
   return [
-    { group: nodes, fromPort: member.port, toPort: lastMemberPort },
-    ...[application, memory].flatMap((each) => (each === null ? [] : single(nodes, each.port))),
-    ...(balancer === undefined ? [] : balancerPorts(fleet).map((port) => single(balancer, port))),
+    ...probedPorts(fleet).map((range) => ({ group: nodes, ...range })),
+    ...(balancer === undefined ? [] : balancerPorts(fleet).map((port) => ({ group: balancer, ...single(port) }))),
   ];
 };
 
@@ -45,5 +49,8 @@ export const ingressRules = (fleets: readonly Fleet[]): readonly IngressRule[] =
   ...new Map(fleets.flatMap(rulesOf).map((rule) => [describeRule(rule), rule])).values(),
 ];
 
-export const describeRule = ({ group, fromPort, toPort }: IngressRule): string =>
-  `${group} TCP ${fromPort === toPort ? fromPort : `${fromPort}-${toPort}`}`;
+/** In the notation of the AWS CLI. */
+export const describeRange = ({ fromPort, toPort }: PortRange): string =>
+  fromPort === toPort ? `${fromPort}` : `${fromPort}-${toPort}`;
+
+export const describeRule = (rule: IngressRule): string => `${rule.group} TCP ${describeRange(rule)}`;

@@ -49,7 +49,7 @@ export const authorize = (
   direction: 'ingress' | 'egress',
   on: SecurityGroup,
   peer: SecurityGroup,
-  port: number,
+  port: number | string,
 ): string =>
   shell`ec2 authorize-security-group-${direction} --group-id ${on.id} --protocol tcp --port ${port} --source-group ${peer.id}`;
 

@@ -8,7 +8,7 @@ import type { Subnet } from './aws/subnets.ts';
 import { type CheckContext, count } from './context.ts';
 import { REDEPLOY } from './fixes.ts';
 import type { NextInstance } from './next-instance.ts';
-import { type Check, failed } from './report.ts';
+import { type Check, failed, notApplicable } from './report.ts';
 
 const instancesNeeded = ({ group: active }: CheckContext, group: GroupSetup): number =>
   group.name === active.name ? 1 : active.desired - group.instances.length;
@@ -39,6 +39,23 @@ export const subnetProblems = (
     .map(([which, id, why, fix]) =>
       failed(`subnet-${id}`, `group ${name} launches into subnet ${listed(which)}, ${why}`, fix),
     );
+};
+
+/**
+ * A full reservation is only a warning. Teams reserve exactly what they run, and a replacement then starts once the old
+ * instance has been terminated.
+ */
+export const reservationWarnings = (
+  context: CheckContext,
+  { group, settings }: NextInstance,
+  { reserved }: LaunchResources,
+): readonly Check[] => {
+  const needed = instancesNeeded(context, group);
+  if (reserved === null || reserved >= needed) return [];
+  const room = reserved === 0 ? 'is full' : `has room for ${count(reserved, 'instance')}`;
+  const detail = `capacity reservation ${listed(settings.capacityReservations)} ${room}, so group ${group.name} cannot launch ${count(needed, 'more instance')}`;
+  const fix = "enlarge it, or set the group's preference to capacity-reservations-first";
+  return [{ ...notApplicable('launch-reservation', detail), fix }];
 };
 
 /** The families A, C, D, H, I, M, R, T and Z share one quota. DL, Hpc, Inf, Mac and Trn have their own. */

@@ -1,5 +1,6 @@
 /** Checks that the next instance of a group could open and accept each connection that Quorate or the cluster needs. */
 import type { Instance as Described } from '@aws-sdk/client-ec2';
+import { describeRange, type PortRange, probedPorts } from '../deploy/ingress.ts';
 import { listed } from './audit/part.ts';
 import { type Balancer, readBalancers } from './aws/balancers.ts';
 import { readSecurityGroups, type SecurityGroup } from './aws/security-groups.ts';
@@ -8,6 +9,7 @@ import { readVpc, type Vpc } from './aws/vpc.ts';
 import { aclsAgainst, type Connection, type ConnectionEnd, mayEnter, mayLeave, type Place } from './connections.ts';
 import type { CheckContext } from './context.ts';
 import { authorize, aws } from './fixes.ts';
+import { AGENT_NEEDS } from './instance-needs.ts';
 import { HTTPS_PORT, ssmAccessProblems } from './launch-ssm-access.ts';
 import { cannotLaunch, type NextInstance } from './next-instance.ts';
 import { type Check, failed } from './report.ts';
@@ -61,11 +63,12 @@ interface Peers {
 const readPeers = async (
   context: CheckContext,
   { running }: NextInstance,
-  { ssmEndpoints }: Vpc,
+  { endpoints }: Vpc,
   balancers: readonly Balancer[],
 ): Promise<Peers> => {
   const { clients, signal } = context;
   const placements = await readProberPlacements(context, signal);
+  const ssmEndpoints = endpoints.filter(({ service }) => AGENT_NEEDS.some(({ endpoint }) => endpoint === service));
   const managed = [...balancers, ...ssmEndpoints];
   const ids = [...running.flatMap(groupIdsOf), ...[...placements, ...managed].flatMap((each) => each.securityGroups)];
   const [groups, subnets] = await Promise.all([
@@ -104,7 +107,9 @@ const connectionsOf = (
 ): readonly Connection[] => {
   // A member that restarts opens new connections too, and either side of a pair may open one.
   const cluster = joins ? [self, ...members] : [self];
-  const probed = [fleet.member, fleet.application, fleet.memory].flatMap((each) => each?.port ?? []);
+  const probed = probedPorts(fleet).flatMap(({ fromPort, toPort }) =>
+    Array.from({ length: toPort - fromPort + 1 }, (_, offset) => fromPort + offset),
+  );
   // A Network Load Balancer may forward requests with the client's address, so only its health checks are evaluated.
   const portsOf = ({ arn, type }: Peers['balancers'][number]): readonly number[] =>
     group.targetGroups
@@ -113,15 +118,23 @@ const connectionsOf = (
       .flatMap((each) => each?.port ?? []);
   return [
     ...cluster.flatMap((from) => cluster.map((to): Connection => [from, to, fleet.member.port])),
-    ...probed.map((port): Connection => [probers, self, port]),
+    ...cluster.flatMap((to) => probed.map((port): Connection => [probers, to, port])),
     ...balancers.flatMap((from) => portsOf(from).map((port): Connection => [from, self, port])),
     ...ssm.map((to): Connection => [self, to, HTTPS_PORT]),
   ];
 };
 
+/** The ports of the connections, with consecutive ones joined. */
+const rangesOf = (connections: readonly Connection[]): readonly string[] => {
+  const ports = [...new Set(connections.map(([, , port]) => port))].toSorted((a, b) => a - b);
+  const ends = ports.filter((port) => !ports.includes(port + 1));
+  const starts = ports.filter((port) => !ports.includes(port - 1));
+  return starts.map((fromPort, index): PortRange => ({ fromPort, toPort: ends[index] ?? fromPort })).map(describeRange);
+};
+
 const describeConnections = (connections: readonly Connection[]): string =>
   [...Map.groupBy(connections, ([from, to]) => `${from.name} to ${to.name}`)]
-    .map(([direction, same]) => `${direction} (port ${[...new Set(same.map(([, , port]) => port))].join(', ')})`)
+    .map(([direction, same]) => `${direction} (port ${rangesOf(same).join(', ')})`)
     .join('; ');
 
 const securityGroupProblems = (
@@ -133,24 +146,22 @@ const securityGroupProblems = (
   if (blocked.length === 0) return [];
   const detail = `with ${source}, security groups block new connections from ${describeConnections(blocked)}`;
   const fix = "open these ports, or correct the template's security groups. Open connections outlive a removed rule";
-  const commands = [...new Set(blocked.flatMap((each) => commandsFor(context, each)))];
-  return [failed('launch-network', detail, { fix, commands })];
+  return [failed('launch-network', detail, { fix, commands: commandsFor(context, blocked) })];
 };
 
 /**
- * Returns the AWS CLI commands that allow a connection. There are none if either end has no security group, because the
- * rule would need an address range that only the operator knows.
+ * Returns the AWS CLI commands that allow the connections. There are none if either end has no security group, because
+ * the rule would need an address range that only the operator knows.
  */
-const commandsFor = (context: CheckContext, connection: Connection): readonly string[] => {
-  const [source, target, port] = connection;
-  const [from] = source.groups;
-  const [to] = target.groups;
-  if (from === undefined || to === undefined) return [];
-  return [
-    ...(mayEnter(connection) ? [] : [authorize('ingress', to, from, port)]),
-    ...(mayLeave(connection) ? [] : [authorize('egress', from, to, port)]),
-  ].map((command) => aws(context, command));
-};
+const commandsFor = (context: CheckContext, blocked: readonly Connection[]): readonly string[] =>
+  [...Map.groupBy(blocked, ([from, to]) => `${from.groups[0]?.id} ${to.groups[0]?.id}`).values()].flatMap((same) => {
+    const [from, to] = [same[0]?.[0].groups[0], same[0]?.[1].groups[0]];
+    if (from === undefined || to === undefined) return [];
+    return [
+      ...rangesOf(same.filter((each) => !mayEnter(each))).map((ports) => authorize('ingress', to, from, ports)),
+      ...rangesOf(same.filter((each) => !mayLeave(each))).map((ports) => authorize('egress', from, to, ports)),
+    ].map((command) => aws(context, command));
+  });
 
 const aclProblems = ({ group }: NextInstance, { acls }: Vpc, connections: readonly Connection[]): readonly Check[] => {
   const blocked = connections.filter((each) => aclsAgainst(acls, each).length > 0);

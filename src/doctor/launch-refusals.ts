@@ -1,7 +1,8 @@
 /** Finds the reasons why EC2 would refuse to launch the next instance. */
 import type { LaunchResources } from './aws/launch-resources.ts';
+import { PROVE_LAUNCH } from './launch-history.ts';
 import { cannotLaunch, type NextInstance } from './next-instance.ts';
-import { type Check, failed } from './report.ts';
+import { type Check, failed, notApplicable } from './report.ts';
 
 export const launchRefusals = (next: NextInstance, resources: LaunchResources): readonly Check[] =>
   [
@@ -12,6 +13,16 @@ export const launchRefusals = (next: NextInstance, resources: LaunchResources): 
       ? ['it names a network interface or address, which only one instance can have']
       : []),
   ].map((why) => cannotLaunch(next, why));
+
+/**
+ * Doctor may read no SSM parameter, because parameters hold secrets. The verdict is not affected, because nothing that
+ * the team could do would let this check pass.
+ */
+export const unresolvedImageWarnings = ({ source, settings: { image = '' } }: NextInstance): readonly Check[] => {
+  if (image === '' || image.startsWith('ami-')) return [];
+  const detail = `${source} names its image as ${image}, which doctor cannot resolve`;
+  return [{ ...notApplicable('launch-image', detail), fix: `after each change of the parameter, ${PROVE_LAUNCH}` }];
+};
 
 const typeRefusals = ({ image, types }: LaunchResources): readonly string[] =>
   image === null

@@ -5,13 +5,9 @@
 import { hasCode, recover } from '../aws/sdk/call.ts';
 import { findDeniedActions, hasDefaultHostManagement, readProfileRoles } from './aws/instance-role.ts';
 import type { CheckContext } from './context.ts';
+import { AGENT_NEEDS, AGENT_REGISTRATION, DISCOVERY_NEED, INSTANCE_NEEDS, type ServiceNeed } from './instance-needs.ts';
 import { cannotLaunch, type NextInstance } from './next-instance.ts';
 import { type Check, failed, notApplicable } from './report.ts';
-
-/** These actions have no resource-level permissions, so simulating them on `*` is exact. */
-const AGENT_ACTION = 'ssmmessages:OpenControlChannel';
-const LEGACY_AGENT_ACTION = 'ec2messages:GetMessages';
-const DISCOVERY_ACTION = 'ec2:DescribeInstances';
 
 /**
  * An account may confine doctor to the stack's own roles, so a refusal is only a warning.
@@ -32,25 +28,40 @@ const roleProblems = async (context: CheckContext, next: NextInstance): Promise<
   const [role] = roles;
   if (role === undefined)
     return [failed('launch-role', `instance profile ${profile} has no role`, "add the members' role to it")];
-  const actions = [AGENT_ACTION, LEGACY_AGENT_ACTION, DISCOVERY_ACTION];
-  const denied = await findDeniedActions(clients, role, actions, signal);
+  const denied = await deniedNeeds(context, next, role);
+  const deniedOf = (...needs: readonly ServiceNeed[]): readonly string[] =>
+    needs.flatMap(({ actions }) => actions).filter((action) => denied.includes(action));
   const name = role.replace(/.*\//, '');
-  const lacksAgent =
-    denied.includes(AGENT_ACTION) &&
-    denied.includes(LEGACY_AGENT_ACTION) &&
-    !(await hasDefaultHostManagement(clients, signal));
+  // The agent falls back to the role of Default Host Management Configuration only if its own role may not register.
+  const usesDefaultRole = deniedOf(AGENT_REGISTRATION).length > 0 && (await hasDefaultHostManagement(clients, signal));
+  const [ofAgent, ofDiscovery] = [usesDefaultRole ? [] : deniedOf(...AGENT_NEEDS), deniedOf(DISCOVERY_NEED)];
   return [
-    lacksAgent &&
+    ofAgent.length > 0 &&
       failed(
         'launch-role',
-        `role ${name} is denied ${AGENT_ACTION} (simulated), so SSM could not reach the next instance`,
+        `role ${name} is denied ${ofAgent.join(', ')} (simulated), so SSM could not reach the next instance`,
         'attach the policy AmazonSSMManagedInstanceCore, and remove any Deny of its actions',
       ),
-    // The verdict is not affected, because doctor cannot tell how the members discover each other.
-    denied.includes(DISCOVERY_ACTION) &&
+    ofDiscovery.length > 0 &&
       notApplicable(
         'launch-discovery',
-        `role ${name} is denied ${DISCOVERY_ACTION} (simulated): if the members use Hazelcast's AWS discovery, the next one starts a cluster of its own`,
+        `role ${name} is denied ${ofDiscovery.join(', ')} (simulated): if the members use Hazelcast's AWS discovery, the next one starts a cluster of its own`,
       ),
   ].filter((check) => check !== false);
+};
+
+/** The next instance has no id yet, so a running one stands in for it. @throws CallFailed */
+const deniedNeeds = async (
+  { clients, own, signal }: CheckContext,
+  { running }: NextInstance,
+  role: string,
+): Promise<readonly string[]> => {
+  const [, partition] = role.split(':');
+  const instance = `arn:${partition}:ec2:${own.region}:${own.account}:instance/${running[0]?.InstanceId ?? 'i-0'}`;
+  const byResource = Map.groupBy(INSTANCE_NEEDS, ({ isOnInstance }) => (isOnInstance ? instance : '*'));
+  const simulations = [...byResource].map(
+    async ([resource, needs]) =>
+      await findDeniedActions(clients, role, { actions: needs.flatMap(({ actions }) => actions), resource }, signal),
+  );
+  return (await Promise.all(simulations)).flat();
 };

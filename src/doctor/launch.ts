@@ -9,13 +9,13 @@ import { readLaunches } from './aws/launch-template.ts';
 import { readSubnets } from './aws/subnets.ts';
 import { attempt, attemptAll, type CheckContext } from './context.ts';
 import { aws } from './fixes.ts';
-import { checkQuota, subnetProblems } from './launch-capacity.ts';
+import { checkQuota, reservationWarnings, subnetProblems } from './launch-capacity.ts';
 import { checkGrace } from './launch-grace.ts';
 import { checkHooks, checkLastLaunch } from './launch-history.ts';
 import { checkUnproven, hostProblems } from './launch-host.ts';
 import { checkVolumeKeys } from './launch-keys.ts';
 import { checkNetwork } from './launch-network.ts';
-import { launchRefusals, offeringProblems } from './launch-refusals.ts';
+import { launchRefusals, offeringProblems, unresolvedImageWarnings } from './launch-refusals.ts';
 import { checkRole } from './launch-role.ts';
 import { targetProblems } from './launch-targets.ts';
 import { cannotLaunch, type NextInstance } from './next-instance.ts';
@@ -78,6 +78,8 @@ const checkResources = async (context: CheckContext, all: readonly NextInstance[
   return [
     ...(await Promise.all(keys)).flat(),
     ...read.flatMap(([next, resources]) => launchRefusals(next, resources)),
+    ...read.flatMap((each) => reservationWarnings(context, ...each)),
+    ...all.flatMap(unresolvedImageWarnings),
     ...(hasTypes ? offeringProblems(first, types, ofAll) : []),
     ...(await attempt(
       'launch-quota',

@@ -34,16 +34,19 @@ export const createSecurityGroups = async (
     await ec2.send(new AuthorizeSecurityGroupIngressCommand({ GroupId, IpPermissions }));
   };
   // The probers may reach every port that the load balancer checks.
-  const probed = new Set([PLAN.memberPort, memberPort, PLAN.applicationPort, ...checked]);
+  const probed = (GroupId: string): IpPermission[] => [
+    ...tcp(GroupId, ...new Set([PLAN.memberPort, memberPort, PLAN.applicationPort, ...checked])),
+    ...[...new Set([PLAN.memberPort, memberPort])].flatMap((port) => spareMemberPorts(GroupId, port)),
+  ];
   await letIn(nodes, [...tcp(nodes, memberPort), ...tcp(balancer, PLAN.applicationPort, PLAN.adminPort, ...checked)]);
   if (isUnprepared) return { nodes, balancer, observers };
-  await letIn(nodes, tcp(observers, ...probed));
+  await letIn(nodes, probed(observers));
   await letIn(balancer, tcp(observers, 80));
   // A new security group allows all egress by default.
   const all = { GroupId: observers, IpPermissions: [EVERYTHING] };
   await ec2.send(new RevokeSecurityGroupEgressCommand(all));
   const out = [
-    ...tcp(nodes, ...probed),
+    ...probed(nodes),
     ...tcp(balancer, 80),
     await toService({ ec2 }, 'dynamodb'),
     await toService({ ec2 }, 's3'),
@@ -59,6 +62,11 @@ export const tcp = (GroupId: string, ...ports: readonly number[]): IpPermission[
     ToPort: port,
     UserIdGroupPairs: [{ GroupId }],
   }));
+
+/** The rule for the seven ports that a member takes if its own is in use. */
+const spareMemberPorts = (GroupId: string, port: number): IpPermission[] => [
+  { IpProtocol: 'tcp', FromPort: port + 1, ToPort: port + 7, UserIdGroupPairs: [{ GroupId }] },
+];
 
 /** A rule for traffic to an AWS service's own addresses. */
 export const toService = async ({ ec2 }: Pick<Clients, 'ec2'>, service: 'dynamodb' | 's3'): Promise<IpPermission> => {

@@ -26,10 +26,10 @@ export const readProfileRoles = async (
 export const findDeniedActions = async (
   { options }: RoleClients,
   role: string,
-  actions: readonly string[],
+  { actions, resource }: { readonly actions: readonly string[]; readonly resource: string },
   abortSignal: AbortSignal,
 ): Promise<readonly string[]> => {
-  const input = { PolicySourceArn: role, ActionNames: [...actions], ResourceArns: ['*'] };
+  const input = { PolicySourceArn: role, ActionNames: [...actions], ResourceArns: [resource] };
   const client = new IAMClient(options(IAM_ATTEMPTS));
   const response = client.send(new SimulatePrincipalPolicyCommand(input), { abortSignal });
   const { EvaluationResults = [] } = await call('iam:SimulatePrincipalPolicy', response);

@@ -24,6 +24,8 @@ export interface LaunchResources {
   readonly types: readonly InstanceTypeInfo[];
   /** The Availability Zones that offer each type. */
   readonly offerings: readonly InstanceTypeOffering[];
+  /** How many more instances the capacity reservations have room for. `null`: the launch needs no active one. */
+  readonly reserved: number | null;
   /** One clause for each resource that is gone. */
   readonly missing: readonly string[];
 }
@@ -36,15 +38,16 @@ export const readLaunchResources = async (
 ): Promise<LaunchResources> => {
   const { image: id = '' } = settings;
   const isAmi = id.startsWith('ami-');
-  const [image, types, ...missing] = await Promise.all([
+  const [image, types, reservations, ...missing] = await Promise.all([
     isAmi ? readImage(ec2, id, signal) : null,
     readTypes(ec2, settings.instanceTypes, signal),
+    readReservations(ec2, settings.capacityReservations, signal),
     missingKeyPair(ec2, settings, signal),
     missingPlacementGroup(ec2, settings, signal),
-    missingReservation(ec2, settings, signal),
   ]);
   const missingImage = isAmi && image === null ? [`its image ${id} is not available`] : [];
-  return { image, ...types, missing: [...missingImage, ...missing.flat()] };
+  const { reserved, missing: missingReservations } = reservations;
+  return { image, ...types, reserved, missing: [...missingImage, ...missing.flat(), ...missingReservations] };
 };
 
 const readImage = async (ec2: EC2Client, id: string, abortSignal: AbortSignal): Promise<Image | null> => {
@@ -91,9 +94,24 @@ const missingPlacementGroup: FindMissing = async (ec2, { placementGroup = '' }, 
   return found?.State === 'available' ? [] : [`its placement group ${placementGroup} does not exist`];
 };
 
-const missingReservation: FindMissing = async (ec2, { capacityReservation: id }, abortSignal) => {
-  if (id === undefined) return [];
-  const response = ec2.send(new DescribeCapacityReservationsCommand({ CapacityReservationIds: [id] }), { abortSignal });
-  const [found] = (await unlessAbsent(call('ec2:DescribeCapacityReservations', response)))?.CapacityReservations ?? [];
-  return found?.State === 'active' ? [] : [`its capacity reservation ${id} is ${found?.State ?? 'gone'}`];
+/** One active reservation is enough for a launch. Each is read alone, because one unknown id fails the whole call. */
+const readReservations = async (
+  ec2: EC2Client,
+  ids: readonly string[],
+  abortSignal: AbortSignal,
+): Promise<Pick<LaunchResources, 'reserved' | 'missing'>> => {
+  const all = await Promise.all(
+    ids.map(async (id) => {
+      const response = ec2.send(new DescribeCapacityReservationsCommand({ CapacityReservationIds: [id] }), {
+        abortSignal,
+      });
+      const [found] =
+        (await unlessAbsent(call('ec2:DescribeCapacityReservations', response)))?.CapacityReservations ?? [];
+      return { id, state: found?.State ?? 'gone', available: found?.AvailableInstanceCount ?? 0 };
+    }),
+  );
+  const active = all.filter(({ state }) => state === 'active');
+  return active.length > 0
+    ? { reserved: active.reduce((sum, { available }) => sum + available, 0), missing: [] }
+    : { reserved: null, missing: all.map(({ id, state }) => `its capacity reservation ${id} is ${state}`) };
 };

@@ -37,7 +37,8 @@ export interface LaunchSettings {
   /** The settings name an existing network interface or a private address. */
   readonly hasFixedInterface: boolean;
   readonly placementGroup: string | undefined;
-  readonly capacityReservation: string | undefined;
+  /** The ids of the reservations outside of which no instance is launched. */
+  readonly capacityReservations: readonly string[];
   readonly isSpot: boolean;
 }
 
@@ -70,14 +71,27 @@ const volumeOf = ({ DeviceName = '', Ebs }: DeviceMapping): Volume => ({
 export const profileNameOf = (profile: string | undefined): string | undefined =>
   profile?.replace(/.*\//, '') || undefined;
 
+/** The group's placement group and capacity reservations take precedence over those of a template. */
+const placementOf = ({
+  PlacementGroup,
+  CapacityReservationSpecification: reservations,
+}: GroupSetup['description']): Partial<LaunchSettings> => {
+  const preference = reservations?.CapacityReservationPreference ?? 'default';
+  const ids = reservations?.CapacityReservationTarget?.CapacityReservationIds ?? [];
+  const mayUseOnDemand = preference === 'none' || preference === 'capacity-reservations-first';
+  return {
+    ...(PlacementGroup && { placementGroup: PlacementGroup }),
+    ...((mayUseOnDemand || ids.length > 0) && { capacityReservations: mayUseOnDemand ? [] : ids }),
+  };
+};
+
 /** @throws CallFailed */
 export const readLaunches = async (
   clients: LaunchTemplateClients,
   { launchTemplates, launchConfiguration, description }: GroupSetup,
   abortSignal: AbortSignal,
 ): Promise<readonly LaunchSource[]> => {
-  // The group's placement group takes precedence over that of a template.
-  const placement = description.PlacementGroup ? { placementGroup: description.PlacementGroup } : {};
+  const placement = placementOf(description);
   if (launchConfiguration !== null) {
     const settings = await readConfiguration(clients, launchConfiguration, abortSignal);
     return [
@@ -128,7 +142,9 @@ const readTemplate = async (
     hasPublicAddress: primary?.AssociatePublicIpAddress,
     hasFixedInterface: Boolean(primary?.NetworkInterfaceId || primary?.PrivateIpAddress),
     placementGroup: data.Placement?.GroupName,
-    capacityReservation: data.CapacityReservationSpecification?.CapacityReservationTarget?.CapacityReservationId,
+    capacityReservations: [
+      data.CapacityReservationSpecification?.CapacityReservationTarget?.CapacityReservationId ?? [],
+    ].flat(),
     isSpot: data.InstanceMarketOptions?.MarketType === 'spot',
   };
 };
@@ -156,7 +172,7 @@ const readConfiguration = async (
     hasPublicAddress: data.AssociatePublicIpAddress,
     hasFixedInterface: false,
     placementGroup: undefined,
-    capacityReservation: undefined,
+    capacityReservations: [],
     isSpot: Boolean(data.SpotPrice),
   };
 };

@@ -1,5 +1,6 @@
 /** For each type of resource: how to read it as it is now, which properties must be as deployed, and the commands that restore them. */
 import { DescribeAlarmsCommand } from '@aws-sdk/client-cloudwatch';
+import { DescribeTableCommand } from '@aws-sdk/client-dynamodb';
 import { DescribeConnectionCommand, DescribeRuleCommand, ListTargetsByRuleCommand } from '@aws-sdk/client-eventbridge';
 import { GetFunctionConfigurationCommand } from '@aws-sdk/client-lambda';
 import { GetScheduleCommand } from '@aws-sdk/client-scheduler';
@@ -33,6 +34,10 @@ type ReadLiveResource = (resource: StackResource, reading: ReadContext) => Promi
 const same = (deployed: Properties, now: object, ...names: string[]): readonly LiveProperty[] =>
   names.map((name) => ({ name, deployed: deployed[name], now: field(now, name) }));
 
+const nested = (deployed: Properties, now: object, block: string, name: string): readonly LiveProperty[] => [
+  { name: `${block}.${name}`, deployed: field(deployed[block], name), now: field(field(now, block), name) },
+];
+
 const readFunction: ReadLiveResource = async ({ name, properties }, { clients, abortSignal }) => {
   const { lambda } = clients.once;
   const command = new GetFunctionConfigurationCommand({ FunctionName: name });
@@ -60,7 +65,8 @@ const readFunction: ReadLiveResource = async ({ name, properties }, { clients, a
     { name: 'State', deployed: 'Active', now: now.State === 'Failed' ? now.State : 'Active' },
     setting('MemorySize', '--memory-size'),
     setting('Timeout', '--timeout'),
-    ...same(properties, now, 'Role', 'Handler', 'Environment'),
+    ...same(properties, now, 'Role', 'Handler', 'Runtime', 'Environment'),
+    ...nested(properties, now, 'VpcConfig', 'SecurityGroupIds'),
   ];
 };
 
@@ -109,10 +115,12 @@ const readSchedule: ReadLiveResource = async ({ name, properties }, { clients, a
   }).flatMap(([option, value]) => [`--${option}`, String(value)]);
   const restore = ['scheduler', 'update-schedule', ...options];
   const input = { deployed: field(properties['Target'], 'Input'), now: now.Target?.Input };
-  return [...same(properties, now, 'State', 'ScheduleExpression'), { name: 'Input', ...input }].map((each) => ({
-    ...each,
-    restore,
-  }));
+  const restorable = [...same(properties, now, 'State', 'ScheduleExpression'), { name: 'Input', ...input }];
+  return [
+    ...restorable.map((each) => ({ ...each, restore })),
+    ...nested(properties, now, 'Target', 'Arn'),
+    ...nested(properties, now, 'Target', 'RoleArn'),
+  ];
 };
 
 const readAlarm: ReadLiveResource = async ({ name, properties }, { clients, abortSignal }) => {
@@ -138,6 +146,30 @@ const readAlarm: ReadLiveResource = async ({ name, properties }, { clients, abor
   ];
 };
 
+/** A throttled table stops every action, so no limit on its throughput is accepted that the template lacks. */
+const readTable: ReadLiveResource = async ({ name, properties }, { clients, abortSignal }) => {
+  const response = clients.retried.dynamo.send(new DescribeTableCommand({ TableName: name }), { abortSignal });
+  const { Table: now = {} } = await call('dynamodb:DescribeTable', response);
+  const update = ['dynamodb', 'update-table', '--table-name', name];
+  // DynamoDB reports a limit that was removed as -1.
+  const limit = (key: 'MaxReadRequestUnits' | 'MaxWriteRequestUnits'): LiveProperty => ({
+    name: key,
+    deployed: field(properties['OnDemandThroughput'], key) ?? 'unlimited',
+    now: (now.OnDemandThroughput?.[key] ?? -1) < 0 ? 'unlimited' : now.OnDemandThroughput?.[key],
+    restore: [...update, '--on-demand-throughput', JSON.stringify({ [key]: -1 })],
+  });
+  return [
+    {
+      name: 'BillingMode',
+      deployed: properties['BillingMode'],
+      now: now.BillingModeSummary?.BillingMode ?? 'PROVISIONED',
+      restore: [...update, '--billing-mode', String(properties['BillingMode'])],
+    },
+    limit('MaxReadRequestUnits'),
+    limit('MaxWriteRequestUnits'),
+  ];
+};
+
 const readDocument: ReadLiveResource = async ({ name }, { clients, abortSignal }) => {
   const command = new DescribeDocumentCommand({ Name: name });
   const response = clients.retried.ssm.send(command, { abortSignal });
@@ -158,13 +190,14 @@ const readConnection: ReadLiveResource = async ({ name }, { clients, abortSignal
 
 /**
  * The resource types that doctor compares with the template. infra/stack/doctor-permissions.cjs grants the IAM
- * permissions to read them.
+ * permissions to read them. test/integration/package/doctor-coverage.test.ts accounts for the template's other types.
  */
 export const RESOURCE_KINDS: Readonly<Record<string, { readonly noun: string; readonly read: ReadLiveResource }>> = {
   'AWS::Lambda::Function': { noun: 'function', read: readFunction },
   'AWS::Events::Rule': { noun: 'rule', read: readRule },
   'AWS::Scheduler::Schedule': { noun: 'schedule', read: readSchedule },
   'AWS::CloudWatch::Alarm': { noun: 'alarm', read: readAlarm },
+  'AWS::DynamoDB::Table': { noun: 'table', read: readTable },
   'AWS::SSM::Document': { noun: 'SSM document', read: readDocument },
   'AWS::Events::Connection': { noun: 'connection', read: readConnection },
 };

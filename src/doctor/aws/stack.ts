@@ -20,14 +20,17 @@ export interface StackResource {
   /** The physical id. */
   readonly name: string;
   /**
-   * The resource's properties in the template. Each `Ref` is replaced with the physical ID, and the ARN of a role with
-   * a regular expression that matches it. The result of any other intrinsic function is unknown, and is given as
+   * The resource's properties in the template. Each `Ref` is replaced with the physical ID, and the ARN of a role or a
+   * function with a regular expression that matches it. The result of any other intrinsic function is unknown, and is given as
    * `undefined`.
    */
   readonly properties: Properties;
   /** The only fleet that needs the resource. Absent if all fleets need it. */
   readonly fleet?: string;
 }
+
+/** The types of which the template uses only an attribute that ends in the physical ID: an ARN, or a group's ID. */
+const ENDS_IN_NAME: readonly string[] = ['AWS::IAM::Role', 'AWS::Lambda::Function', 'AWS::EC2::SecurityGroup'];
 
 /** @throws CallFailed, UnusableResponse */
 export const readStack = async (
@@ -54,7 +57,8 @@ export const readStack = async (
     if (typeof value !== 'object' || value === null) return value;
     if ('Ref' in value) return names.get(String(value.Ref));
     const [id = ''] = 'Fn::GetAtt' in value ? [value['Fn::GetAtt']].flat().map(String) : [];
-    if (template.output.Resources[id]?.Type === 'AWS::IAM::Role') return new RegExp(`/${names.get(id)}$`);
+    if (ENDS_IN_NAME.includes(template.output.Resources[id]?.Type ?? ''))
+      return new RegExp(`(^|[/:])${names.get(id)}$`);
     return Object.keys(value).some((key) => key.startsWith('Fn::')) ? undefined : resolveAll(value);
   };
   const resolveAll = (block: object): Properties =>

@@ -19,8 +19,10 @@ export interface NetworkAcl {
 /** Where a subnet's route for 0.0.0.0/0 leads. `blackhole`: its target, such as a NAT gateway, was deleted. */
 export type DefaultRoute = 'none' | 'blackhole' | 'internet-gateway' | 'other';
 
-export interface SsmEndpoint {
+export interface VpcEndpoint {
   readonly id: string;
+  /** The last part of the service's name, such as `ssm`. */
+  readonly service: string;
   readonly securityGroups: readonly string[];
   readonly subnets: readonly string[];
 }
@@ -28,11 +30,9 @@ export interface SsmEndpoint {
 export interface Vpc {
   readonly acls: readonly NetworkAcl[];
   readonly defaultRouteOf: (subnet: string) => DefaultRoute;
-  /** The interface endpoints to which the names of SSM resolve in this VPC. */
-  readonly ssmEndpoints: readonly SsmEndpoint[];
+  /** The interface endpoints to which the names of AWS services resolve in this VPC. */
+  readonly endpoints: readonly VpcEndpoint[];
 }
-
-const SSM_SERVICE = /\.(ssm|ssmmessages)$/;
 
 /** @throws CallFailed */
 export const readVpc = async (
@@ -56,12 +56,13 @@ export const readVpc = async (
         entries: Entries.toSorted((a, b) => (a.RuleNumber ?? 0) - (b.RuleNumber ?? 0)),
       })),
     defaultRouteOf: (subnet) => defaultRouteIn(routeTables, subnet),
-    ssmEndpoints: endpoints
+    endpoints: endpoints
       .flatMap(({ VpcEndpoints = [] }) => VpcEndpoints)
-      .filter(({ ServiceName = '', PrivateDnsEnabled }) => SSM_SERVICE.test(ServiceName) && PrivateDnsEnabled === true)
+      .filter(({ PrivateDnsEnabled }) => PrivateDnsEnabled === true)
       .filter(({ State = '' }) => State.toLowerCase() === 'available')
-      .map(({ VpcEndpointId = '', Groups = [], SubnetIds = [] }) => ({
+      .map(({ VpcEndpointId = '', ServiceName = '', Groups = [], SubnetIds = [] }) => ({
         id: VpcEndpointId,
+        service: ServiceName.replace(/.*\./, ''),
         securityGroups: Groups.flatMap(({ GroupId }) => GroupId ?? []),
         subnets: SubnetIds,
       })),

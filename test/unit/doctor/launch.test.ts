@@ -81,7 +81,33 @@ const denying = (...actions: readonly string[]): WireAnswer => {
   );
   return xml('SimulatePrincipalPolicy', `<EvaluationResults>${results.join('')}</EvaluationResults>`);
 };
-const NO_AGENT = denying('ssmmessages:OpenControlChannel', 'ec2messages:GetMessages');
+const NO_AGENT = denying('ssm:UpdateInstanceInformation', 'ssmmessages:OpenControlChannel');
+const HOST_MANAGEMENT = json({ ServiceSetting: { Status: 'Customized' } });
+
+/** A VPC without a route to the internet. */
+const onlyEndpoints = (...services: readonly string[]): Record<string, WireAnswer> => {
+  const items = services.map(
+    (service) =>
+      `<item><serviceName>com.amazonaws.eu-central-1.${service}</serviceName><privateDnsEnabled>true</privateDnsEnabled><state>available</state></item>`,
+  );
+  return {
+    DescribeVpcEndpoints: ec2Xml('DescribeVpcEndpoints', `<vpcEndpointSet>${items.join('')}</vpcEndpointSet>`),
+    DescribeRouteTables: ec2Xml('DescribeRouteTables', ''),
+  };
+};
+
+const reservationWith = (available: number): WireAnswer =>
+  ec2Xml(
+    'DescribeCapacityReservations',
+    `<capacityReservationSet><item><state>active</state><availableInstanceCount>${available}</availableInstanceCount></item></capacityReservationSet>`,
+  );
+const IN_RESERVATION = version(
+  `${GOOD}<capacityReservationSpecification><capacityReservationTarget><capacityReservationId>cr-1</capacityReservationId></capacityReservationTarget></capacityReservationSpecification>`,
+);
+const groupReserving = (preference: string): WireAnswer => {
+  const own = `<CapacityReservationSpecification><CapacityReservationPreference>${preference}</CapacityReservationPreference><CapacityReservationTarget><CapacityReservationIds><member>cr-2</member></CapacityReservationIds></CapacityReservationTarget></CapacityReservationSpecification>`;
+  return xml('DescribeAutoScalingGroups', GROUP.replace('<VPCZone', `${own}$&`));
+};
 
 const IMAGE = ec2Xml(
   'DescribeImages',
@@ -214,10 +240,71 @@ it.each<[string, Record<string, WireAnswers>, RegExp]>([
     { GetInstanceProfile: xmlError('NoSuchEntity', '', 404) },
     /^failed .*node does not exist/,
   ],
-  ['a role without SSM', { SimulatePrincipalPolicy: NO_AGENT }, /^failed role node is denied ssmmessages/],
+  ['a role without SSM', { SimulatePrincipalPolicy: NO_AGENT }, /^failed role node is denied .*ssmmessages/],
+  [
+    'a role that has only ec2messages for commands',
+    { SimulatePrincipalPolicy: denying('ssmmessages:OpenControlChannel') },
+    /^failed role node is denied ssmmessages/,
+  ],
+  [
+    'that role under default host management, which the agent then does not use',
+    { SimulatePrincipalPolicy: denying('ssmmessages:OpenControlChannel'), GetServiceSetting: HOST_MANAGEMENT },
+    /^failed role node is denied ssmmessages/,
+  ],
+  [
+    'a role that may not register',
+    { SimulatePrincipalPolicy: denying('ssm:UpdateInstanceInformation') },
+    /^failed role node is denied ssm:UpdateInstanceInformation /,
+  ],
+  [
+    'a role that may register only instances',
+    {
+      SimulatePrincipalPolicy: (input) =>
+        denying(
+          ...(input['ResourceArns.member.1'] === '*' ? ['ssm:UpdateInstanceInformation'] : []).filter((action) =>
+            Object.values(input).includes(action),
+          ),
+        ),
+    },
+    /^ok /,
+  ],
+  ['endpoints for ssm and ec2messages', onlyEndpoints('ssm', 'ec2messages'), /^failed .*no endpoint for ssmmessages,/],
+  ['an endpoint for ec2messages', onlyEndpoints('ec2messages'), /^failed .*no endpoint for ssm or ssmmessages,/],
+  [
+    'endpoints for SSM, but not for EC2',
+    onlyEndpoints('ssm', 'ssmmessages'),
+    /^not-checked .*endpoint for ec2: .*discovery/,
+  ],
+  ['all endpoints', onlyEndpoints('ssm', 'ssmmessages', 'ec2'), /^ok /],
+  [
+    'one endpoint and a NAT gateway',
+    { ...onlyEndpoints('ssm'), DescribeRouteTables: routeTo('<natGatewayId>nat-1</natGatewayId>') },
+    /^ok /,
+  ],
+  [
+    'a reservation with room',
+    { DescribeLaunchTemplateVersions: IN_RESERVATION, DescribeCapacityReservations: reservationWith(1) },
+    /^ok /,
+  ],
+  [
+    "a full reservation of the group's own",
+    {
+      DescribeAutoScalingGroups: groupReserving('capacity-reservations-only'),
+      DescribeCapacityReservations: reservationWith(0),
+    },
+    /^not-checked capacity reservation cr-2 is full/,
+  ],
+  [
+    'a full reservation that the group only prefers',
+    {
+      DescribeAutoScalingGroups: groupReserving('capacity-reservations-first'),
+      DescribeCapacityReservations: reservationWith(0),
+    },
+    /^ok /,
+  ],
   [
     'a role without SSM, under default host management',
-    { SimulatePrincipalPolicy: NO_AGENT, GetServiceSetting: json({ ServiceSetting: { Status: 'Customized' } }) },
+    { SimulatePrincipalPolicy: NO_AGENT, GetServiceSetting: HOST_MANAGEMENT },
     /^ok /,
   ],
   [
@@ -233,6 +320,11 @@ it.each<[string, Record<string, WireAnswers>, RegExp]>([
 
 it.each<[string, Record<string, WireAnswers>]>([
   ['a newly released image', { DescribeLaunchTemplateVersions: withImage('', 'ami-2') }],
+  ['an image that a parameter names', { DescribeLaunchTemplateVersions: withImage('', 'resolve:ssm:/shop/image') }],
+  [
+    'a full reservation',
+    { DescribeLaunchTemplateVersions: IN_RESERVATION, DescribeCapacityReservations: reservationWith(0) },
+  ],
   ['a role that doctor may not simulate', { SimulatePrincipalPolicy: xmlError('AccessDenied', '', 403) }],
 ])('warns of %s, and keeps the verdict', async (_, answers) => {
   answer(answers);
