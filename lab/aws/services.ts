@@ -2,6 +2,7 @@
 
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { PLAN } from '../run/interfaces.ts';
 import { formationHandlers } from './cloudformation/api.ts';
 import { createInstall } from './cloudformation/install.ts';
 import { createKinds, type KindParts } from './cloudformation/kinds.ts';
@@ -19,12 +20,12 @@ import { createSchedules } from './eventbridge/schedule.ts';
 import { createScheduleDefinitions } from './eventbridge/schedule-api.ts';
 import { createStateMachines } from './eventbridge/state-machines.ts';
 import { createWebhooks } from './eventbridge/webhooks.ts';
-import { LAB_KEY, type Send } from './gateway/clients.ts';
+import { LAB_KEY, ROLE_KEY_PREFIX, type Send } from './gateway/clients.ts';
 import { createDispatch, type Dispatch, type DispatchParts, type Handlers } from './gateway/dispatch.ts';
 import { createFaults, type Faults } from './gateway/faults.ts';
 import { createJournal, type Journal } from './gateway/journal.ts';
 import { createRawCalls } from './gateway/raw-calls.ts';
-import { type Authority, createAuthority } from './iam/authority.ts';
+import { type Authority, type Caller, createAuthority } from './iam/authority.ts';
 import { iamHandlers } from './iam/iam-api.ts';
 import { createLookup } from './iam/lookup.ts';
 import { createInvocations } from './lambda/invocations.ts';
@@ -181,7 +182,7 @@ const createFront = (options: RegionOptions, send: Send, endpoints: () => Endpoi
   const lambda = createLambda({ endpoints, logFolder: options.logFolder });
   let authority: Authority | null = null;
   const refusalOf: DispatchParts['refusalOf'] = async (call, who) => {
-    const caller = lambda.functions.get(who)?.spec;
+    const caller = lambda.functions.get(who)?.spec ?? sessionOf(who);
     if (!caller) return null;
     if (!authority) throw new Error('the rights of functions are not set');
     return await authority.refusalOf(call, caller, lambdaArn(caller.name));
@@ -250,6 +251,12 @@ const ssmSettings = ({ ssmDelayMs, ssmUnknownMs }: RegionOptions) => ({
   reportMs: ssmDelayMs?.report ?? SSM_DELAY_MS.report,
   unknownMs: ssmUnknownMs ?? SSM_UNKNOWN_MS,
 });
+
+/** The session of an operator whose access key names a role. */
+const sessionOf = (who: string): Caller | null =>
+  who.startsWith(ROLE_KEY_PREFIX)
+    ? { name: who, role: `arn:aws:iam::${PLAN.account}:role/${who.slice(ROLE_KEY_PREFIX.length)}` }
+    : null;
 
 const createNameOf =
   ({ functions }: Lambda) =>

@@ -31,6 +31,9 @@ export const LAB_KEY = 'lab';
  */
 export const PERSON_KEY = 'person';
 
+/** With the access key `role-NAME`, an operator has only the permissions of the IAM role NAME. */
+export const ROLE_KEY_PREFIX = 'role-';
+
 interface SdkRequest {
   readonly method: string;
   readonly path: string;

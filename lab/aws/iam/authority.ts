@@ -17,6 +17,8 @@ import { actionOf, requestsOf } from './requests.ts';
 import { mayAssume, type Role, readRole } from './roles.ts';
 import type { Lookup, Tags } from './touched.ts';
 
+export type Caller = Pick<FunctionSpec, 'name' | 'role'>;
+
 export interface Authority {
   readonly rights: PermissionUsage;
   /** @throws Error for a policy that the lab cannot evaluate. */
@@ -31,7 +33,7 @@ export interface Authority {
    * Returns the access denied error for a function's call, or `null` if the call is allowed.
    * @throws AwsError for a call that the lab cannot evaluate.
    */
-  refusalOf: (call: Call, caller: FunctionSpec, callerArn: string) => Promise<AwsError | null>;
+  refusalOf: (call: Call, caller: Caller, callerArn: string) => Promise<AwsError | null>;
   /** Checks an action that a service takes with a role. @returns AWS's error message, or `null` if it is allowed. */
   serviceRefusal: (act: ServiceAction) => string | null;
   /**

@@ -58,12 +58,12 @@ const TIMEOUT_S_DEFAULT = '3600';
 export const RUN_SHELL_SCRIPT = 'AWS-RunShellScript';
 const ANY_SCRIPT = {
   schemaVersion: '2.2',
-  parameters: { commands: { type: 'StringList' } },
+  parameters: { commands: { type: 'StringList' }, executionTimeout: { type: 'String', default: TIMEOUT_S_DEFAULT } },
   mainSteps: [
     {
       action: 'aws:runShellScript',
       name: 'runShellScript',
-      inputs: { runCommand: ['{{ commands }}'] },
+      inputs: { runCommand: ['{{ commands }}'], timeoutSeconds: '{{ executionTimeout }}' },
     },
   ],
 };
