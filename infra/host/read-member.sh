@@ -10,7 +10,7 @@ if [ -z "${SSM_Port+x}" ]; then export SSM_Port="{{Port}}"; fi
 if [ -z "${SSM_Cluster+x}" ]; then export SSM_Cluster="{{Cluster}}"; fi
 
 # The Hazelcast properties to print, for grep -E.
-properties='hazelcast\.(max\.no\.heartbeat\.seconds|shutdownhook\.(policy|enabled)|rest\.enabled|http\.healthcheck\.enabled)'
+properties='hazelcast\.((max\.no\.heartbeat|heartbeat\.interval)\.seconds|shutdownhook\.(policy|enabled)|rest\.enabled|http\.healthcheck\.enabled)'
 
 # --------------------------------------------------------------------------------------------------- the host
 
@@ -24,6 +24,13 @@ tell_host() {
 # A container's own limits replace those of the host. Docker's stop timeout is 10 s unless it is set (docker-stop(1)).
 tell_owner() {
   echo "owner=$owner"
+  if [ "$owner" = unit ]; then
+    timeout 2 systemctl show "$SSM_Service" -p Restart 2>/dev/null | grep -xE 'Restart=[a-z-]+'
+    echo "boot=$(boot_setting)"
+  elif [ "$owner" = container ]; then
+    # Podman leaves the name of the policy `no` empty.
+    policy=$(inspect '[.HostConfig.RestartPolicy.Name]' "$container") && echo "Restart=$policy" | sed 's/=$/=no/' | grep -xE 'Restart=[a-z-]+'
+  fi
   [ -n "$container" ] || return 0
   set -- $(inspect '[.HostConfig.Memory] [json .Config.StopTimeout]' "$container")
   [ $# = 2 ] || return 0

@@ -12,11 +12,11 @@ export interface CommandGroup {
 /** The commands that every team needs. The first group is for a reader who has just been paged. */
 export const COMMON_COMMANDS: readonly CommandGroup[] = [
   { title: 'In an incident', names: ['status', 'explain', 'pause', 'resume', 'evict', 'failover', 'report'] },
-  { title: 'Set up', names: ['demo', 'init', 'deploy', 'doctor'] },
+  { title: 'Set up', names: ['demo', 'audit', 'init', 'deploy', 'doctor'] },
 ];
 
 export const ADVANCED_COMMANDS: readonly CommandGroup[] = [
-  { title: 'Inspect', names: ['history', 'plan', 'probe', 'audit', 'replay'] },
+  { title: 'Inspect', names: ['history', 'plan', 'probe', 'replay'] },
   { title: 'Intervene', names: ['keep', 'restart', 'replace', 'abort', 'retire'] },
   { title: 'Test and maintain', names: ['check', 'notify', 'rehearse', 'package', 'remove', 'watch', 'help'] },
 ];

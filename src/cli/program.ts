@@ -5,6 +5,7 @@ import { Argument, Command, CommanderError } from 'commander';
 import { type ApiRefusal, refusal } from '../api/reply.ts';
 import { ConfigInvalid, QuorateError } from '../controller/errors.ts';
 import { HOME, versionOf } from '../deploy/home.ts';
+import { addAudit } from './first-look/command.ts';
 import { formatHelp } from './help.ts';
 import { addIncidentCommands } from './incidents/commands.ts';
 import { history } from './inspect/history.ts';
@@ -93,6 +94,7 @@ export const createProgram = (about: Pick<Run, 'terminal' | 'setExit'>): Command
     offlineOptionsOf: () => resolveOptions(program.opts<GivenOptions>()),
   };
   const { optionsOf } = runContext;
+  addAudit(program, runContext);
   addInit(program, runContext);
   addCheck(program, runContext);
   addDeployCommands(program, runContext);
@@ -169,13 +171,6 @@ const addInspectCommands = (program: Command, runContext: Run): void => {
       setExit(await history({ ...(await optionsOf({ isStoreOnly: true, isReadOnly: true })), ...own }, terminal)),
     );
   addProbeCommands(program, runContext);
-  program
-    .command('audit')
-    .description('find settings that slow recovery or lose sessions')
-    .action(async () => {
-      const { audit } = await import('./inspect/audit.ts');
-      setExit(await audit(await optionsOf({ isReadOnly: true }), terminal));
-    });
 };
 
 /** Adds the commands that run a probe round. */

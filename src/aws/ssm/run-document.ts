@@ -30,10 +30,15 @@ const POLL_MS = 1_000;
  */
 const WAIT_TIMEOUT_MS = 45_000;
 
-/** @returns each host's status, once all have finished or the wait has ended. @throws CallFailed, UnusableResponse */
+/**
+ * @param poller the client that waits for the results, if `client` does not retry
+ * @returns each host's status, once all have finished or the wait has ended
+ * @throws CallFailed, UnusableResponse
+ */
 export const runDocument = async (
   client: SSMClient,
   { document, hosts, comment, parameters, signal }: DocumentRun,
+  poller: SSMClient = client,
 ): Promise<readonly CommandInvocation[]> => {
   const command = new SendCommandCommand({
     DocumentName: document,
@@ -50,7 +55,7 @@ export const runDocument = async (
   const untilMs = performance.now() + WAIT_TIMEOUT_MS;
   for (;;) {
     await sleep(POLL_MS);
-    const pages = paginateListCommandInvocations({ client }, listInput);
+    const pages = paginateListCommandInvocations({ client: poller }, listInput);
     const invocations = (await pagesOf('ssm:ListCommandInvocations', pages)).flatMap(
       ({ CommandInvocations = [] }) => CommandInvocations,
     );

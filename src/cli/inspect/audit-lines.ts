@@ -3,12 +3,14 @@
  * table of worst-case recovery times for each kind of fault.
  */
 import { type AuditReport, describeCost } from '../../doctor/audit/audit.ts';
-import type { AuditFinding, Case } from '../../doctor/audit/evaluate.ts';
+import { describeDifference } from '../../doctor/audit/differences.ts';
+import type { AuditFinding, Case, CaseTime } from '../../doctor/audit/evaluate.ts';
+import { titleOf } from '../../doctor/audit/titles.ts';
 import { labelled, span } from '../shared/layout.ts';
 import { type Colour, paint, type Terminal } from '../shared/terminal.ts';
 
 export const auditLines = (report: AuditReport, terminal: Terminal): readonly string[] => {
-  const { fleet, verdict, cases, unread, isGroupRead: isKnown } = report;
+  const { fleet, verdict, cases, differences, unread, isGroupRead: isKnown } = report;
   // If the Auto Scaling group could not be read from AWS, the few findings that remain have an unknown cost, so none is
   // shown.
   const findings = isKnown ? report.findings : [];
@@ -24,7 +26,9 @@ export const auditLines = (report: AuditReport, terminal: Terminal): readonly st
     ...(isKnown ? report.recommendations : []).flatMap((each) => ['', ...findingLines(each, terminal, 'advice')]),
     ...(isKnown ? ['', ...caseLines(cases, terminal)] : []),
     ...(findings.length > 1 ? labelled('begin with', titleOf(first?.name ?? '')) : []),
-    ...(unread.length === 0 ? [] : ['', isKnown ? 'not checked, and left out of the worst cases:' : 'not checked:']),
+    ...(differences.length === 0 ? [] : ['', 'the hosts differ:']),
+    ...differences.flatMap((each) => labelled('', describeDifference(each), 2)),
+    ...(unread.length === 0 ? [] : ['', 'not checked:']),
     ...unread.flatMap(({ what, why }) => labelled('', `${what}: ${why}`, 2)),
   ];
 };
@@ -41,11 +45,14 @@ const setUpLines = ({ setUp }: AuditReport, terminal: Terminal): readonly string
 const caseLines = (cases: readonly Case[], terminal: Terminal): readonly string[] => [
   paint(terminal, 'dim', rowOf('in the worst case', 'detected', 'mitigated', 'recovered', 'unaided')),
   ...cases.map((each) =>
-    rowOf(each.fault, ...[each.noticedS, each.relievedS, each.wholeS, each.aloneS].map(formatSeconds)),
+    rowOf(each.fault, ...COLUMNS.map((time) => (each.unknown.includes(time) ? 'unknown' : formatSeconds(each[time])))),
   ),
+  ...labelled('recovered', 'includes the boot time only once Quorate has observed a launch'),
   ...labelled('unaided', 'time to mitigation when Quorate cannot act'),
-  ...weakestLines(cases),
+  ...weakestLines(cases.filter(({ unknown }) => !unknown.includes('relievedS'))),
 ];
+
+const COLUMNS: readonly CaseTime[] = ['noticedS', 'relievedS', 'wholeS', 'aloneS'];
 
 const rowOf = (fault: string, ...times: readonly string[]): string =>
   `${fault.padEnd(34)}${times.map((time) => time.padStart(10)).join('')}`;
@@ -67,27 +74,6 @@ const weakestLines = (cases: readonly Case[]): readonly string[] => {
   return labelled('weakest', `${what}: ${formatSeconds(s)} of ${formatSeconds(worst.relievedS)}`);
 };
 
-/**
- * Display titles for findings whose names are unclear to a reader. The names themselves cannot change, because they are
- * stable ids in the JSON output.
- */
-const TITLES: Readonly<Record<string, string>> = {
-  'heart-beat time-out': 'long heartbeat timeout',
-  'copies in one zone': 'backups in the same availability zone',
-  'no limit of Metaspace': 'no Metaspace limit',
-  'lives on without memory': 'JVM does not exit on OutOfMemoryError',
-  'no way to refuse a peer': 'no packet filter for fencing',
-  'check that asks the cluster': 'health check depends on other members',
-  'split-brain protection': 'split-brain protection that one eviction would trip',
-  'wrong unit': 'member.service is not the unit of the member',
-  'slow check': 'slow load balancer health check',
-  'second backup': 'a second backup',
-  'quick check': 'the quickest health check',
-  'restart majority': 'restart a hung majority in place',
-};
-
-const titleOf = (name: string): string => TITLES[name] ?? name;
-
 const COLOURS: Readonly<Record<AuditFinding['severity'], Colour>> = {
   high: 'red',
   medium: 'yellow',
@@ -95,7 +81,7 @@ const COLOURS: Readonly<Record<AuditFinding['severity'], Colour>> = {
 };
 
 const findingLines = (
-  { name, severity, read, costs, remedy, commands, flags, source, price }: AuditFinding,
+  { name, severity, read, costs, remedy, commands, flags, snippet, source, price }: AuditFinding,
   terminal: Terminal,
   label: string = severity,
 ): readonly string[] => [
@@ -103,8 +89,8 @@ const findingLines = (
   ...labelled('read', read),
   ...costs.flatMap((cost, index) => labelled(index === 0 ? 'costs' : '', describeCost(cost, span))),
   ...labelled('remedy', remedy),
-  ...commands.flatMap(commandLines),
-  ...flags.map(indented),
+  ...commands.flatMap((command) => commandLines(command, 11)),
+  ...[...flags, ...(snippet?.lines ?? [])].map(indented),
   ...(price
     ? [...labelled('memory', price.memory), ...labelled('money', price.money), ...labelled('risk', price.risk)]
     : []),
@@ -123,10 +109,10 @@ const restartLines = (findings: readonly AuditFinding[]): readonly string[] => {
 const indented = (text: string): string => `${' '.repeat(11)}${text}`;
 
 /** Prints one option per line, so that the command can be pasted: no word is split, however long an ARN is. */
-const commandLines = (command: string): readonly string[] => {
+export const commandLines = (command: string, indent: number): readonly string[] => {
   const parts = command.split(/ (?=--)/);
   return parts.map((part, index) => {
     const end = index === parts.length - 1 ? '' : ' \\';
-    return `${' '.repeat(index === 0 ? 11 : 13)}${part}${end}`;
+    return `${' '.repeat(index === 0 ? indent : indent + 2)}${part}${end}`;
   });
 };

@@ -1,8 +1,10 @@
 /** Evaluates the facts read about one fleet and builds the audit report. */
 
 import type { ReportVerdict } from '../../views/verdict.ts';
+import { differencesOf, type HostDifference } from './differences.ts';
 import { type AuditEvaluation, type Cost, evaluateSettings } from './evaluate.ts';
 import type { AuditFacts } from './facts.ts';
+import { type Outlook, outlookOf } from './outlook.ts';
 import type { Unread } from './part.ts';
 import { rateLimitAdvice } from './rate-limit.ts';
 import { type SetUp, setUpOf } from './set-up.ts';
@@ -12,6 +14,9 @@ import { toleranceFindings } from './tolerance.ts';
 export interface AuditReport extends AuditEvaluation, SetUp {
   readonly fleet: string;
   readonly verdict: ReportVerdict;
+  /** The faults as they are without Quorate, with the free settings, and with Quorate too. */
+  readonly outlook: Outlook;
+  readonly differences: readonly HostDifference[];
   readonly unread: readonly Unread[];
   /**
    * Whether the Auto Scaling group could be read. If not, the findings and worst cases rest on assumed settings, and
@@ -35,6 +40,8 @@ export const auditOf = (facts: AuditFacts): AuditReport => {
     findings,
     setUp,
     recommendations: [...recommendations, ...rateLimitAdvice(facts)],
+    outlook: outlookOf(settings),
+    differences: facts.hosts.ok ? differencesOf(facts.hosts.value) : [],
     unread,
     isGroupRead,
   };
@@ -49,12 +56,14 @@ export const describeCost = (
   span: (ms: number) => string,
 ): string => {
   if (effect !== undefined) return `when ${when}, ${effect}`;
-  if (sessions !== undefined) return `${Math.round(sessions * 100)} % of the sessions when ${when}`;
+  if (sessions !== undefined) return `${Math.round(sessions * 100)} % of the sessions are lost when ${when}`;
   const longer = seconds == null ? null : span(seconds * 1000);
   if (until === 'whole') {
     return longer === null
-      ? `no other member ever takes its place when ${when}`
-      : `${longer} more until another member works in its place when ${when}`;
+      ? `the cluster stays a member short when ${when}`
+      : `recovery takes ${longer} longer when ${when}`;
   }
-  return longer === null ? `failed calls without end when ${when}` : `${longer} more of failed calls when ${when}`;
+  return longer === null
+    ? `requests fail indefinitely when ${when}`
+    : `requests fail for ${longer} longer when ${when}`;
 };

@@ -22,7 +22,7 @@ export const readController = async (sources: AuditSources, signal: AbortSignal)
   const idle = [
     ...(pause === undefined ? [] : [`it is paused by ${pause.by}: ${pause.reason}`]),
     ...off.map((name) => `the function ${name} has a reserved concurrency of 0`),
-    ...(isStale(status) ? ['no function has looked at the fleet for minutes'] : []),
+    ...(isStale(status) ? ['no tick has run for minutes'] : []),
   ];
   const silences = status.state?.silences;
   const groupState = status.state === null ? null : activeGroupState(status.state);

@@ -7,6 +7,7 @@ import { type AuditReport, auditOf, describeCost, hasGaps } from './audit.ts';
 import type { AuditFinding } from './evaluate.ts';
 import type { AuditSources } from './facts.ts';
 import { readFacts } from './read.ts';
+import { titleOf } from './titles.ts';
 
 /** Names of the findings that were already notified. */
 const NotifiedFindings = v.array(v.string());
@@ -47,4 +48,4 @@ const adviceOf = ({ fleet }: AuditReport, fresh: readonly AuditFinding[]): Advic
 };
 
 const describeFinding = ({ name, read, costs, remedy, flags, price }: AuditFinding): string =>
-  `${name}: ${read}. Cost: ${costs.map((cost) => describeCost(cost, seconds)).join('; ')}. You: ${remedy}${flags.length > 0 ? ` (${flags.join(' ')})` : ''}.${price ? ` Risk: ${price.risk}.` : ''}`;
+  `${titleOf(name)}: ${read}. Cost: ${costs.map((cost) => describeCost(cost, seconds)).join('; ')}. You: ${remedy}${flags.length > 0 ? ` (${flags.join(' ')})` : ''}.${price ? ` Risk: ${price.risk}.` : ''}`;

@@ -4,7 +4,8 @@
  */
 
 import { shell } from '../../core/shell.ts';
-import { type AuditRule, RULES, withRemedy } from './findings.ts';
+import { type Bounds, figureOf, isSame, UNKNOWN } from './bounds.ts';
+import { type AuditRule, RULES, type Snippet, withRemedies, withRemedy } from './findings.ts';
 import type { RemedyNames, SettingDescriptions } from './part.ts';
 import type { RecoverySettings } from './recovery-settings.ts';
 import { lossesOf } from './sessions.ts';
@@ -39,6 +40,8 @@ export interface AuditFinding {
   readonly commands: readonly string[];
   /** JVM flags that apply the fix. */
   readonly flags: readonly string[];
+  /** Other lines that apply the fix on the hosts. */
+  readonly snippet?: Snippet;
   readonly source: string;
   /** What the fix costs. Only a recommendation has this. */
   readonly price?: { readonly memory: string; readonly money: string; readonly risk: string };
@@ -50,7 +53,12 @@ export interface Case extends WorstCase {
    * Seconds from the start of the fault until requests succeed again if Quorate cannot act, or `null` if they never do.
    */
   readonly aloneS: number | null;
+  /** The times that depend on a setting that was not read. Each of them is `null`, which then does not mean never. */
+  readonly unknown: readonly CaseTime[];
 }
+
+const CASE_TIMES = ['noticedS', 'relievedS', 'wholeS', 'aloneS'] as const;
+export type CaseTime = (typeof CASE_TIMES)[number];
 
 export interface AuditEvaluation {
   readonly cases: readonly Case[];
@@ -64,69 +72,101 @@ const FAULT_NAMES = Object.keys(FAULTS).filter((name): name is Fault => name in 
  * justify a change.
  */
 const MIN_COST_S = 5;
-const SIGNIFICANT_COST_S = 30;
+export const SIGNIFICANT_COST_S = 30;
 const WITHOUT_QUORATE_SUFFIX = ' while Quorate cannot act';
 
-export const evaluateSettings = ({ recovery, descriptions, names }: AuditInput): AuditEvaluation => {
-  let best = recovery;
-  for (const rule of RULES) best = withRemedy(rule, best);
-  return {
-    cases: FAULT_NAMES.map((fault) => ({
-      ...worstCase(recovery, fault),
-      fault: FAULTS[fault],
-      aloneS: worstCase(withoutQuorate(recovery), fault).relievedS,
-    })),
-    findings: RULES.flatMap((rule) => findingOf(rule, { recovery, best, descriptions, names })).toSorted(
-      (a, b) => weightOf(b) - weightOf(a),
-    ),
-  };
-};
-
-interface AuditInput {
+export interface AuditInput {
   readonly recovery: RecoverySettings;
+  readonly worst: RecoverySettings;
   readonly descriptions: SettingDescriptions;
   readonly names: RemedyNames;
 }
 
-interface FindingContext extends AuditInput {
-  /** The settings with every fix applied. */
-  readonly best: RecoverySettings;
-}
+export const evaluateSettings = (input: AuditInput): AuditEvaluation => ({
+  cases: FAULT_NAMES.map((fault) => caseOf({ good: input.recovery, worst: input.worst }, fault)),
+  findings: findingsOf(input, RULES),
+});
 
+const caseOf = (bounds: Bounds, fault: Fault): Case => {
+  const timesOf = (recovery: RecoverySettings): Omit<Case, 'fault' | 'unknown'> => ({
+    ...worstCase(recovery, fault),
+    aloneS: worstCase(withoutQuorate(recovery), fault).relievedS,
+  });
+  const unknown = CASE_TIMES.filter((time) => figureOf(bounds, (recovery) => timesOf(recovery)[time]) === UNKNOWN);
+  return {
+    ...timesOf(bounds.good),
+    ...Object.fromEntries(unknown.map((time) => [time, null])),
+    ...(unknown.includes('relievedS') && { weakest: null }),
+    fault: FAULTS[fault],
+    unknown,
+  };
+};
+
+/** The findings of these rules, worst first. */
+export const findingsOf = (input: AuditInput, rules: readonly AuditRule[]): readonly AuditFinding[] =>
+  rules
+    .flatMap((rule) => findingOf(rule, input, rules))
+    .toSorted((a, b) => weightOf(b.finding) - weightOf(a.finding))
+    .map(({ finding, certainCosts }) => ({ ...finding, costs: certainCosts }));
+
+/** What one wrong setting costs, and whether it does so only while Quorate cannot act. */
+const costsOfRule = (
+  rule: AuditRule,
+  recovery: RecoverySettings,
+  rules: readonly AuditRule[],
+): { readonly costs: readonly Cost[]; readonly isNow: boolean } => {
+  if (rule.effect) return { costs: [rule.effect], isNow: true };
+  const remedied = withRemedy(rule, recovery);
+  const best = withRemedies(rules, recovery);
+  // If two settings each delay recovery, fixing only one does not help. Each is therefore also evaluated with all other
+  // settings fixed.
+  const onlyThisWrong = { ...best, [rule.of]: recovery[rule.of] };
+  const now = [...costsOf(recovery, remedied), ...costsOf(onlyThisWrong, best)];
+  if (now.length > 0) return { costs: now, isNow: true };
+  const alone = [
+    ...costsOf(withoutQuorate(recovery), withoutQuorate(remedied)),
+    ...costsOf(withoutQuorate(onlyThisWrong), withoutQuorate(best)),
+  ];
+  return { costs: alone.map((cost) => ({ ...cost, when: cost.when + WITHOUT_QUORATE_SUFFIX })), isNow: false };
+};
+
+const UNMEASURED = 'it has a cost that depends on settings that were not read';
+
+/** Good values of the unread settings decide the severity and the rank. A cost is stated only if they do not affect it. */
 const findingOf = (
   rule: AuditRule,
-  { recovery, best, descriptions, names }: FindingContext,
-): readonly AuditFinding[] => {
+  { recovery, worst, descriptions, names }: AuditInput,
+  rules: readonly AuditRule[],
+): readonly { readonly finding: AuditFinding; readonly certainCosts: readonly Cost[] }[] => {
   const { name, source, of, remedy, commands = () => [], flags = () => [] } = rule;
   const read = descriptions[of];
   const remedied = withRemedy(rule, recovery);
   if (read === undefined || isSame(remedied[of], recovery[of])) return [];
-  // If two settings each delay recovery, fixing only one does not help. Each is therefore also evaluated with all other
-  // settings fixed.
-  const onlyThisWrong = { ...best, [of]: recovery[of] };
-  const now = rule.effect ? [rule.effect] : worstOf([...costsOf(recovery, remedied), ...costsOf(onlyThisWrong, best)]);
-  const alone = worstOf([
-    ...costsOf(withoutQuorate(recovery), withoutQuorate(remedied)),
-    ...costsOf(withoutQuorate(onlyThisWrong), withoutQuorate(best)),
-  ]);
-  const costs = now.length > 0 ? now : alone.map((cost) => ({ ...cost, when: cost.when + WITHOUT_QUORATE_SUFFIX }));
-  if (costs.length === 0) return [];
+  const { costs: all, isNow } = costsOfRule(rule, recovery, rules);
+  const costs = rule.effect ? all : worstOf(all);
+  const [first] = costs;
+  if (first === undefined) return [];
+  const atWorst = costsOfRule(rule, worst, rules).costs;
+  const isCertain = ({ when, until }: Cost): boolean => {
+    const isAlike = (cost: Cost): boolean => cost.when === when && cost.until === until;
+    return isSame(all.filter(isAlike), atWorst.filter(isAlike));
+  };
+  const certain = rule.effect ? all : worstOf(all.filter(isCertain));
   const isSignificant = costs.some(({ seconds }: Cost) => seconds === undefined || isOver(seconds, SIGNIFICANT_COST_S));
-  return [
-    {
-      name,
-      severity: !isSignificant ? 'low' : now.length > 0 ? 'high' : 'medium',
-      read,
-      costs,
-      remedy: typeof remedy === 'string' ? remedy : remedy(remedied, names),
-      commands: commands(remedied, names).map((command) => [command, shell`--region ${names.region}`].join(' ')),
-      flags: flags(names),
-      source,
-    },
-  ];
+  const snippet = rule.snippet?.(remedied, names);
+  const finding: AuditFinding = {
+    name,
+    severity: !isSignificant ? 'low' : isNow ? 'high' : 'medium',
+    read,
+    costs,
+    remedy: typeof remedy === 'string' ? remedy : remedy(remedied, names),
+    commands: commands(remedied, names).map((command) => [command, shell`--region ${names.region}`].join(' ')),
+    flags: flags(names),
+    ...(snippet && { snippet }),
+    source,
+  };
+  return [{ finding, certainCosts: certain.length > 0 ? certain : [{ effect: UNMEASURED, when: first.when }] }];
 };
-
-const isSame = (one: unknown, other: unknown): boolean => JSON.stringify(one) === JSON.stringify(other);
 
 const isOver = (seconds: number | null, leastS: number): boolean => seconds === null || seconds >= leastS;
 

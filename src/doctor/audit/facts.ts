@@ -35,6 +35,8 @@ export interface AuditFacts {
   readonly agents: Fallible<readonly InstanceId[]>;
   readonly hosts: Fallible<readonly HostFacts[]>;
   readonly controller: Fallible<ControllerFacts>;
+  /** Set before a deployment, if nothing shows whether the members would accept the canary. */
+  readonly isClientAccessUnknown?: true;
 }
 
 export type GroupFacts = Pick<
@@ -48,6 +50,8 @@ export interface HookFacts {
 }
 
 export interface TargetGroupFacts extends Pick<TargetGroupSettings, 'arn' | 'name' | 'check' | 'path'> {
+  /** The target group belongs to a Network Load Balancer. */
+  readonly isNetwork?: boolean;
   readonly deregistrationS: number;
   /** Minimum healthy targets, as a count and as a percentage. */
   readonly healthyCount: number;

@@ -10,9 +10,17 @@ import { awsCommand, groupTag, shell } from '../../core/shell.ts';
 import type { RemedyNames } from './part.ts';
 import type { RecoverySettings } from './recovery-settings.ts';
 
+export interface Snippet {
+  /** Where the lines belong, such as "in the member's unit". */
+  readonly where: string;
+  readonly lines: readonly string[];
+}
+
 export interface AuditRule {
   /** The rule's row in docs/audit.md. */
   readonly name: string;
+  /** The fix as a headline. Only a fix that helps without Quorate has one. */
+  readonly action?: string;
   /** The setting that the rule checks and reports. */
   readonly of: keyof RecoverySettings;
   /**
@@ -27,6 +35,8 @@ export interface AuditRule {
   readonly remedy: string | ((right: RecoverySettings, names: RemedyNames) => string);
   /** JVM flags that apply the fix. */
   readonly flags?: (names: RemedyNames) => readonly string[];
+  /** Lines that apply the fix on the hosts, other than JVM flags. */
+  readonly snippet?: (right: RecoverySettings, names: RemedyNames) => Snippet | null;
   /** Ready-to-run AWS CLI commands that apply the fix. */
   readonly commands?: (right: RecoverySettings, names: RemedyNames) => readonly string[];
   readonly source: string;
@@ -36,6 +46,9 @@ export const withRemedy = ({ of, right }: AuditRule, recovery: RecoverySettings)
   ...recovery,
   ...(right === undefined ? { [of]: true } : right(recovery)),
 });
+
+export const withRemedies = (rules: readonly AuditRule[], recovery: RecoverySettings): RecoverySettings =>
+  rules.reduce((fixed, rule) => withRemedy(rule, fixed), recovery);
 
 const HAZELCAST = 'https://docs.hazelcast.com/hazelcast/latest';
 const SCALING = 'https://docs.aws.amazon.com/autoscaling/ec2/userguide';
@@ -79,13 +92,23 @@ const setAttributes = (arn: string, ...attributes: readonly string[]): string =>
 const scaling = (command: string, { group }: RemedyNames, options: string): string =>
   awsCommand(shell`autoscaling ${command} --auto-scaling-group-name ${group}`, options);
 
+const inConfiguration = (line: string): Snippet => ({ where: "in Hazelcast's configuration", lines: [line] });
+
+export const inEveryMap = (line: string): Snippet => ({ where: "in each map's configuration", lines: [line] });
+
 /** The fix for a Hazelcast property. A JVM flag has no effect if Hazelcast's configuration sets the property. */
-const property = (name: string, value: number | string, caution = ''): Pick<AuditRule, 'remedy' | 'flags'> => ({
+const property = (
+  name: string,
+  value: number | string,
+  caution = '',
+): Pick<AuditRule, 'remedy' | 'flags' | 'snippet'> => ({
   remedy: (_, { configured }) =>
     (configured.includes(name)
       ? `set ${name} to ${value} in Hazelcast's configuration on every member, and restart them one at a time`
       : ONE_BY_ONE) + caution,
   flags: ({ configured }) => (configured.includes(name) ? [] : [`-D${name}=${value}`]),
+  snippet: (_, { configured }) =>
+    configured.includes(name) ? inConfiguration(`<property name="${name}">${value}</property>`) : null,
 });
 
 const ONE_BY_ONE =
@@ -107,7 +130,7 @@ export const RULES: readonly AuditRule[] = [
   {
     name: 'no tag',
     of: 'isTagged',
-    remedy: 'tag the group with quorate:fleet=NAME, propagated at launch, and the instances that are there already',
+    remedy: 'tag the group with quorate:fleet=NAME, propagated at launch, and the running instances',
     commands: (_, { fleet, group, untagged }) => [
       shell`aws autoscaling create-or-update-tags --tags ${groupTag(group, 'quorate:fleet', fleet)}`,
       ...(untagged.length === 0
@@ -120,7 +143,7 @@ export const RULES: readonly AuditRule[] = [
     name: 'not watched',
     of: 'isWatching',
     remedy:
-      "lift the pause (npx --no-install quorate resume), give the functions back their reserved concurrency, or see the runbook's alarm silent",
+      "lift the pause (npx --no-install quorate resume), restore the functions' reserved concurrency, or follow the runbook for the alarm silent",
     source: 'docs/runbook.md, silent',
   },
   {
@@ -135,7 +158,7 @@ export const RULES: readonly AuditRule[] = [
       },
     }),
     remedy:
-      'take tickEvery, suspectTickEvery, blindGap and both tolerances out of the fleets file (profile: careful where pauses are long), and deploy',
+      'remove tickEvery, suspectTickEvery, blindGap and both tolerances from the fleets file (profile: careful where pauses are long), and deploy',
     source: 'docs/cost.md, "Low-cost mode"',
   },
   {
@@ -147,12 +170,13 @@ export const RULES: readonly AuditRule[] = [
   },
   {
     name: 'no canary',
-    of: 'namesStuck',
+    of: 'detectsStuck',
     remedy: "set member.cluster in the fleets file to the members' cluster name, and leave the canary on",
     source: 'docs/runbook.md, Stuck',
   },
   {
     name: 'heart-beat time-out',
+    action: `Lower the heartbeat timeout to ${HEARTBEAT_S} s`,
     of: 'heartbeatS',
     right: ({ heartbeatS }) => ({ heartbeatS: Math.min(heartbeatS, HEARTBEAT_S) }),
     ...property(
@@ -164,32 +188,40 @@ export const RULES: readonly AuditRule[] = [
   },
   {
     name: 'no backups',
+    action: 'Give every map a backup',
     of: 'backups',
     right: ({ backups }) => ({ backups: Math.max(backups, 1) }),
     remedy: 'set backup-count to 1 for every map that users would miss',
+    snippet: () => inEveryMap('<backup-count>1</backup-count>'),
     source: `${HAZELCAST}/data-structures/backing-up-maps`,
   },
   {
     name: 'copies in one zone',
-    of: 'spreadsCopies',
+    action: 'Keep backups in another zone. This needs a new cluster',
+    of: 'isZoneAware',
     remedy:
-      'begin a new cluster whose members all have partition-group enabled, with group-type ZONE_AWARE (hazelcast-aws tells their zone) or CUSTOM (a group for each subnet): they refuse members that have it otherwise, so no restart one after the other brings it. npx --no-install quorate failover moves users there',
+      'start a new cluster with partition-group enabled, and group-type ZONE_AWARE (the zone comes from hazelcast-aws) or CUSTOM (a group for each subnet). Members with different settings cannot join each other, so a rolling restart does not work. npx --no-install quorate failover moves the users to the new cluster',
+    snippet: () => inConfiguration('<partition-group enabled="true" group-type="ZONE_AWARE"/>'),
     source: 'https://docs.hazelcast.com/hazelcast/5.7/clusters/partition-group-configuration',
   },
   {
     name: 'merge policy',
+    action: 'Keep the writes of both sides when a split-brain heals',
     of: 'mergesWrites',
     remedy: 'set merge-policy to PutIfAbsentMergePolicy, which is the default',
+    snippet: () => inEveryMap('<merge-policy>PutIfAbsentMergePolicy</merge-policy>'),
     source: `${HAZELCAST}/network-partitioning/split-brain-recovery`,
   },
   {
     name: 'shutdown policy',
+    action: 'Shut members down gracefully',
     of: 'stopsGracefully',
     ...property('hazelcast.shutdownhook.policy', 'GRACEFUL'),
     source: 'https://docs.hazelcast.com/hazelcast/5.5-snapshot/maintain-cluster/shutdown',
   },
   {
     name: 'split-brain protection',
+    action: 'Let split-brain protection tolerate the loss of one member',
     of: 'protectedMembers',
     right: ({ protectedMembers, members }) => ({
       // Recommend no change if the group has no instances, because the cluster's normal size is then unknown.
@@ -203,38 +235,68 @@ export const RULES: readonly AuditRule[] = [
       members < 3
         ? 'run at least three members with a minimum-cluster-size of 2, or disable the protection'
         : `set minimum-cluster-size to ${Math.floor(members / 2) + 1}, a majority of the ${members} members, or run more members`,
+    snippet: ({ members }) =>
+      members < 3
+        ? null
+        : inConfiguration(`<minimum-cluster-size>${Math.floor(members / 2) + 1}</minimum-cluster-size>`),
     source: `${HAZELCAST}/network-partitioning/split-brain-protection`,
   },
   {
     name: 'no limit of Metaspace',
+    action: 'Limit Metaspace, and exit on OutOfMemoryError',
     of: 'limitsMetaspace',
-    right: () => ({ limitsMetaspace: true, endsOutOfMemory: true }),
-    remedy: `${ONE_BY_ONE}; the limit should be twice what one uses after a day`,
+    right: () => ({ limitsMetaspace: true, exitsOnOutOfMemory: true }),
+    remedy: `${ONE_BY_ONE}; the limit should be twice a member's usage after a day`,
     flags: ({ metaspace, exit }) => [`-XX:MaxMetaspaceSize=${metaspace}`, exit],
     source: 'docs/tuning.md, "Recommended settings"',
   },
   {
     name: 'lives on without memory',
-    of: 'endsOutOfMemory',
-    right: () => ({ limitsMetaspace: true, endsOutOfMemory: true }),
-    remedy: `${ONE_BY_ONE}; with Restart=always in its unit, a member that exits comes back at once`,
+    action: 'Exit on OutOfMemoryError',
+    of: 'exitsOnOutOfMemory',
+    right: () => ({ limitsMetaspace: true, exitsOnOutOfMemory: true }),
+    remedy: ONE_BY_ONE,
     flags: ({ exit }) => [exit],
     source: 'docs/tuning.md, "Recommended settings"',
   },
   {
     name: 'heap dump',
+    action: 'Write no heap dump on OutOfMemoryError',
     of: 'heapDumpS',
     right: () => ({ heapDumpS: 0 }),
-    remedy: `${ONE_BY_ONE}: they wait for a member until its heap is written`,
+    remedy: `${ONE_BY_ONE}. The other members wait while one writes its heap dump`,
     flags: () => ['-XX:-HeapDumpOnOutOfMemoryError'],
     source:
       'https://aws.amazon.com/blogs/storage/migrate-your-amazon-ebs-volumes-from-gp2-to-gp3-and-save-up-to-20-on-costs/',
   },
   {
+    name: 'no restart policy',
+    action: 'Restart a member that exits',
+    of: 'restartsOnExit',
+    remedy: (_, { unit }) =>
+      `${unit === null ? "set the container's restart policy to always" : `set Restart=always in ${unit}, and run systemctl daemon-reload`}. Do so in the launch template or image too`,
+    snippet: (_, { unit }) =>
+      unit === null
+        ? { where: 'as an option of the container', lines: ['--restart always'] }
+        : { where: `under [Service] in ${unit}`, lines: ['Restart=always'] },
+    source: 'docs/tuning.md, "Recommended settings"',
+  },
+  {
+    name: 'unit not enabled',
+    action: 'Start the member when its host boots',
+    of: 'startsAtBoot',
+    effect: { effect: 'the member stays down unless Quorate starts it', when: 'a host reboots' },
+    remedy:
+      'enable the unit, in the launch template or image too. A static unit first needs WantedBy=multi-user.target under [Install]',
+    snippet: (_, { unit }) =>
+      unit === null ? null : { where: 'on each host', lines: [shell`systemctl enable ${unit}`] },
+    source: 'docs/deploy.md, "Hosts"',
+  },
+  {
     name: 'no SSM agent',
     of: 'hasAgents',
     remedy:
-      'have the SSM agent run on every instance, with a role that allows what AmazonSSMManagedInstanceCore allows',
+      'run the SSM agent on every instance, and attach the policy AmazonSSMManagedInstanceCore to the instance role',
     source: 'docs/deploy.md, "Hosts"',
   },
   {
@@ -257,16 +319,18 @@ export const RULES: readonly AuditRule[] = [
   },
   {
     name: 'no way to refuse a peer',
-    of: 'canRefuse',
+    of: 'canFence',
     remedy: 'install iproute2 and nftables or iptables on every instance',
     source: 'docs/deploy.md, "Hosts"',
   },
   {
     name: 'check that asks the cluster',
-    of: 'asksCluster',
-    right: () => ({ asksCluster: false }),
+    action: 'Use a health check path that every member answers by itself',
+    of: 'checkDependsOnCluster',
+    right: ({ checkDependsOnCluster }) =>
+      checkDependsOnCluster ? { checkDependsOnCluster: false, isCheckLocal: true } : {},
     remedy: (_, { ownPage }) =>
-      `have the target group ask what depends on this member alone, such as ${ownPage ?? '/hazelcast/rest/cluster (it may be off: first see that every member answers it with 200)'} or your own health page`,
+      `use a health check path that depends on one member alone, such as ${ownPage ?? '/hazelcast/rest/cluster (it may be disabled: first confirm that every member returns 200)'} or your own health page`,
     commands: (_, { asking, ownPage }) =>
       ownPage === null
         ? []
@@ -277,12 +341,13 @@ export const RULES: readonly AuditRule[] = [
   },
   {
     name: 'slow check',
+    action: 'Speed up the health check',
     of: 'check',
     right: ({ check }) => ({
       check: slownessOf(check) > slownessOf(CHECK) ? quicker(check) : check,
     }),
     remedy: ({ check }) =>
-      `set the target group's health check to every ${check.intervalS} s, a timeout of ${check.timeoutS} s, unhealthy after ${check.failures} failures, healthy after ${check.successes} good answers`,
+      `set the target group's health check to every ${check.intervalS} s, a timeout of ${check.timeoutS} s, unhealthy after ${check.failures} failures, healthy after ${check.successes} successes`,
     commands: ({ check }, { checked }) => [
       shell`aws elbv2 modify-target-group --target-group-arn ${checked} --health-check-interval-seconds ${check.intervalS} --health-check-timeout-seconds ${check.timeoutS} --unhealthy-threshold-count ${check.failures} --healthy-threshold-count ${check.successes}`,
     ],
@@ -290,6 +355,7 @@ export const RULES: readonly AuditRule[] = [
   },
   {
     name: 'deregistration delay',
+    action: 'Shorten the deregistration delay, but not below your longest request',
     of: 'deregistrationS',
     right: ({ deregistrationS }) => ({
       deregistrationS: Math.min(deregistrationS, DEREGISTRATION_S),
@@ -322,18 +388,20 @@ export const RULES: readonly AuditRule[] = [
   },
   {
     name: 'fails open early',
-    of: 'healthyLeast',
-    right: () => ({ healthyLeast: 1 }),
+    action: 'Route to unhealthy targets only if no target is healthy',
+    of: 'minimumHealthy',
+    right: () => ({ minimumHealthy: 1 }),
     remedy:
       'set target_group_health.unhealthy_state_routing.minimum_healthy_targets.count to 1, and .percentage to off',
-    commands: ({ healthyLeast }, { opening }) =>
-      above(healthyLeast, opening).map((arn) =>
+    commands: ({ minimumHealthy }, { opening }) =>
+      above(minimumHealthy, opening).map((arn) =>
         setAttributes(arn, `Key=${HEALTHY}.count,Value=1`, `Key=${HEALTHY}.percentage,Value=off`),
       ),
     source: `${BALANCING}/modify-target-group-health-settings.html`,
   },
   {
     name: 'short grace period',
+    action: 'Lengthen the health check grace period',
     of: 'graceS',
     right: ({ graceS, bootS }) => ({ graceS: Math.max(graceS, Math.ceil(2 * (bootS ?? 0))) }),
     remedy: ({ graceS }) => `set the group's HealthCheckGracePeriod to ${graceS} s, twice a slow boot`,
@@ -356,6 +424,7 @@ export const RULES: readonly AuditRule[] = [
   },
   {
     name: 'suspended processes',
+    action: 'Resume Auto Scaling, once you know why it was suspended',
     of: 'replaces',
     remedy: 'resume them, once you know who suspended them and why',
     commands: (_, names) => [scaling('resume-processes', names, shell`--scaling-processes ${names.suspended}`)],
@@ -363,6 +432,7 @@ export const RULES: readonly AuditRule[] = [
   },
   {
     name: 'one zone',
+    action: 'Spread the group over three zones',
     of: 'zoneMembers',
     right: ({ zoneMembers, members }) => ({
       zoneMembers: zoneMembers === members && members > 1 ? Math.ceil(members / 3) : zoneMembers,
@@ -372,6 +442,7 @@ export const RULES: readonly AuditRule[] = [
   },
   {
     name: 'warm pool',
+    action: 'Keep the instances of the warm pool out of the cluster',
     of: 'pooled',
     right: () => ({ pooled: 0 }),
     remedy:

@@ -1,11 +1,24 @@
 /** The settings of hosts, JVMs and members, as infra/host/read-member.sh prints them. */
 import type { Fleet } from '../../config/fleet.ts';
+import { DEFAULT_BACKUPS } from '../../core/model/backup-count.ts';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import type { HostFacts, MapFacts } from './facts.ts';
 import { applicationMaps, entryFor, isMapRead } from './maps.ts';
-import { flag, listed, mergeParts, NOTHING, type RemedyNames, type SettingsPart, type Unread } from './part.ts';
+import {
+  flag,
+  hostFlag,
+  listed,
+  mergeParts,
+  NOTHING,
+  namesOf,
+  type RemedyNames,
+  type SettingsPart,
+  type Unread,
+} from './part.ts';
+import { ASSUMED_SETTINGS } from './recovery-settings.ts';
 
 const HEARTBEAT = 'hazelcast.max.no.heartbeat.seconds';
+const HEARTBEAT_INTERVAL = 'hazelcast.heartbeat.interval.seconds';
 /**
  * Hazelcast's default heartbeat timeout in seconds, by major version. It is unknown (`null`) for 3.x, where it is 300
  * before 3.9 and 60 since.
@@ -20,29 +33,65 @@ const HEARTBEAT_S: Readonly<Record<Fleet['member']['version'], number | null>> =
 /** @param isMute the members accept no client connections */
 export const hostSettings = (hosts: readonly HostFacts[], fleet: Fleet, isMute: boolean): SettingsPart => {
   const seen = hosts.filter(isRead);
-  const failed = hosts.filter(({ failure }) => failure !== null);
+  const [failure = ''] = hosts.flatMap((host) => host.failure ?? []);
   const stops = hosts.map(({ settings }) => secondsOf(settings['TimeoutStopUSec']));
   const stopS = Math.max(0, ...stops.filter((each) => each !== null));
-  const unableToFence = hosts.filter(({ settings }) => settings['refuses'] === 'no');
   const unitless = hosts.filter((host) => unitProblemOf(host) !== null);
   const [problem = ''] = unitless.map(unitProblemOf);
   return mergeParts(
     stopS > 0 ? { recovery: { stopS }, descriptions: {} } : NOTHING,
-    flag('showsProcess', failed, `${namesOf(failed)}: ${failed[0]?.failure ?? ''}`),
-    flag('canRefuse', unableToFence, `neither nft, iptables nor ss -K works on ${namesOf(unableToFence)}`),
+    hostFlag(
+      'showsProcess',
+      hosts,
+      (host) => host.failure !== null,
+      (ids) => `${ids}: ${failure}`,
+    ),
+    hostFlag(
+      'canFence',
+      hosts.filter(({ settings }) => Boolean(settings['refuses'])),
+      ({ settings }) => settings['refuses'] === 'no',
+      (ids) => `neither nft, iptables nor ss -K works on ${ids}`,
+    ),
     flag('hasUnit', unitless, `${fleet.member.service} ${problem} on ${namesOf(unitless)}`),
+    startSettings(seen),
     jvmSettings(seen),
     protection(seen),
     heartbeat(seen, fleet),
     memberSettings(seen.filter(hasConfiguration), fleet),
-    readability(seen.filter(hasConfiguration), fleet, isMute),
-    { ...NOTHING, names: { configured: seen.flatMap(({ configured }) => configured) } },
+    readability(seen, fleet, isMute),
+    { ...NOTHING, names: { configured: seen.flatMap(({ configured }) => configured), unit: fleet.member.service } },
   );
 };
 
-const namesOf = (hosts: readonly HostFacts[]): string => listed(hosts.map(({ instanceId }) => instanceId));
+export const isRead = ({ failure, isCutShort }: HostFacts): boolean => failure === null && !isCutShort;
 
-const isRead = ({ failure, isCutShort }: HostFacts): boolean => failure === null && !isCutShort;
+/**
+ * The values of systemd's `Restart` and of a container's restart policy that restart a JVM after `ExitOnOutOfMemoryError`,
+ * which exits with code 3. `on-abnormal` and `on-abort` react only to signals (systemd.service(5)).
+ */
+const RESTARTING = ['always', 'on-failure', 'unless-stopped'];
+
+const startSettings = (hosts: readonly HostFacts[]): SettingsPart => {
+  const reporting = (name: string): readonly HostFacts[] =>
+    hosts.filter(({ settings }) => (settings[name] ?? 'unknown') !== 'unknown');
+  const staysDown = ({ settings }: HostFacts): boolean => !RESTARTING.includes(settings['Restart'] ?? '');
+  const policy = reporting('Restart').find(staysDown)?.settings['Restart'] ?? '';
+  return mergeParts(
+    hostFlag(
+      'isRestartable',
+      reporting('owner'),
+      ({ settings }) => settings['owner'] === 'process',
+      (ids) => `neither a unit nor a container runs the member on ${ids}`,
+    ),
+    hostFlag('restartsOnExit', reporting('Restart'), staysDown, (ids) => `the restart policy is "${policy}" on ${ids}`),
+    hostFlag(
+      'startsAtBoot',
+      reporting('boot'),
+      ({ settings }) => settings['boot'] !== 'enabled',
+      (ids) => `the member's unit is not enabled on ${ids}`,
+    ),
+  );
+};
 
 /**
  * Describes what is wrong with the systemd unit that `member.service` names, or returns `null`. A unit that is inactive
@@ -78,14 +127,18 @@ const has = (host: HostFacts, ...names: readonly string[]): boolean =>
 
 const EXIT_FLAGS = ['ExitOnOutOfMemoryError', 'CrashOnOutOfMemoryError'];
 
+/** Whether only a command of the team's own, which the host does not print, could end the JVM. */
+const hasOwnExitCommand = (host: HostFacts): boolean =>
+  host.settings['OnOutOfMemoryError'] === 'other' && !has(host, ...EXIT_FLAGS);
+
 const jvmSettings = (all: readonly HostFacts[]): SettingsPart => {
   const hosts = all.filter((host) => !hasOptionsFile(host));
+  if (hosts.length === 0) return NOTHING;
   // A JVM before Java 8 needs no Metaspace limit, because its PermGen always has one. If the Java version is unknown,
   // `MaxPermSize` is taken as a sign of such a JVM; later ones ignore that flag.
   const isOld = ({ settings: { java, MaxPermSize } }: HostFacts): boolean =>
     java === undefined ? MaxPermSize !== undefined : /^1\.[1-7]\b/.test(java);
   const unlimited = hosts.filter((host) => !isOld(host) && !has(host, 'MaxMetaspaceSize'));
-  const withoutExitFlag = hosts.filter((host) => !has(host, ...EXIT_FLAGS, 'OnOutOfMemoryError'));
   const dumps = hosts
     .filter((host) => has(host, 'HeapDumpOnOutOfMemoryError'))
     .map(({ settings }) => heapOf(settings) / DISK_BYTES_PER_S);
@@ -93,7 +146,12 @@ const jvmSettings = (all: readonly HostFacts[]): SettingsPart => {
   return mergeParts(
     { ...NOTHING, names: { ...limitOf(unlimited), ...(hosts.some(lacksExitFlag) && { exit: KILL }) } },
     flag('limitsMetaspace', unlimited, `no MaxMetaspaceSize on ${namesOf(unlimited)}`),
-    flag('endsOutOfMemory', withoutExitFlag, `no ExitOnOutOfMemoryError on ${namesOf(withoutExitFlag)}`),
+    hostFlag(
+      'exitsOnOutOfMemory',
+      hosts.filter((host) => !hasOwnExitCommand(host)),
+      (host) => !has(host, ...EXIT_FLAGS, 'OnOutOfMemoryError'),
+      (ids) => `no ExitOnOutOfMemoryError on ${ids}`,
+    ),
     {
       recovery: { heapDumpS },
       descriptions: {
@@ -160,10 +218,13 @@ const heartbeat = (hosts: readonly HostFacts[], { member }: Fleet): SettingsPart
   });
   const heartbeatS = Math.max(0, ...known.map(({ s }) => s));
   const longest = known.filter(({ s }) => s === heartbeatS).map(({ instanceId }) => instanceId);
+  const intervals = hosts.map(
+    ({ settings }) => Number(settings[HEARTBEAT_INTERVAL]) || ASSUMED_SETTINGS.heartbeatIntervalS,
+  );
   return heartbeatS === 0
     ? NOTHING
     : {
-        recovery: { heartbeatS },
+        recovery: { heartbeatS, heartbeatIntervalS: Math.max(...intervals) },
         descriptions: { heartbeatS: `${HEARTBEAT} is ${heartbeatS} on ${listed(longest)}` },
       };
 };
@@ -184,23 +245,23 @@ const memberSettings = (hosts: readonly HostFacts[], { sessions, member }: Fleet
   const least = mapsIn(maps.filter((map) => map.backups === backups));
   const discarding = mapsIn(maps.filter(({ mergePolicy }) => mergePolicy === 'DiscardMergePolicy'));
   const mixed = hosts.filter(({ settings }) => !BY_ZONE.includes(settings['zones'] ?? ''));
-  const ungraceful = hosts.filter(
-    ({ settings }) =>
-      // 2.x has no shutdown policy, so recommending the flag would only hide the problem.
-      member.version !== '2.x' &&
-      !hasOwnShutdown(settings) &&
-      settings['hazelcast.shutdownhook.policy']?.toUpperCase() !== 'GRACEFUL',
-  );
+  const unconfigured = hosts.some(({ hasUnreadMaps }) => hasUnreadMaps) ? {} : { backups: DEFAULT_BACKUPS };
   return mergeParts(
     least.length === 0
-      ? NOTHING
+      ? { ...NOTHING, recovery: unconfigured }
       : {
           recovery: { backups },
           descriptions: { backups: `backup-count is ${backups} for ${listed(least)}` },
         },
     flag('mergesWrites', discarding, `merge-policy is DiscardMergePolicy for ${listed(discarding)}`),
-    flag('spreadsCopies', mixed, `partition-group is not ZONE_AWARE on ${namesOf(mixed)}`),
-    flag('stopsGracefully', ungraceful, `hazelcast.shutdownhook.policy is not GRACEFUL on ${namesOf(ungraceful)}`),
+    flag('isZoneAware', mixed, `partition-group is not ZONE_AWARE on ${namesOf(mixed)}`),
+    hostFlag(
+      'stopsGracefully',
+      // 2.x has no shutdown policy, so recommending the flag would only hide the problem.
+      member.version === '2.x' ? [] : hosts.filter(({ settings }) => !hasOwnShutdown(settings)),
+      ({ settings }) => settings['hazelcast.shutdownhook.policy']?.toUpperCase() !== 'GRACEFUL',
+      (ids) => `hazelcast.shutdownhook.policy is not GRACEFUL on ${ids}`,
+    ),
   );
 };
 
@@ -231,8 +292,14 @@ const mapsIn = (maps: readonly MapFacts[]): readonly string[] => [...new Set(map
  */
 const readability = (hosts: readonly HostFacts[], { member }: Fleet, isMute: boolean): SettingsPart => {
   const isClient = HAS_CLIENTS.includes(member.version) && member.canary !== null && !isMute;
-  const closed = isClient ? [] : hosts.filter((host) => isRestOff(host, member));
-  return flag('isReadable', closed, `rest-api is off on ${namesOf(closed)}`);
+  if (isClient) return { ...NOTHING, recovery: { isReadable: true } };
+  return hostFlag(
+    'isReadable',
+    // 2.x does not report its configuration, so its default is assumed.
+    hosts.filter((host) => hasConfiguration(host) || member.version === '2.x'),
+    (host) => isRestOff(host, member),
+    (ids) => `rest-api is off on ${ids}`,
+  );
 };
 
 /** Before 4.0 a property can also enable the REST API. In 3.x it is disabled by default. */
@@ -248,7 +315,7 @@ const isRestOff = (host: HostFacts, { version }: Fleet['member']): boolean => {
 const HAS_CLIENTS: readonly Fleet['member']['version'][] = ['4.x', '5.x'];
 
 const NO_CONFIGURATION_REASON =
-  'members before 4.0, and those with a password, TLS or another cluster name, do not tell it, and there is no hazelcast.xml where they run';
+  'a member does not report it before 4.0, or with a password, TLS or another cluster name, and its working directory has no hazelcast.xml';
 
 /** Lists the hosts that did not respond, and the settings that remain unknown. */
 export const unreadHosts = (
@@ -263,10 +330,10 @@ export const unreadHosts = (
   };
   const missed = Map.groupBy(
     hosts.filter((host) => !isRead(host)),
-    ({ failure }) => failure ?? 'the host did not finish its answer',
+    ({ failure }) => failure ?? "the host's output is incomplete",
   );
   return [
-    ...(late.length === 0 ? [] : [{ what: listed(late), why: 'no answer of the host' }]),
+    ...(late.length === 0 ? [] : [{ what: listed(late), why: 'no result from the host' }]),
     ...[...missed].map(([why, some]) => ({ what: `the JVM and member on ${namesOf(some)}`, why })),
     ...unread("Hazelcast's configuration", (host) => !hasConfiguration(host), NO_CONFIGURATION_REASON),
     ...unread(
@@ -286,13 +353,19 @@ export const unreadHosts = (
     ),
     ...unread(
       'whether the JVM exits on OutOfMemoryError',
-      (host) => host.settings['OnOutOfMemoryError'] === 'other' && !has(host, ...EXIT_FLAGS),
+      hasOwnExitCommand,
       'OnOutOfMemoryError runs a command of your own: add -XX:+ExitOnOutOfMemoryError, unless that command kills the JVM',
     ),
     ...unread(
       `the unit ${fleet.member.service}`,
       ({ settings }) => settings['LoadState'] === 'unknown',
       'systemctl is missing or did not answer',
+    ),
+    ...unread(
+      'whether the unit restarts and is enabled',
+      ({ settings: { owner, LoadState, Restart, boot = 'unknown' } }) =>
+        owner === 'unit' && LoadState !== 'unknown' && (Restart === undefined || boot === 'unknown'),
+      'systemctl did not answer, or the deployed version does not read them yet',
     ),
     ...unread(
       'whether a peer can be fenced',
@@ -302,10 +375,10 @@ export const unreadHosts = (
     ...unread(
       'the flags of the JVM',
       hasOptionsFile,
-      'some stand in a file (@file, -XX:Flags, -XX:VMOptionsFile): see there that MaxMetaspaceSize and ExitOnOutOfMemoryError are set',
+      'some are in a file (@file, -XX:Flags, -XX:VMOptionsFile): check there that MaxMetaspaceSize and ExitOnOutOfMemoryError are set',
     ),
     ...unread(
-      'the heart-beat time-out',
+      'the heartbeat timeout',
       (host) => hasConfiguration(host) && heartbeat([host], fleet) === NOTHING,
       `its default is 300 s before 3.9 and 60 s since: set ${HEARTBEAT} to 60`,
     ),

@@ -18,7 +18,7 @@ interface ReadHostsOptions {
 }
 
 /** Maximum instances per SSM command. */
-const HOSTS_AT_ONCE = 50;
+export const HOSTS_AT_ONCE = 50;
 
 /** Omits hosts that returned no output. @throws QuorateError */
 export const readHosts = async (
@@ -26,7 +26,7 @@ export const readHosts = async (
   ids: readonly InstanceId[],
   { member, stage, signal }: ReadHostsOptions,
 ): Promise<readonly HostFacts[]> => {
-  if (ids.length === 0) throw new UnusableResponse('no host has an SSM agent that answers');
+  if (ids.length === 0) throw new UnusableResponse('no instance has an SSM agent that is online');
   const invocations = slicesOf(ids, HOSTS_AT_ONCE).map(
     async (hosts) =>
       await runDocument(client, {
@@ -37,9 +37,17 @@ export const readHosts = async (
         ...(signal && { signal }),
       }),
   );
+  return await hostsIn(client, (await Promise.all(invocations)).flat());
+};
+
+/** Parses the output of read-member.sh. Omits hosts that returned no output. */
+export const hostsIn = async (
+  client: SSMClient,
+  invocations: readonly CommandInvocation[],
+): Promise<readonly HostFacts[]> => {
   const hosts: HostFacts[] = [];
   // One host at a time, because SSM throttles GetCommandInvocation.
-  for (const each of (await Promise.all(invocations)).flat()) {
+  for (const each of invocations) {
     const output = await wholeOutputOf(client, each);
     if (output !== '') hosts.push(readHostText(each.InstanceId ?? '', output));
   }

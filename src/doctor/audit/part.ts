@@ -2,6 +2,7 @@
  * Types and helpers for `SettingsPart`: the recovery settings that the audit derives from one source, such as the hosts
  * or the target groups.
  */
+import type { HostFacts } from './facts.ts';
 import type { RecoverySettings } from './recovery-settings.ts';
 
 export interface Unread {
@@ -26,6 +27,8 @@ export interface RemedyNames {
   readonly suspended: readonly string[];
   /** Properties that Hazelcast's own configuration sets, on which a JVM flag has no effect. */
   readonly configured: readonly string[];
+  /** The member's systemd unit, or `null` if it has none. */
+  readonly unit: string | null;
   /** The recommended Metaspace limit, with headroom, in JVM notation. */
   readonly metaspace: string;
   /** The flag that makes the JVM exit on an OutOfMemoryError. */
@@ -68,6 +71,19 @@ export const flag = (name: Flag, against: readonly unknown[], description: strin
   against.length === 0
     ? { recovery: { [name]: true }, descriptions: {} }
     : { recovery: { [name]: false }, descriptions: { [name]: description } };
+
+/** Like `flag`, but the setting stays unread if no host has reported it. */
+export const hostFlag = (
+  name: Flag,
+  reporting: readonly HostFacts[],
+  isWrong: (host: HostFacts) => boolean,
+  describe: (instanceIds: string) => string,
+): SettingsPart => {
+  const wrong = reporting.filter(isWrong);
+  return reporting.length === 0 ? NOTHING : flag(name, wrong, describe(namesOf(wrong)));
+};
+
+export const namesOf = (hosts: readonly HostFacts[]): string => listed(hosts.map(({ instanceId }) => instanceId));
 
 const LISTED_MAX = 5;
 

@@ -14,6 +14,7 @@ import { readTargetGroupSettings } from '../../aws/inventory/target-group-settin
 import { DEREGISTRATION_DELAY, readTargetGroupAttributes } from '../../aws/inventory/target-groups.ts';
 import { withNamedGroup } from '../../aws/inventory/traffic-group.ts';
 import { call, readingOf, within } from '../../aws/sdk/call.ts';
+import type { AwsClients } from '../../aws/sdk/clients.ts';
 import { forManualRetry } from '../../aws/sdk/failure.ts';
 import type { Fleet } from '../../config/fleet.ts';
 import type { Fallible } from '../../core/model/observed/fallible.ts';
@@ -23,23 +24,40 @@ import type { AuditFacts, AuditSources, HookFacts, TargetGroupFacts } from './fa
 import { readHosts } from './hosts.ts';
 
 /** Deadline for all reads except those from the hosts. */
-const DEADLINE_MS = 15_000;
+export const DEADLINE_MS = 15_000;
 
 export const readFacts = async (given: AuditSources): Promise<AuditFacts> => {
   const { clients, stage } = given;
-  const { autoScaling, ec2, balancing, ssm } = clients.retried;
+  const { autoScaling, ec2, ssm } = clients.retried;
   const signal = within(DEADLINE_MS);
   const region = await autoScaling.config.region();
   const controller = reading(readController(given, signal));
   const named = await reading(withNamedGroup(given.fleet, clients, signal));
   const fleet = named.ok ? named.value : given.fleet;
-  const name = { AutoScalingGroupName: fleet.group };
   const group = named.ok ? await reading(readGroupSettings(autoScaling, fleet, signal)) : named;
   if (!group.ok) return { ...UNREAD, fleet, region, group, controller: await controller };
   const ids = group.value.instances.map(({ instanceId }) => instanceId);
-  const agents = await reading(listAgents(ssm, ids, signal));
-  const [tags, hooks, pooled, targetGroups, hosts] = await Promise.all([
+  const [tags, around] = await Promise.all([
     reading(readUntagged(ec2, ids, { fleet, signal })),
+    readAroundGroup(clients, group.value, signal),
+  ]);
+  const hosts = await reading(
+    readHosts(ssm, around.agents.ok ? around.agents.value : ids, { member: fleet.member, stage }),
+  );
+  return { fleet, region, group, tags, ...around, hosts, controller: await controller };
+};
+
+export type AroundGroup = Pick<AuditFacts, 'hooks' | 'pooled' | 'targetGroups' | 'agents'>;
+
+/** Reads what belongs to a group in AWS. None of it needs a deployment. */
+export const readAroundGroup = async (
+  { retried: { autoScaling, balancing, ssm } }: AwsClients,
+  group: GroupSettings,
+  signal: AbortSignal,
+): Promise<AroundGroup> => {
+  const name = { AutoScalingGroupName: group.name };
+  const ids = group.instances.map(({ instanceId }) => instanceId);
+  const [hooks, pooled, targetGroups, agents] = await Promise.all([
     reading(
       call(
         'autoscaling:DescribeLifecycleHooks',
@@ -52,21 +70,10 @@ export const readFacts = async (given: AuditSources): Promise<AuditFacts> => {
         autoScaling.send(new DescribeWarmPoolCommand(name), { abortSignal: signal }),
       ).then(({ Instances = [] }) => Instances.length),
     ),
-    reading(readChecks(balancing, group.value, signal)),
-    reading(readHosts(ssm, agents.ok ? agents.value : ids, { member: fleet.member, stage })),
+    reading(readChecks(balancing, group, signal)),
+    reading(listAgents(ssm, ids, signal)),
   ]);
-  return {
-    fleet,
-    region,
-    group,
-    tags,
-    hooks,
-    pooled,
-    targetGroups,
-    agents,
-    hosts,
-    controller: await controller,
-  };
+  return { hooks, pooled, targetGroups, agents };
 };
 
 const unknown = { ok: false, error: 'the group was not read' } as const;
@@ -80,7 +87,7 @@ const UNREAD = {
 };
 
 /** Converts a failure to a value, because a denial is useful output: it names the missing IAM permission. */
-const reading = async <T>(response: Promise<T>): Promise<Fallible<T>> => {
+export const reading = async <T>(response: Promise<T>): Promise<Fallible<T>> => {
   const result = await readingOf(response);
   return result.ok ? result : { ok: false, error: forManualRetry(result.error) };
 };
@@ -126,6 +133,7 @@ const readChecks = async (
     const number = (name: string, standard: number): number => Number(attributes.get(name) ?? standard) || 0;
     return {
       ...targetGroup,
+      isNetwork: !/^HTTPS?$/.test(targetGroup.traffic?.protocol || 'HTTP'),
       deregistrationS: number(DEREGISTRATION_DELAY, 300),
       healthyCount: number(`${MINIMUM_HEALTHY}.count`, 1),
       healthyPercent: number(`${MINIMUM_HEALTHY}.percentage`, 0),

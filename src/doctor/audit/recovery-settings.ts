@@ -24,7 +24,16 @@ export interface RecoverySettings {
   // Settings and status of Quorate.
   readonly policy: Pick<
     Policy,
-    'tickEveryMs' | 'probeDeadlineMs' | 'silenceToleranceMs' | 'faultToleranceMs' | 'lastLookDeadlineMs' | 'captureMs'
+    | 'tickEveryMs'
+    | 'suspectTickEveryMs'
+    | 'probeDeadlineMs'
+    | 'silenceToleranceMs'
+    | 'witnessedToleranceMs'
+    | 'faultToleranceMs'
+    | 'lastLookDeadlineMs'
+    | 'captureMs'
+    | 'deregisterAfterMs'
+    | 'restart'
   >;
   readonly isDeployed: boolean;
   /** Whether the fleet runs with `mode: act`, rather than in shadow mode. */
@@ -36,20 +45,22 @@ export interface RecoverySettings {
    * Whether Quorate can identify a member whose threads are stuck. That requires the canary, the probers' Hazelcast
    * client, to connect to the members.
    */
-  readonly namesStuck: boolean;
+  readonly detectsStuck: boolean;
   /**
    * Whether Quorate can ask the other members to confirm that a host is unreachable. Before Hazelcast 4.0 only the load
    * balancer's health check can confirm that.
    */
-  readonly asksPeers: boolean;
+  readonly hasPeerChecks: boolean;
 
   // Settings of Hazelcast.
   readonly isReadable: boolean;
   readonly heartbeatS: number;
+  /** How often the members compare the heartbeats with their timeout. */
+  readonly heartbeatIntervalS: number;
   /** The lowest backup count of all maps. */
   readonly backups: number;
   /** An entry's copies are in different zones. */
-  readonly spreadsCopies: boolean;
+  readonly isZoneAware: boolean;
   /** After a split-brain, writes to the minority partition are merged. */
   readonly mergesWrites: boolean;
   /** A member migrates its data before it stops. */
@@ -63,7 +74,7 @@ export interface RecoverySettings {
   // Settings of the JVM.
   readonly limitsMetaspace: boolean;
   /** An OutOfMemoryError ends the process. */
-  readonly endsOutOfMemory: boolean;
+  readonly exitsOnOutOfMemory: boolean;
   /** Time to write the dump of a full heap before the process ends; 0: there is no dump. */
   readonly heapDumpS: number;
 
@@ -74,24 +85,39 @@ export interface RecoverySettings {
   /** `member.service` is the systemd unit that runs the member. */
   readonly hasUnit: boolean;
   /** Whether a host can fence another member, that is, block its network connections. */
-  readonly canRefuse: boolean;
+  readonly canFence: boolean;
   /** systemd's `TimeoutStopSec`: how long a hung member survives a stop command. */
   readonly stopS: number;
+  /** A unit or a container engine runs the member, so that Quorate can start it again. */
+  readonly isRestartable: boolean;
+  /** The unit or the container engine starts a member again that has exited with an error. */
+  readonly restartsOnExit: boolean;
+  /** A boot of the host starts the member. */
+  readonly startsAtBoot: boolean;
 
   // Settings of the load balancer.
   readonly check: TargetHealthCheck;
   /** The health check's result depends on the whole cluster. */
-  readonly asksCluster: boolean;
+  readonly checkDependsOnCluster: boolean;
+  /**
+   * The health check is known to depend on one member alone. An application's own page is not: it may read a session,
+   * or wait for a thread that a blocked request holds.
+   */
+  readonly isCheckLocal: boolean;
+  /** Quorate drains no member early behind a Network Load Balancer. */
+  readonly allowsEarlyDrain: boolean;
+  /** How long a target still gets requests after the call that deregisters it. */
+  readonly deregistrationLagS: number;
   readonly deregistrationS: number;
   /** The minimum number of healthy targets. Below it, the load balancer also routes to unhealthy targets. */
-  readonly healthyLeast: number;
+  readonly minimumHealthy: number;
 
   // Settings of Auto Scaling.
   /**
    * Whether the group has the health check type `ELB`, so that Auto Scaling replaces instances that fail the load
    * balancer's check.
    */
-  readonly believesBalancer: boolean;
+  readonly usesElbChecks: boolean;
   readonly graceS: number;
   /** The startup grace that Quorate gives a new instance. Only the fleets file can make it shorter than `graceS`. */
   readonly startupGraceMs: number;
@@ -107,8 +133,8 @@ export interface RecoverySettings {
 }
 
 /**
- * The values that are assumed for settings that could not be read. They cause no findings, so that no finding rests on
- * a guess. The audit report lists the unread settings, and its verdict is then never `fine`.
+ * Good values for settings that could not be read. They cause no findings, so that no finding rests on a guess. No
+ * figure rests on them either: see bounds.ts.
  */
 export const ASSUMED_SETTINGS: RecoverySettings = {
   members: 3,
@@ -120,30 +146,39 @@ export const ASSUMED_SETTINGS: RecoverySettings = {
   acts: true,
   isTagged: true,
   isWatching: true,
-  namesStuck: true,
-  asksPeers: true,
+  detectsStuck: true,
+  hasPeerChecks: true,
   isReadable: true,
   // Hazelcast's default since 3.9.
   heartbeatS: 60,
+  // The default of `hazelcast.heartbeat.interval.seconds` since 3.6.
+  heartbeatIntervalS: 5,
   backups: 1,
-  spreadsCopies: true,
+  isZoneAware: true,
   mergesWrites: true,
   stopsGracefully: true,
   protectedMembers: 0,
   limitsMetaspace: true,
-  endsOutOfMemory: true,
+  exitsOnOutOfMemory: true,
   heapDumpS: 0,
   hasAgents: true,
   showsProcess: true,
   hasUnit: true,
-  canRefuse: true,
+  canFence: true,
   // systemd's default (systemd-system.conf(5), DefaultTimeoutStopSec).
   stopS: 90,
+  isRestartable: true,
+  restartsOnExit: true,
+  startsAtBoot: true,
   check: { intervalS: 10, timeoutS: 5, failures: 3, successes: 2 },
-  asksCluster: false,
+  checkDependsOnCluster: false,
+  isCheckLocal: true,
+  allowsEarlyDrain: true,
+  // AWS does not report this lag. The value is that of the lab's production conditions (lab/README.md).
+  deregistrationLagS: 5,
   deregistrationS: 30,
-  healthyLeast: 1,
-  believesBalancer: false,
+  minimumHealthy: 1,
+  usesElbChecks: false,
   graceS: 300,
   startupGraceMs: DEFAULT_POLICY.startupGraceMs,
   replaces: true,

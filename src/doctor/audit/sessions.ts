@@ -11,7 +11,8 @@ import { canQuorateAct } from './worst-cases.ts';
  */
 export const lostShare = (members: number, copies: number, gone: number): number => {
   let share = 1;
-  for (let copy = 0; copy < copies; copy += 1) {
+  // A member holds at most one copy of an entry.
+  for (let copy = 0; copy < Math.min(copies, members); copy += 1) {
     share *= Math.max(0, gone - copy) / Math.max(1, members - copy);
   }
   return share;
@@ -25,10 +26,11 @@ interface SessionLoss {
 export const lossesOf = (recovery: RecoverySettings): readonly SessionLoss[] => {
   const { members, backups, zoneMembers, surplus, pooled } = recovery;
   const lost = (gone: number, all = members): number => lostShare(all, backups + 1, Math.min(gone, all));
-  const isSpread = recovery.spreadsCopies && zoneMembers < members && backups > 0;
+  const isSpread = recovery.isZoneAware && zoneMembers < members && backups > 0;
   // If the health check depends on the whole cluster, healthy members fail it too. Auto Scaling then terminates a
   // healthy member along with the unhealthy one, unless Quorate can act and prevents that.
-  const isCulled = recovery.asksCluster && recovery.believesBalancer && recovery.replaces && !canQuorateAct(recovery);
+  const isCulled =
+    recovery.checkDependsOnCluster && recovery.usesElbChecks && recovery.replaces && !canQuorateAct(recovery);
   return [
     { when: 'a member is lost', share: lost(1) },
     { when: 'a zone is lost', share: isSpread ? 0 : lost(zoneMembers) },

@@ -11,7 +11,7 @@ import { seconds } from '../../core/seconds.ts';
 import { shell } from '../../core/shell.ts';
 import type { AuditFinding } from './evaluate.ts';
 import type { AuditFacts, HostFacts } from './facts.ts';
-import { HEARTBEAT_S } from './findings.ts';
+import { HEARTBEAT_S, inEveryMap } from './findings.ts';
 import { applicationMaps, entryFor } from './maps.ts';
 import type { AuditedSettings } from './settings.ts';
 
@@ -41,15 +41,15 @@ interface Step {
   readonly needs: (fleet: Fleet) => readonly (readonly [boolean, string])[];
   readonly advice: (
     fleet: Fleet,
-  ) => Pick<AuditFinding, 'read' | 'costs' | 'remedy'> & Partial<Pick<AuditFinding, 'commands'>>;
+  ) => Pick<AuditFinding, 'read' | 'costs' | 'remedy'> & Partial<Pick<AuditFinding, 'commands' | 'snippet'>>;
   readonly price: Partial<Price> & Pick<Price, 'risk'>;
 }
 
-const BACKUPS = 2;
+export const BACKUPS = 2;
 const DAY_MS = 86_400_000;
 const QUIET_DAYS = 14;
 /** The quickest health check that a target group allows. */
-const QUICK_CHECK = { intervalS: 5, timeoutS: 2, failures: 2, successes: 2 } as const;
+export const QUICK_CHECK = { intervalS: 5, timeoutS: 2, failures: 2, successes: 2 } as const;
 
 const acts = ({ recovery }: Fleet) => [recovery.isDeployed && recovery.acts, 'a deployment in act mode'] as const;
 const restarts = ({ fleet }: Fleet) => [fleet.policy.restart === true, 'policy.restart'] as const;
@@ -86,6 +86,7 @@ const STEPS: readonly Step[] = [
       read: `the lowest backup-count is ${backups}, including maps without a configuration`,
       costs: [{ effect: 'sessions are lost', when: 'two members fail together' }],
       remedy: `set backup-count to ${BACKUPS} for the map default and for every other map, and restart the members one at a time`,
+      snippet: inEveryMap(`<backup-count>${BACKUPS}</backup-count>`),
     }),
     price: {
       memory: 'half as much again for maps that have one backup',
@@ -96,7 +97,7 @@ const STEPS: readonly Step[] = [
   {
     name: 'health check type',
     goal: 'health check type EC2',
-    isDone: ({ recovery }) => !recovery.believesBalancer,
+    isDone: ({ recovery }) => !recovery.usesElbChecks,
     needs: (fleet) => [acts(fleet)],
     advice: ({ names }) => ({
       read: 'the group has the health check type ELB',
@@ -119,15 +120,15 @@ const STEPS: readonly Step[] = [
     isDone: ({ targetGroups, recovery: { check } }) =>
       targetGroups.ok ? check.intervalS <= QUICK_CHECK.intervalS && check.failures <= QUICK_CHECK.failures : null,
     needs: ({ recovery }) => [
-      [!recovery.believesBalancer, 'health check type EC2'],
-      [!recovery.asksCluster, 'a health check path that depends on one member alone'],
+      [!recovery.usesElbChecks, 'health check type EC2'],
+      [!recovery.checkDependsOnCluster, 'a health check path that depends on one member alone'],
     ],
     advice: ({ descriptions, names }) => ({
       read: descriptions.check ?? '',
       costs: [
         {
           effect: 'failed members get requests for longer',
-          when: 'Quorate does not drain them, as when two fail together',
+          when: 'nothing drains them',
         },
       ],
       remedy: `check every ${QUICK_CHECK.intervalS} s, with a timeout of ${QUICK_CHECK.timeoutS} s and both thresholds at ${QUICK_CHECK.failures}`,

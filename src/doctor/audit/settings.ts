@@ -7,6 +7,7 @@ import { formatDuration } from '../../config/duration.ts';
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { seconds } from '../../core/seconds.ts';
 import { newInstanceGraceMs } from '../launch-grace.ts';
+import { boundsOf } from './bounds.ts';
 import type { AuditFacts, ControllerFacts, GroupFacts, HookFacts, TargetGroupFacts } from './facts.ts';
 import { hostSettings, unreadHosts } from './host-settings.ts';
 import {
@@ -19,20 +20,26 @@ import {
   type SettingsPart,
   type Unread,
 } from './part.ts';
-import { ASSUMED_SETTINGS, type RecoverySettings } from './recovery-settings.ts';
+import type { RecoverySettings } from './recovery-settings.ts';
 
 export interface AuditedSettings {
+  /** Unread settings have good values. */
   readonly recovery: RecoverySettings;
+  /** The same, but unread settings have the worst values. */
+  readonly worst: RecoverySettings;
   readonly descriptions: SettingDescriptions;
   readonly names: RemedyNames;
   readonly unread: readonly Unread[];
 }
+
+export const UNREAD_HOSTS = 'hosts, JVMs and members';
 
 export const settingsOf = (facts: AuditFacts): AuditedSettings => {
   const { fleet, group, tags, hooks, pooled, targetGroups, agents, hosts, controller } = facts;
   const ids = group.ok ? group.value.instances.map(({ instanceId }) => instanceId) : [];
   const parts: SettingsPart[] = [fleetSettings(facts)];
   const unread: Unread[] = [];
+  const isGroupTagged = group.ok && group.value.tag === fleet.name;
   const take = <T>(what: string, reading: Fallible<T>, read: (value: T) => SettingsPart): void => {
     if (reading.ok) parts.push(read(reading.value));
     // If the Auto Scaling group could not be read, the reads that depend on it have failed too, and are not listed
@@ -42,7 +49,7 @@ export const settingsOf = (facts: AuditFacts): AuditedSettings => {
   if (group.ok) parts.push(groupSettings(group.value, fleet));
   else unread.push({ what: 'the Auto Scaling group, and what is found through it', why: group.error });
   take('the tags of its instances', tags, (untaggedIds) => {
-    if (untaggedIds.length === 0) return NOTHING;
+    if (untaggedIds.length === 0 && !isGroupTagged) return NOTHING;
     const description = `no tag quorate:fleet=${fleet.name} on ${listed(untaggedIds)}`;
     return { ...flag('isTagged', untaggedIds, description), names: { untagged: untaggedIds } };
   });
@@ -54,22 +61,24 @@ export const settingsOf = (facts: AuditFacts): AuditedSettings => {
   take('the target groups', targetGroups, (all) => checkSettings(all, ids.length));
   take('the SSM agents', agents, (online) => {
     const missing = ids.filter((id) => !online.includes(id));
-    return flag('hasAgents', missing, `no SSM agent answers on ${listed(missing)}`);
+    return flag('hasAgents', missing, `no SSM agent is online on ${listed(missing)}`);
   });
   const isMute = controller.ok && controller.value.isMute;
-  take('hosts, JVMs and members', hosts, (all) => hostSettings(all, fleet, isMute));
+  take(UNREAD_HOSTS, hosts, (all) => hostSettings(all, fleet, isMute));
   take('Quorate itself', controller, controllerSettings);
   if (hosts.ok) unread.push(...unreadHosts(hosts.value, ids, fleet));
   const { recovery, descriptions, names } = mergeParts(...parts);
-  if (recovery.believesBalancer === true && recovery.isDeployed === true && recovery.bootS === null) {
+  if (recovery.usesElbChecks === true && recovery.isDeployed === true && recovery.bootS === null) {
     unread.push({
       what: 'how long a member takes to start',
-      why: 'Quorate has seen none start yet. HealthCheckGracePeriod has to be longer, or none ever will',
+      why: 'Quorate has not observed a launch yet. Make sure that HealthCheckGracePeriod is longer than a boot',
       isYetToCome: true,
     });
   }
+  const { good, worst } = boundsOf(recovery);
   return {
-    recovery: { ...ASSUMED_SETTINGS, ...recovery },
+    recovery: good,
+    worst,
     descriptions,
     names: { ...DEFAULT_NAMES, ...names, fleet: fleet.name, group: fleet.group, region: facts.region },
     unread,
@@ -80,6 +89,7 @@ const DEFAULT_NAMES: Omit<RemedyNames, 'fleet' | 'group' | 'region'> = {
   untagged: [],
   suspended: [],
   configured: [],
+  unit: null,
   // The default recommendation for `MaxMetaspaceSize`. Most applications need less.
   metaspace: '512m',
   exit: '-XX:+ExitOnOutOfMemoryError',
@@ -90,26 +100,26 @@ const DEFAULT_NAMES: Omit<RemedyNames, 'fleet' | 'group' | 'region'> = {
   ownPage: '/hazelcast/health/node-state',
 };
 
-const fleetSettings = ({ fleet: { policy, member }, controller }: AuditFacts): SettingsPart => {
+const fleetSettings = ({ fleet: { policy, member }, controller, isClientAccessUnknown }: AuditFacts): SettingsPart => {
   const mode = (controller.ok ? controller.value.mode : undefined) ?? policy.mode;
   const drift = mode === policy.mode ? '' : ` as deployed, and ${policy.mode} in the fleets file`;
   const acts = flag('acts', mode === 'act' ? [] : [mode], `mode is ${mode}${drift}`);
   // On 3.x the operator cannot enable a canary, so its absence is not a finding.
   const hasNone = member.version === '3.x';
-  const asksPeers = !hasNone && member.version !== '2.x';
+  const hasPeerChecks = !hasNone && member.version !== '2.x';
   const isOff = member.canary === null && !hasNone;
   return mergeParts(
     {
-      recovery: { policy, asksPeers, namesStuck: !hasNone },
+      recovery: { policy, ...(isClientAccessUnknown !== true && { hasPeerChecks, detectsStuck: !hasNone }) },
       descriptions: {
-        policy: `a look every ${seconds(policy.tickEveryMs)}, silence is endured for ${seconds(policy.silenceToleranceMs)}, a wrong answer for ${seconds(policy.faultToleranceMs)}`,
+        policy: `tickEvery is ${seconds(policy.tickEveryMs)}, silenceTolerance ${seconds(policy.silenceToleranceMs)}, and faultTolerance ${seconds(policy.faultToleranceMs)}`,
       },
       // Recommend `/hazelcast/health/node-state` as the health check only for 5.x. Members up to 3.9 respond to it with
       // 400, and up to 4.0 its response also depends on the rest of the cluster.
       ...(member.version !== '5.x' && { names: { ownPage: null } }),
     },
     acts,
-    isOff ? flag('namesStuck', [member], 'member.canary is off') : NOTHING,
+    isOff ? flag('detectsStuck', [member], 'member.canary is off') : NOTHING,
   );
 };
 
@@ -119,7 +129,7 @@ const controllerSettings = ({ isDeployed, idleFor, isMute, bootsS }: ControllerF
     { recovery: { bootS: slow }, descriptions: {} },
     flag('isDeployed', isDeployed ? [] : ['none'], 'there is no deployment of this stage'),
     flag('isWatching', idleFor === null ? [] : [idleFor], idleFor ?? ''),
-    isMute ? flag('namesStuck', ['mute'], 'no canary gets a connection to any member') : NOTHING,
+    isMute ? flag('detectsStuck', ['mute'], 'the canary cannot connect to any member') : NOTHING,
   );
 };
 
@@ -138,7 +148,7 @@ const groupSettings = (group: GroupFacts, { name, policy }: AuditFacts['fleet'])
         members: instances.length,
         zoneMembers: Math.max(0, ...sizes),
         surplus: isProtected ? 0 : Math.max(0, desired - min),
-        believesBalancer: checkTypes.includes('ELB'),
+        usesElbChecks: checkTypes.includes('ELB'),
         graceS,
         startupGraceMs: newInstanceGraceMs(policy, group),
       },
@@ -149,7 +159,7 @@ const groupSettings = (group: GroupFacts, { name, policy }: AuditFacts['fleet'])
       },
       names: { suspended: missing },
     },
-    flag('isTagged', tag === name ? [] : ['none'], `the group has no tag quorate:fleet=${name}`),
+    tag === name ? NOTHING : flag('isTagged', [tag], `the group has no tag quorate:fleet=${name}`),
     flag('replaces', missing, `${missing.join(' and ')} of the group is suspended`),
   );
 };
@@ -169,6 +179,9 @@ const hookSettings = (hooks: readonly HookFacts[]): SettingsPart => {
  */
 const CLUSTER_PAGES = /^\/hazelcast\/health(\/cluster-safe)?\/?$/;
 
+/** Matches the Hazelcast health endpoints that the member answers from its own state. */
+const LOCAL_PAGES = /^\/hazelcast\/health\/(node-state|ready)\/?$/;
+
 const checkSettings = (groups: readonly TargetGroupFacts[], members: number): SettingsPart => {
   // Evaluate the target group that detects a failure soonest, because an instance counts as unhealthy as soon as any of
   // its target groups marks it so.
@@ -183,15 +196,17 @@ const checkSettings = (groups: readonly TargetGroupFacts[], members: number): Se
   return {
     recovery: {
       check: first.check,
-      asksCluster: asking.length > 0,
+      checkDependsOnCluster: asking.length > 0,
+      isCheckLocal: groups.every(({ path }) => path === null || LOCAL_PAGES.test(path)),
+      allowsEarlyDrain: groups.every(({ isNetwork }) => isNetwork !== true),
       deregistrationS: slowest.deregistrationS,
-      healthyLeast: leastOf(opening),
+      minimumHealthy: leastOf(opening),
     },
     descriptions: {
-      check: `${first.name} is checked every ${intervalS} s, time-out ${timeoutS} s, unhealthy after ${failures} failures, healthy after ${successes} good answers`,
-      asksCluster: `${asking[0]?.name ?? ''} is checked by GET ${asking[0]?.path ?? ''}`,
+      check: `${first.name} is checked every ${intervalS} s, with a timeout of ${timeoutS} s, unhealthy after ${failures} failures, healthy after ${successes} successes`,
+      checkDependsOnCluster: `${asking[0]?.name ?? ''} is checked by GET ${asking[0]?.path ?? ''}`,
       deregistrationS: `${slowest.name} drains for ${slowest.deregistrationS} s`,
-      healthyLeast: `${opening.name} fails open below ${leastOf(opening)} healthy targets`,
+      minimumHealthy: `${opening.name} fails open below ${leastOf(opening)} healthy targets`,
     },
     names: {
       checked: first.arn,

@@ -1,8 +1,8 @@
 /**
  * Computes the worst case of each fault, in seconds from its start until it is detected, mitigated (requests succeed
  * again) and recovered. The fault is assumed to start just after a probe round. Each recovery path is a sequence of
- * stages, and the fastest path counts. `test/unit/doctor/audit/worst-cases.test.ts` checks that the totals are within
- * 20% of the lab's measurements.
+ * stages, and the fastest path counts. `test/unit/doctor/audit/worst-cases.test.ts` and `benchmark.test.ts` compare
+ * the totals with the lab's measurements.
  */
 
 import type { TargetHealthCheck } from '../../aws/inventory/target-group-settings.ts';
@@ -10,6 +10,7 @@ import type { RecoverySettings } from './recovery-settings.ts';
 
 export const FAULTS = {
   hangs: 'a member hangs',
+  spins: 'a member hangs with a busy CPU',
   metaspace: 'a member runs out of Metaspace',
   stuck: "a member's threads are stuck",
   vanishes: 'a host drops off the network',
@@ -37,8 +38,8 @@ export interface WorstCase {
    */
   readonly relievedS: number | null;
   /**
-   * Seconds from the start of the fault until a replacement member is healthy, or `null` if that never happens. The
-   * boot time is left out if no boot was observed.
+   * Seconds from the start of the fault until the member or its replacement is healthy, or `null` if that never
+   * happens. The boot time is left out if no boot was observed.
    */
   readonly wholeS: number | null;
   /** The longest stage before mitigation. */
@@ -57,8 +58,6 @@ const DROPPED_S = 0.4;
  * each direction, the host samples the process for a second, and the next tick follows a second later.
  */
 const HOST_REPORT_S = 2 * DISPATCH_S + 2;
-/** Hazelcast checks heartbeats every 5 s (`hazelcast.heartbeat.interval.seconds`, 3.6 and later). */
-const HEARTBEAT_INTERVAL_S = 5;
 /**
  * Seconds between two reads of the target health, while Quorate waits for the load balancer to confirm that a member is
  * unhealthy.
@@ -66,6 +65,8 @@ const HEARTBEAT_INTERVAL_S = 5;
 const REREAD_S = 3;
 /** Time from an instance leaving until Auto Scaling launches the next: hjacobs/kube-aws-autoscaler issue 7. */
 const LAUNCH_S = 12;
+
+const HEALTH_CHECK = "the load balancer's health check";
 
 /** Longest time until a failing target is marked unhealthy. The target may have just passed a check. */
 const slowest = ({ intervalS, timeoutS, failures }: TargetHealthCheck): number => intervalS * failures + timeoutS;
@@ -77,36 +78,65 @@ const shortest = (paths: readonly (RecoveryStages | null)[]): RecoveryStages | n
     null,
   );
 
+/** The path that ends last, if all must end. */
+const longest = (first: RecoveryStages, second: RecoveryStages | null): RecoveryStages | null =>
+  second !== null && lengthOf(first) >= lengthOf(second) ? first : second;
+
 const stage = (what: string, s: number): RecoveryStage => ({ what, s });
+
+const hasExited = (fault: Fault): boolean => fault === 'dies' || fault === 'restarts';
 
 // Recovery by Quorate
 
-/** The stages from the start of a fault until the member has failed its probes for as long as the policy tolerates. */
-const untilToleranceEnds = ({ policy, hasAgents, showsProcess }: RecoverySettings, fault: Fault): RecoveryStages => {
-  const nextProbe = stage("Quorate's next look", policy.tickEveryMs / 1000);
-  const unanswered = stage('a probe without an answer', policy.probeDeadlineMs / 1000);
-  const fails = stage('the tolerance of wrong answers', policy.faultToleranceMs / 1000);
-  if (fault === 'dies' || fault === 'restarts') return [nextProbe, fails];
-  if (fault === 'stuck') return [nextProbe, unanswered, fails];
-  const silence = stage('the tolerance of silence', policy.silenceToleranceMs / 1000);
-  const isReportedByHost = fault === 'metaspace' && hasAgents && showsProcess && silence.s > HOST_REPORT_S;
-  return [nextProbe, unanswered, isReportedByHost ? stage("its host's word", HOST_REPORT_S) : silence];
+/** The stages from the start of a fault until a probe has failed. A closed port refuses the probe at once. */
+const untilFailedProbe = ({ policy }: RecoverySettings, fault: Fault): RecoveryStages => [
+  stage("the wait for Quorate's next probe", policy.tickEveryMs / 1000),
+  ...(hasExited(fault) ? [] : [stage('the probe timeout', policy.probeDeadlineMs / 1000)]),
+];
+
+/** A wait ends between two ticks, and takes effect at the second. */
+const waitOf = ({ policy }: RecoverySettings, what: string, ms: number): RecoveryStages =>
+  ms === 0 ? [] : [stage(what, ms / 1000), stage("Quorate's next tick", policy.suspectTickEveryMs / 1000)];
+
+/** How long Quorate tolerates the fault. A witness or the host's report of an OutOfMemoryError shortens that. */
+const toleranceOf = (recovery: RecoverySettings, fault: Fault): RecoveryStages => {
+  const { policy, hasAgents, showsProcess, hasPeerChecks } = recovery;
+  const { faultToleranceMs, silenceToleranceMs, witnessedToleranceMs = silenceToleranceMs } = policy;
+  if (hasExited(fault) || fault === 'stuck') return waitOf(recovery, 'the fault tolerance', faultToleranceMs);
+  const isSeenByHost = hasAgents && showsProcess;
+  if (fault === 'metaspace' && isSeenByHost && silenceToleranceMs > HOST_REPORT_S * 1000) {
+    return waitOf(recovery, "the host's report", HOST_REPORT_S * 1000);
+  }
+  const isWitnessed = (fault === 'hangs' && isSeenByHost) || (fault === 'vanishes' && hasPeerChecks);
+  return waitOf(recovery, 'the silence tolerance', isWitnessed ? witnessedToleranceMs : silenceToleranceMs);
 };
 
+const needsBalancerToConfirm = ({ hasPeerChecks, detectsStuck }: RecoverySettings, fault: Fault): boolean =>
+  fault === 'vanishes' && !(hasPeerChecks && detectsStuck);
+
 /**
- * The stages from the start of a fault until Quorate decides to evict: those of `untilToleranceEnds`, then a final
- * check. An unreachable host must also be confirmed by other members or by the load balancer, and waiting for the load
- * balancer may take longer than the tolerance.
+ * The stages from the start of a fault until Quorate decides to evict: the tolerance, then a final check. An
+ * unreachable host must also be confirmed by other members or by the load balancer, and waiting for the load balancer
+ * may take longer than the tolerance.
  */
 const untilDecision = (recovery: RecoverySettings, fault: Fault): RecoveryStages => {
-  const own = untilToleranceEnds(recovery, fault);
-  const balancerStages = [
-    stage("the load balancer's check", slowest(recovery.check)),
-    stage('the next reading of it', REREAD_S),
-  ];
-  const needsBalancer = fault === 'vanishes' && !(recovery.asksPeers && recovery.namesStuck);
-  const path = needsBalancer && lengthOf(balancerStages) > lengthOf(own) ? balancerStages : own;
-  return [...path, stage('the last look', recovery.policy.lastLookDeadlineMs / 1000)];
+  const own = [...untilFailedProbe(recovery, fault), ...toleranceOf(recovery, fault)];
+  if (hasExited(fault)) return own;
+  const confirmed = [stage(HEALTH_CHECK, slowest(recovery.check)), stage('the next read of target health', REREAD_S)];
+  const path = needsBalancerToConfirm(recovery, fault) && lengthOf(confirmed) > lengthOf(own) ? confirmed : own;
+  return [...path, stage('the final check', recovery.policy.lastLookDeadlineMs / 1000)];
+};
+
+/** The stages until the member gets no more requests: after the early drain, or else after the decision to evict. */
+const untilDeregistered = (recovery: RecoverySettings, fault: Fault): RecoveryStages | null => {
+  const { deregisterAfterMs } = recovery.policy;
+  const mayDrain = recovery.allowsEarlyDrain && fault !== 'stuck' && !needsBalancerToConfirm(recovery, fault);
+  const earlyDrain =
+    mayDrain && deregisterAfterMs !== undefined
+      ? [...untilFailedProbe(recovery, fault), ...waitOf(recovery, 'the wait for the early drain', deregisterAfterMs)]
+      : null;
+  const untilCall = shortest([earlyDrain, untilDecision(recovery, fault)]);
+  return untilCall && [...untilCall, stage("the load balancer's deregistration", recovery.deregistrationLagS)];
 };
 
 export const canQuorateAct = (recovery: RecoverySettings): boolean =>
@@ -117,46 +147,71 @@ export const canQuorateAct = (recovery: RecoverySettings): boolean =>
   recovery.isReadable &&
   recovery.members > 1;
 
+const canKill = ({ hasAgents, showsProcess }: RecoverySettings, fault: Fault): boolean =>
+  fault !== 'vanishes' && hasAgents && showsProcess;
+
+/** Requests succeed once the other members have dropped the member, and the load balancer sends it nothing. */
 const byQuorate = (recovery: RecoverySettings, fault: Fault): RecoveryStages | null => {
-  if (!canQuorateAct(recovery) || (fault === 'stuck' && !recovery.namesStuck)) return null;
-  if (fault === 'dies' || fault === 'restarts') return untilToleranceEnds(recovery, fault);
-  const commandStages = [
+  if (!canQuorateAct(recovery) || (fault === 'stuck' && !recovery.detectsStuck)) return null;
+  const deregistered = untilDeregistered(recovery, fault);
+  if (hasExited(fault)) return deregistered;
+  const dropped = [
     ...untilDecision(recovery, fault),
-    stage('the order to a host', DISPATCH_S),
-    stage('the other members let go', DROPPED_S),
+    stage("SSM's delivery of the command", DISPATCH_S),
+    stage('the removal from the cluster', DROPPED_S),
   ];
-  const canKill = fault !== 'vanishes' && recovery.hasAgents && recovery.showsProcess;
-  if (canKill) return [...commandStages, stage('evidence', recovery.policy.captureMs / 1000)];
+  if (canKill(recovery, fault)) {
+    return longest([...dropped, stage('the capture of evidence', recovery.policy.captureMs / 1000)], deregistered);
+  }
   // If the member cannot be killed, the other hosts must fence it by blocking its connections. They refuse to do so in
   // a fleet of two, because the member is half of the fleet.
-  return recovery.hasAgents && recovery.canRefuse && recovery.members > 2 ? commandStages : null;
+  return recovery.hasAgents && recovery.canFence && recovery.members > 2 ? longest(dropped, deregistered) : null;
 };
 
 // Recovery without Quorate
 
+/** The load balancer routes the failed member's requests to other members. A closed port fails a check at once. */
+const byBalancer = (recovery: RecoverySettings, fault: Fault): RecoveryStages | null => {
+  const { check, minimumHealthy, members } = recovery;
+  if (minimumHealthy > members - 1) return null;
+  return [stage(HEALTH_CHECK, slowest(hasExited(fault) ? { ...check, timeoutS: 0 } : check))];
+};
+
+/** Whether the healthy members may fail their health checks too, while their requests wait for one member. */
+const mayFailAllChecks = ({ checkDependsOnCluster, isCheckLocal }: RecoverySettings): boolean =>
+  checkDependsOnCluster || !isCheckLocal;
+
 /**
  * Recovery by Hazelcast alone: the other members remove a hung member after the heartbeat timeout. This does not apply
- * to a member that only fails requests, because it keeps sending heartbeats.
+ * to a member that only fails requests, because it keeps sending heartbeats. If all targets are unhealthy by then, the
+ * load balancer sends requests to the hung member too, until the others have passed their checks again.
  */
-const byHazelcast = ({ heartbeatS }: RecoverySettings): RecoveryStages => [
-  stage("Hazelcast's heart-beat time-out", heartbeatS),
-  stage('its next comparison', HEARTBEAT_INTERVAL_S),
-];
+const byHazelcast = (recovery: RecoverySettings): RecoveryStages | null => {
+  const { heartbeatS, heartbeatIntervalS, check } = recovery;
+  const dropped = [
+    stage("Hazelcast's heartbeat timeout", heartbeatS),
+    stage("Hazelcast's next heartbeat check", heartbeatIntervalS),
+  ];
+  const failsOpen = mayFailAllChecks(recovery) && lengthOf(dropped) > check.intervalS * (check.failures - 1);
+  const healthyAgain = stage("the other members' return to healthy", check.intervalS * check.successes);
+  return longest(failsOpen ? [...dropped, healthyAgain] : dropped, byBalancer(recovery, 'hangs'));
+};
 
-const byAutoScaling = (recovery: RecoverySettings): RecoveryStages | null => {
-  const { check, deregistrationS, hookS, stopS, members, bootS } = recovery;
-  if (!recovery.believesBalancer || !recovery.replaces) return null;
+const byAutoScaling = (recovery: RecoverySettings, fault: Fault): RecoveryStages | null => {
+  const { check, deregistrationS, hookS, stopS, members, bootS, graceS } = recovery;
+  if (!recovery.usesElbChecks || !recovery.replaces) return null;
   const noticed = slowest(check);
-  // If the health check depends on the whole cluster, all targets fail it together. Auto Scaling replaces them one by
-  // one, and in the worst case replaces all healthy members first.
-  const healthyFirst = recovery.asksCluster ? members - 1 : 0;
-  const each = noticed + deregistrationS + LAUNCH_S + (bootS ?? 0);
+  // If all targets fail the health check together, Auto Scaling replaces them one by one, and in the worst case all
+  // healthy members first. In the lab, that prolongs a stall but not a lack of Metaspace (docs/benchmarks.md).
+  const failAll = fault === 'metaspace' ? recovery.checkDependsOnCluster : mayFailAllChecks(recovery);
+  // With health check type ELB, a boot that is longer than the grace period would not complete.
+  const each = noticed + deregistrationS + LAUNCH_S + (bootS ?? graceS);
   return [
-    stage("the load balancer's check", noticed),
-    stage('healthy members that Auto Scaling replaces first', healthyFirst * each),
+    stage(HEALTH_CHECK, noticed),
+    stage('healthy members that Auto Scaling replaces first', failAll ? (members - 1) * each : 0),
     stage('the deregistration delay', deregistrationS),
     stage('the termination hook', hookS),
-    stage('a service that does not stop', stopS),
+    stage("the unit's stop timeout", stopS),
   ];
 };
 
@@ -165,24 +220,21 @@ const byAutoScaling = (recovery: RecoverySettings): RecoveryStages | null => {
  * longer to start than the health check takes to fail, unless Quorate can suspend the group's health checks.
  */
 const isRestartCutShort = (recovery: RecoverySettings): boolean => {
-  const { believesBalancer, replaces, bootS, check } = recovery;
-  if (!believesBalancer || !replaces || bootS === null) return false;
+  const { usesElbChecks, replaces, bootS, check } = recovery;
+  if (!usesElbChecks || !replaces || bootS === null) return false;
   return bootS > check.intervalS * check.failures && !canQuorateAct(recovery);
 };
-
-/** The load balancer routes the failed member's requests to other members. */
-const byBalancer = ({ check, healthyLeast, members }: RecoverySettings): RecoveryStages | null =>
-  healthyLeast > members - 1 ? null : [stage("the load balancer's check", slowest(check))];
 
 const fastestPath = (recovery: RecoverySettings, fault: Fault): RecoveryStages | null => {
   switch (fault) {
     case 'dies':
     case 'restarts':
-      return shortest([byQuorate(recovery, fault), byBalancer(recovery)]);
+      return shortest([byQuorate(recovery, fault), byBalancer(recovery, fault)]);
     case 'stuck':
-      return shortest([byQuorate(recovery, fault), byAutoScaling(recovery)]);
+      return shortest([byQuorate(recovery, fault), byAutoScaling(recovery, fault)]);
     case 'hangs':
-      return shortest([byQuorate(recovery, fault), byAutoScaling(recovery), byHazelcast(recovery)]);
+    case 'spins':
+      return shortest([byQuorate(recovery, fault), byAutoScaling(recovery, fault), byHazelcast(recovery)]);
     case 'vanishes':
       // Terminating an unreachable host closes no connections, so Auto Scaling does not help the other members.
       return shortest([byQuorate(recovery, fault), byHazelcast(recovery)]);
@@ -195,13 +247,20 @@ const fastestPath = (recovery: RecoverySettings, fault: Fault): RecoveryStages |
  * Without a Metaspace limit the host runs out of memory and stops responding. With a limit the JVM either exits or
  * fails indefinitely.
  */
+const effectiveFault = ({ limitsMetaspace, exitsOnOutOfMemory }: RecoverySettings, fault: Fault): Fault => {
+  if (fault !== 'metaspace') return fault;
+  if (!limitsMetaspace) return 'vanishes';
+  return exitsOnOutOfMemory ? 'dies' : fault;
+};
+
 const outOfMetaspace = (recovery: RecoverySettings): RecoveryStages | null => {
-  if (!recovery.limitsMetaspace) return fastestPath(recovery, 'vanishes');
-  const endures = shortest([byQuorate(recovery, 'metaspace'), byAutoScaling(recovery)]);
-  if (!recovery.endsOutOfMemory) return endures;
-  const ends = fastestPath(recovery, 'dies');
-  const dumped = ends && [stage('the heap dump', recovery.heapDumpS), ...ends];
-  return recovery.heapDumpS > 0 ? shortest([dumped, endures, byHazelcast(recovery)]) : ends;
+  const fault = effectiveFault(recovery, 'metaspace');
+  const whileFailing = shortest([byQuorate(recovery, 'metaspace'), byAutoScaling(recovery, 'metaspace')]);
+  if (fault === 'metaspace') return whileFailing;
+  const path = fastestPath(recovery, fault);
+  if (fault === 'vanishes' || recovery.heapDumpS === 0) return path;
+  const dumped = path && [stage('the heap dump', recovery.heapDumpS), ...path];
+  return shortest([dumped, whileFailing, byHazelcast(recovery)]);
 };
 
 export const worstCase = (recovery: RecoverySettings, fault: Fault): WorstCase => {
@@ -213,21 +272,40 @@ export const worstCase = (recovery: RecoverySettings, fault: Fault): WorstCase =
   return {
     noticedS: isOurs ? Math.min(relievedS, lengthOf(untilDecision(recovery, fault))) : (first?.s ?? 0),
     relievedS,
-    wholeS: recoveredAfter(recovery, fault, relievedS),
+    wholeS: recoveredAfter(recovery, effectiveFault(recovery, fault), relievedS),
     weakest: path.toSorted((a, b) => b.s - a.s)[0] ?? null,
   };
 };
 
+/** What becomes of the failed member. `left`: nothing, until an operator acts. */
+export type MemberOutcome = 'restarted' | 'replaced' | 'left';
+
+const comesBackItself = (recovery: RecoverySettings, fault: Fault): boolean =>
+  fault === 'restarts' || (fault === 'dies' && recovery.restartsOnExit);
+
+export const memberOutcome = (recovery: RecoverySettings, fault: Fault): MemberOutcome => {
+  if (comesBackItself(recovery, fault) && !isRestartCutShort(recovery)) return 'restarted';
+  const isEvicted = byQuorate(recovery, fault) !== null;
+  if (isEvicted && recovery.policy.restart && recovery.isRestartable && canKill(recovery, fault)) return 'restarted';
+  // EC2's own status checks fail only for an unreachable host.
+  return recovery.replaces && (isEvicted || recovery.usesElbChecks || fault === 'vanishes') ? 'replaced' : 'left';
+};
+
 const recoveredAfter = (recovery: RecoverySettings, fault: Fault, relievedS: number): number | null => {
-  const { believesBalancer, bootS, graceS, replaces, check, deregistrationS, hookS } = recovery;
+  const { usesElbChecks, bootS, graceS, check, deregistrationS, hookS } = recovery;
+  const outcome = memberOutcome(recovery, fault);
+  // The boot of an instance is the only start that is measured, and no restart takes longer.
   const startedS = (bootS ?? 0) + check.intervalS * check.successes;
-  const isBack = fault === 'restarts' && !isRestartCutShort(recovery);
-  if (isBack) return Math.max(relievedS, startedS);
+  if (outcome === 'restarted') {
+    // Quorate starts the member once the host has confirmed the kill.
+    return comesBackItself(recovery, fault) ? Math.max(relievedS, startedS) : relievedS + 2 * DISPATCH_S + startedS;
+  }
   // If the health check grace period is shorter than the boot time, Auto Scaling replaces each new instance before its
   // member has started, so the fleet never recovers.
-  const neverStarts = believesBalancer && bootS !== null && graceS < bootS;
-  if (neverStarts || !replaces) return null;
-  const goneS = fault === 'restarts' ? slowest(check) + deregistrationS + hookS : relievedS;
+  const neverStarts = usesElbChecks && bootS !== null && graceS < bootS;
+  if (neverStarts || outcome === 'left') return null;
+  const isDrainedFirst = hasExited(fault) && byQuorate(recovery, fault) === null;
+  const goneS = isDrainedFirst ? slowest(check) + deregistrationS + hookS : relievedS;
   return goneS + LAUNCH_S + startedS;
 };
 

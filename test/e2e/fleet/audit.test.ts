@@ -60,13 +60,16 @@ describe.skipIf(!isThorough || missingTools().length > 0)('quorate audit in a la
   };
 
   /** Restarts the members one at a time, like a rolling deployment: each waits until the previous member is back. */
-  const restartWith = async (flags: readonly string[]): Promise<void> => {
+  const restartWith = async (flags: readonly string[], unitLines: readonly string[]): Promise<void> => {
     const { autoScaling, ssm } = clients();
     const { AutoScalingGroups = [] } = await autoScaling.send(new DescribeAutoScalingGroupsCommand({}));
     const statusExitCode = async () => (await quorate('status')).exitCode;
     for (const { InstanceId = '' } of AutoScalingGroups[0]?.Instances ?? []) {
       const commands = [
         `echo "JAVA_OPTS='${flags.join(' ')}'" >>/run/lab/environment`,
+        'mkdir -p /run/systemd/system/api-server.service.d',
+        `echo '${unitLines.join('\n')}' >/run/systemd/system/api-server.service.d/audit.conf`,
+        'systemctl daemon-reload',
         'systemctl restart api-server.service',
       ];
       const runShellScript = { DocumentName: 'AWS-RunShellScript', Parameters: { commands } };
@@ -84,7 +87,8 @@ describe.skipIf(!isThorough || missingTools().length > 0)('quorate audit in a la
       await executeAwsCommand(command, clients());
     }
     const flags = [...new Set(findings.flatMap((finding) => finding.flags))];
-    if (flags.length > 0) await restartWith(flags);
+    const unitLines = findings.flatMap(({ snippet }) => snippet?.lines ?? []);
+    if (flags.length > 0) await restartWith(flags, unitLines);
     if (findings.some(({ name }) => name === 'shadow mode')) editFleetsFile(/mode: shadow$/m, 'mode: act');
     if (findings.some(({ name }) => name === 'not deployed')) {
       expect(await quorate('deploy')).toMatchObject({ exitCode: 0 });
@@ -107,7 +111,13 @@ describe.skipIf(!isThorough || missingTools().length > 0)('quorate audit in a la
 
     expect(rounds).toEqual([
       ['check that asks the cluster', 'deregistration delay', 'not deployed', 'shadow mode'],
-      ['heart-beat time-out', 'lives on without memory', 'no limit of Metaspace', 'shutdown policy'],
+      [
+        'heart-beat time-out',
+        'lives on without memory',
+        'no limit of Metaspace',
+        'no restart policy',
+        'shutdown policy',
+      ],
       [],
     ]);
   }, 300_000);

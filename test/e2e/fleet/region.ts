@@ -12,7 +12,7 @@ export type RegionSettings = Readonly<Record<string, string>>;
 
 export const startRegion = async (
   ...options: readonly string[]
-): Promise<{ region: ChildProcess; told: RegionSettings }> => {
+): Promise<{ region: ChildProcess; told: RegionSettings; logs: string }> => {
   const lab = [process.execPath, 'lab/cli/main.ts', 'cloud', '--port', '0', ...options];
   // The lab is killed when this process exits for any reason. `stopRegion` signals its process group, like Ctrl+C.
   const region = spawn('setpriv', ['--pdeathsig', 'KILL', ...lab], {
@@ -20,12 +20,14 @@ export const startRegion = async (
     detached: true,
   });
   const told: Record<string, string> = {};
+  let logs = '';
   for await (const line of createInterface({ input: region.stdout })) {
     for (const [, name = '', value = ''] of line.matchAll(/(\w+)=([^\s=]+)(?=\s|$)/g)) told[name] = value;
+    logs = /^Logs: (.+?)\. To use/.exec(line)?.[1] ?? logs;
     if (line.startsWith('Ctrl+C')) break;
   }
   if (told['AWS_ENDPOINT_URL'] === undefined) throw new Error('the region did not come up');
-  return { region, told };
+  return { region, told, logs };
 };
 
 /** Stops the region and everything in it. */

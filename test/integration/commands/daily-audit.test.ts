@@ -2,14 +2,22 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { Advice } from '../../../src/controller/ports.ts';
 import { auditDaily } from '../../../src/doctor/audit/daily.ts';
-import { attributes, goodAudit, groupWith, outputOf } from '../../support/audit/answers.ts';
+import { attributes, goodAudit, groupWith, outputOf, targetGroup } from '../../support/audit/answers.ts';
 import { GOOD_FACTS, GOOD_HOST } from '../../support/audit/fleet.ts';
 import { useWire } from '../../support/aws/use-wire.ts';
 import { xmlError } from '../../support/aws/wire-server.ts';
 import { quorate, T0 } from '../../support/core/observations.ts';
 import { MemoryStore } from '../../support/fakes/memory-store.ts';
 
-const { clients, answer } = useWire(goodAudit);
+/** A fleet that has taken every step to the recommended set-up except the profile `fast`, and so gets no advice. */
+const HOST = GOOD_HOST.replace('map=sessions 1', 'map=default 2');
+const preparedAudit = () => ({
+  ...goodAudit(),
+  ListCommandInvocations: outputOf(HOST),
+  DescribeTargetGroups: targetGroup('/health', 5),
+});
+
+const { clients, answer } = useWire(preparedAudit);
 
 describe('the daily audit', () => {
   let store: MemoryStore;
@@ -21,7 +29,7 @@ describe('the daily audit', () => {
   /** @returns the notifications that were sent */
   const audit = async (): Promise<readonly Advice[]> => {
     const notifications: Advice[] = [];
-    const { fleet } = GOOD_FACTS;
+    const fleet = { ...GOOD_FACTS.fleet, policy: { ...GOOD_FACTS.fleet.policy, restartMajority: true as const } };
     const sources = { fleet, clients: clients(), store, stage: 'prod', nowMs: T0 };
     await auditDaily(sources, async (advice) => {
       notifications.push(advice);
@@ -29,7 +37,7 @@ describe('the daily audit', () => {
     });
     return notifications;
   };
-  const slowHeartbeat = outputOf(GOOD_HOST.replace('seconds=60', 'seconds=300'));
+  const slowHeartbeat = outputOf(HOST.replace('seconds=60', 'seconds=300'));
 
   it('sends nothing when there are no findings', async () => {
     expect(await audit()).toEqual([]);
@@ -55,7 +63,7 @@ describe('the daily audit', () => {
         subject: `${GOOD_FACTS.fleet.name}: a setting costs seconds or sessions`,
         lines: [
           expect.stringMatching(
-            /^heart-beat time-out: .* is 300 on .*\. Cost: 240 s more of failed calls when a member hangs .*You: set /,
+            /^long heartbeat timeout: .* is 300 on .*\. Cost: requests fail for 240 s longer when a member hangs .*You: set /,
           ),
         ],
         command: 'audit',
@@ -68,19 +76,22 @@ describe('the daily audit', () => {
       DescribeAutoScalingGroups: groupWith('EC2,ELB'),
     });
     const [next] = await audit();
-    expect(next?.lines).toEqual([expect.stringMatching(/^deregistration delay: /)]);
+    expect(next?.lines).toEqual([
+      expect.stringMatching(/^deregistration delay: /),
+      expect.stringMatching(/^health check type: /),
+    ]);
   });
 
   it('notifies again when a fixed finding returns, but not after an incomplete read', async () => {
     const denied = xmlError('AccessDenied', 'not authorized', 403);
     answer({ ListCommandInvocations: slowHeartbeat });
     await audit();
-    answer({ ListCommandInvocations: outputOf(GOOD_HOST), DescribeLifecycleHooks: denied });
+    answer({ ListCommandInvocations: outputOf(HOST), DescribeLifecycleHooks: denied });
     expect(await audit()).toEqual([]);
     answer({ ListCommandInvocations: slowHeartbeat });
     expect(await audit()).toEqual([]);
 
-    answer(goodAudit());
+    answer(preparedAudit());
     expect(await audit()).toEqual([]);
     answer({ ListCommandInvocations: slowHeartbeat });
     expect(await audit()).toHaveLength(1);

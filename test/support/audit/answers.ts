@@ -10,10 +10,10 @@ export const groupWith = (checkType: string): WireAnswer => {
   return typeof group === 'string' ? group : { ...group, body: group.body.replace('Type>EC2<', `Type>${checkType}<`) };
 };
 
-export const targetGroup = (path: string): WireAnswer =>
+export const targetGroup = (path: string, intervalS = 10): WireAnswer =>
   xml(
     'DescribeTargetGroups',
-    `<TargetGroups>${member(`<TargetGroupArn>${BLUE}</TargetGroupArn><TargetGroupName>blue</TargetGroupName><HealthCheckPath>${path}</HealthCheckPath><HealthCheckIntervalSeconds>10</HealthCheckIntervalSeconds><HealthCheckTimeoutSeconds>5</HealthCheckTimeoutSeconds><UnhealthyThresholdCount>2</UnhealthyThresholdCount><HealthyThresholdCount>2</HealthyThresholdCount>`)}</TargetGroups>`,
+    `<TargetGroups>${member(`<TargetGroupArn>${BLUE}</TargetGroupArn><TargetGroupName>blue</TargetGroupName><HealthCheckPath>${path}</HealthCheckPath><HealthCheckIntervalSeconds>${intervalS}</HealthCheckIntervalSeconds><HealthCheckTimeoutSeconds>5</HealthCheckTimeoutSeconds><UnhealthyThresholdCount>2</UnhealthyThresholdCount><HealthyThresholdCount>2</HealthyThresholdCount>`)}</TargetGroups>`,
   );
 
 export const attributes = (drainS: number): WireAnswer =>

@@ -7,6 +7,9 @@ import { BLUE, FLEET, IDS } from '../aws/wire-fleet.ts';
 
 /** The output of infra/host/read-member.sh on a correctly configured host. */
 export const GOOD_HOST = `refuses=yes
+owner=unit
+Restart=always
+boot=enabled
 TimeoutStopUSec=1min 30s
 memory=8000000k
 java=17.0.15

@@ -35,7 +35,7 @@ export interface DiscoveredMemberSettings {
 export const UNREAD_HOST: DiscoveredMemberSettings = { maps: [] };
 
 const SCRIPT = 'infra/host/discover-member.sh';
-const LIBRARIES = ['command-guard', 'processes', 'containers', 'owner-unit', 'client-protocol'].map(
+const LIBRARIES = ['command-guard', 'processes', 'containers', 'owner-unit', 'client-protocol', 'find-member'].map(
   (name) => `infra/host/${name}.sh`,
 );
 const AGENTS_DEADLINE_MS = 10_000;

@@ -50,6 +50,8 @@ const PLANTED: Readonly<Record<string, Partial<AuditFacts>>> = {
   'no limit of Metaspace': goodFactsWith.hosts('MaxMetaspaceSize=256m', ''),
   'lives on without memory': goodFactsWith.hosts('ExitOnOutOfMemoryError=yes', ''),
   'heap dump': goodFactsWith.hosts('MaxHeapSize=2g', 'MaxHeapSize=8g\nHeapDumpOnOutOfMemoryError=yes'),
+  'no restart policy': goodFactsWith.hosts('Restart=always', 'Restart=on-abnormal'),
+  'unit not enabled': goodFactsWith.hosts('boot=enabled', 'boot=disabled'),
   'no SSM agent': { agents: known(IDS.slice(1)) },
   'no way to refuse a peer': goodFactsWith.hosts('refuses=yes', 'refuses=no'),
   'check that asks the cluster': goodFactsWith.targets({ path: '/hazelcast/health' }),
@@ -125,9 +127,9 @@ describe('an audit', () => {
     );
     const { findings } = auditOf({ ...GOOD_FACTS, hosts: bare });
     expect(findings.flatMap(({ flags }) => flags)).toEqual([
-      '-Dhazelcast.max.no.heartbeat.seconds=60',
       '-XX:MaxMetaspaceSize=640m',
       '-XX:+ExitOnOutOfMemoryError',
+      '-Dhazelcast.max.no.heartbeat.seconds=60',
     ]);
   });
 
@@ -205,7 +207,7 @@ describe('an audit', () => {
 
   it.each([
     ['the flags of the JVM', goodFactsWith.hosts(/MaxMeta.*/, 'options=elsewhere')],
-    ['the heart-beat time-out', goodFactsWith.hosts(/hazelcast.max.*/, '')],
+    ['the heartbeat timeout', goodFactsWith.hosts(/hazelcast.max.*/, '')],
   ])('names %s as unread where it cannot know', (what, hosts) => {
     expect(auditOf({ ...of('3.x'), ...hosts }).unread).toMatchObject([{ what: expect.stringContaining(what) }]);
   });

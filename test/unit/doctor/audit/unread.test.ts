@@ -17,6 +17,7 @@ it.each([
   ['split-brain protection', goodFactsWith.hosts('rest=true', 'protection=own ?')],
   ['OutOfMemoryError', goodFactsWith.hosts('ExitOnOutOfMemoryError=yes', 'OnOutOfMemoryError=other')],
   ['the unit', goodFactsWith.hosts('memory=', 'LoadState=unknown\nmemory=')],
+  ['whether the unit restarts', goodFactsWith.hosts('Restart=always\n', '')],
   ['fenced', goodFactsWith.hosts('refuses=yes', 'refuses=')],
   [
     'graceful shutdown',
@@ -38,6 +39,31 @@ it('calls no map fine that has no backup, wherever SSM cuts the output', () => {
   });
   expect(new Set(verdicts)).toEqual(new Set(['unknown', 'unhealthy']));
   expect(verdicts.at(-1)).toBe('unhealthy');
+});
+
+it('states no time and no cost that depends on an unread host', () => {
+  const { cases, findings } = auditOf({
+    ...GOOD_FACTS,
+    ...goodFactsWith.group({ checkTypes: ['EC2'] }),
+    ...goodFactsWith.controller({ isDeployed: false }),
+    hosts: { ok: false, error: 'there is no document yet' },
+  });
+  const caseOf = (fault: string) => cases.find((each) => each.fault.includes(fault));
+
+  for (const fault of ['hangs', 'Metaspace']) {
+    expect(caseOf(fault)).toMatchObject({ aloneS: null, unknown: expect.arrayContaining(['relievedS', 'aloneS']) });
+  }
+  expect(caseOf('stuck')).toMatchObject({ aloneS: null, unknown: [] });
+  expect(caseOf('dies')).toMatchObject({ aloneS: 30, unknown: ['wholeS'] });
+  expect(findings.flatMap(({ costs }) => costs).filter(({ when }) => when.includes('hangs'))).not.toContainEqual(
+    expect.objectContaining({ seconds: expect.any(Number) }),
+  );
+});
+
+it('takes no JVM flag for set if all hosts keep their flags in a file', () => {
+  const { outlook } = auditOf({ ...GOOD_FACTS, ...goodFactsWith.hosts('java=', 'options=elsewhere\njava=') });
+
+  expect(outlook.outages.find(({ fault }) => fault.includes('Metaspace'))?.today).toBe('unknown');
 });
 
 it('judges a session map whose own entry came before the cut', () => {

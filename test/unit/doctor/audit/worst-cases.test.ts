@@ -7,16 +7,19 @@ import { withoutQuorate, worstCase } from '../../../../src/doctor/audit/worst-ca
 const LAB: RecoverySettings = {
   ...ASSUMED_SETTINGS,
   heartbeatS: 300,
-  endsOutOfMemory: false,
+  // These runs did not have the lab's production conditions.
+  deregistrationLagS: 0,
+  isCheckLocal: false,
+  exitsOnOutOfMemory: false,
   check: { intervalS: 5, timeoutS: 2, failures: 2, successes: 2 },
 };
 /** Before Hazelcast 4.0, only the load balancer reports that a host is gone. */
-const OLD: RecoverySettings = { ...LAB, asksPeers: false };
+const OLD: RecoverySettings = { ...LAB, hasPeerChecks: false };
 /**
  * Settings in which Auto Scaling uses the ELB health check (two failures, 5 s apart), with the default deregistration
  * delay of 300 s.
  */
-const ELB: RecoverySettings = { ...LAB, believesBalancer: true, deregistrationS: 300 };
+const ELB: RecoverySettings = { ...LAB, usesElbChecks: true, deregistrationS: 300 };
 
 /** Expects the estimate to be within 20% of the measurement. */
 const expectNear = (estimated: number | null, measured: number): void => {
@@ -65,6 +68,6 @@ describe('the worst case', () => {
 
   it('has no end when nothing ends it', () => {
     const never = { noticedS: null, relievedS: null, wholeS: null, weakest: null };
-    expect(worstCase({ ...ASSUMED_SETTINGS, namesStuck: false }, 'stuck')).toEqual(never);
+    expect(worstCase({ ...ASSUMED_SETTINGS, detectsStuck: false }, 'stuck')).toEqual(never);
   });
 });

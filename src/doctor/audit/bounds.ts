@@ -1,0 +1,60 @@
+/**
+ * Keeps unread settings out of the figures. Each figure is computed twice, with good and with the worst values for the
+ * unread settings. It is known only if both results are the same.
+ */
+import { ASSUMED_SETTINGS, type RecoverySettings } from './recovery-settings.ts';
+
+export const UNKNOWN = 'unknown';
+
+export interface Bounds {
+  readonly good: RecoverySettings;
+  readonly worst: RecoverySettings;
+}
+
+/** Stands for a duration or a count that has no upper limit. */
+const UNLIMITED = 1_000_000;
+
+/** The worst value of each setting that a figure depends on, and that can be unread while the group is read. */
+const WORST_SETTINGS: Partial<RecoverySettings> = {
+  isDeployed: false,
+  isTagged: false,
+  isWatching: false,
+  detectsStuck: false,
+  hasPeerChecks: false,
+  isReadable: false,
+  heartbeatS: UNLIMITED,
+  backups: 0,
+  isZoneAware: false,
+  mergesWrites: false,
+  stopsGracefully: false,
+  limitsMetaspace: false,
+  exitsOnOutOfMemory: false,
+  heapDumpS: UNLIMITED,
+  hasAgents: false,
+  showsProcess: false,
+  canFence: false,
+  stopS: UNLIMITED,
+  isRestartable: false,
+  restartsOnExit: false,
+  // The limits of Elastic Load Balancing.
+  check: { intervalS: 300, timeoutS: 120, failures: 10, successes: 10 },
+  deregistrationS: 3_600,
+  checkDependsOnCluster: true,
+  isCheckLocal: false,
+  allowsEarlyDrain: false,
+  minimumHealthy: UNLIMITED,
+  hookS: UNLIMITED,
+  pooled: UNLIMITED,
+};
+
+export const boundsOf = (read: Partial<RecoverySettings>): Bounds => ({
+  good: { ...ASSUMED_SETTINGS, ...read },
+  worst: { ...ASSUMED_SETTINGS, ...WORST_SETTINGS, ...read },
+});
+
+export const isSame = (one: unknown, other: unknown): boolean => JSON.stringify(one) === JSON.stringify(other);
+
+export const figureOf = <T>({ good, worst }: Bounds, figure: (recovery: RecoverySettings) => T): T | typeof UNKNOWN => {
+  const value = figure(good);
+  return isSame(value, figure(worst)) ? value : UNKNOWN;
+};

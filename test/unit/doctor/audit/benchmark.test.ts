@@ -1,0 +1,75 @@
+/** Compares the audit's worst cases with the stored runs of the benchmark, in each of its columns. */
+import { expect, it } from 'vitest';
+import { RECOMMENDED } from '../../../../lab/hosts/tuning.ts';
+import type { ScenarioResult } from '../../../../lab/measure/result.ts';
+import { DEFAULT_POLICY, DEREGISTER_AFTER_MS, FAST } from '../../../../src/core/policy.ts';
+import { ASSUMED_SETTINGS, type RecoverySettings } from '../../../../src/doctor/audit/recovery-settings.ts';
+import { worstCase } from '../../../../src/doctor/audit/worst-cases.ts';
+import { RUNS } from '../../../../tools/bench/published.ts';
+import { readReport, runsOf } from '../../../../tools/bench/report.ts';
+import { resultOf } from '../../../../tools/bench/table/cells.ts';
+import { COLUMNS, type Column, cellOf, WATCH_S } from '../../../../tools/bench/table/layout.ts';
+
+const runs = runsOf(await readReport(RUNS));
+
+const FAULTS = { 'hung-member': 'hangs', 'metaspace-zombie': 'metaspace', 'stuck-member': 'stuck' } as const;
+
+const { intervalS, timeoutS, unhealthyCount, healthyCount } = RECOMMENDED.checkTiming;
+const QUICK_CHECK = { intervalS, timeoutS, failures: unhealthyCount, successes: healthyCount };
+/** The health check that version 0.4 recommended. Its runs do not record their backups. */
+const EARLIER_CHECK = { intervalS: 10, timeoutS: 5, failures: 3, successes: 2 };
+
+/** The settings of docs/benchmarks.md, "Method". */
+const settingsOf = ({ controller, settings }: Column, result: ScenarioResult): RecoverySettings => {
+  const { instanceBootMs = 0, appStartMs = 0, deregistrationLagMs = 0 } = result.conditions ?? {};
+  const isDefault = settings === 'defaults';
+  return {
+    ...ASSUMED_SETTINGS,
+    policy: {
+      ...DEFAULT_POLICY,
+      restart: true,
+      deregisterAfterMs: DEREGISTER_AFTER_MS,
+      ...(result.profile === 'fast' && FAST),
+    },
+    isDeployed: controller === 'on',
+    usesElbChecks: controller === 'aws-only',
+    bootS: (instanceBootMs + appStartMs) / 1000,
+    heartbeatS: result.heartbeatS ?? Number.NaN,
+    heartbeatIntervalS: settings === 'tuned' ? 1 : 5,
+    exitsOnOutOfMemory: !isDefault,
+    restartsOnExit: !isDefault,
+    check: settings === 'recommended' && result.backups === undefined ? EARLIER_CHECK : QUICK_CHECK,
+    isCheckLocal: false,
+    deregistrationS: isDefault ? 300 : RECOMMENDED.drainS,
+    deregistrationLagS: deregistrationLagMs / 1000,
+  };
+};
+
+/** A measured outage must be at least this share of the prediction, or the prediction says little. */
+const LEAST_SHARE = 0.5;
+/** The stored runs that miss that share, by their outage in ms. docs/audit.md states the lowest share. */
+const EARLY_ENDS = new Map([
+  // The peers dropped the member by chance, before Auto Scaling's deregistration delay had ended.
+  [193_629, 0.48],
+  // The JVM exited just before a health check. Two checks 5 s apart then take 5 s, and in the worst case 10 s.
+  [4_781, 0.47],
+]);
+
+const CELLS = Object.entries(FAULTS).flatMap(([scenario, fault]) =>
+  COLUMNS.map((column) => [scenario, column.head, { scenario, fault, column }] as const),
+);
+
+it.each(CELLS)('predicts the outage of %s in the column %s', (_, __, { scenario, fault, column }) => {
+  const result = resultOf(runs, cellOf(scenario, column))!;
+  const { outageMs } = result.impact!;
+
+  const predictedS = worstCase(settingsOf(column, result), fault).relievedS ?? Number.POSITIVE_INFINITY;
+
+  // A run that was not mitigated shows only that the outage outlasts the watch.
+  const [leastS, mostS] =
+    outageMs === null
+      ? [WATCH_S, Number.POSITIVE_INFINITY]
+      : [outageMs / 1000, outageMs / 1000 / (EARLY_ENDS.get(outageMs) ?? LEAST_SHARE)];
+  expect(predictedS).toBeGreaterThanOrEqual(leastS);
+  expect(predictedS).toBeLessThanOrEqual(mostS);
+});
