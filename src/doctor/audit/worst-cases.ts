@@ -200,6 +200,8 @@ const byHazelcast = (recovery: RecoverySettings): RecoveryStages | null => {
 const byAutoScaling = (recovery: RecoverySettings, fault: Fault): RecoveryStages | null => {
   const { check, deregistrationS, hookS, stopS, members, bootS, graceS } = recovery;
   if (!recovery.usesElbChecks || !recovery.replaces) return null;
+  // A member answers a check of its own state without its partition threads.
+  if (fault === 'stuck' && !mayFailAllChecks(recovery)) return null;
   const noticed = slowest(check);
   // If all targets fail the health check together, Auto Scaling replaces them one by one, and in the worst case all
   // healthy members first. In the lab, that prolongs a stall but not a lack of Metaspace (docs/benchmarks.md).

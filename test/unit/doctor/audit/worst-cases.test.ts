@@ -66,6 +66,10 @@ describe('the worst case', () => {
     expect(worstCase(withoutQuorate(recovery), 'restarts').wholeS).toBeGreaterThan(370);
   });
 
+  it("of stuck threads has no end if Auto Scaling's health check reads only the member's own state", () => {
+    expect(worstCase(withoutQuorate({ ...ELB, isCheckLocal: true }), 'stuck').relievedS).toBeNull();
+  });
+
   it('has no end when nothing ends it', () => {
     const never = { noticedS: null, relievedS: null, wholeS: null, weakest: null };
     expect(worstCase({ ...ASSUMED_SETTINGS, detectsStuck: false }, 'stuck')).toEqual(never);
