@@ -57,7 +57,8 @@ const COLUMNS: readonly CaseTime[] = ['noticedS', 'relievedS', 'wholeS', 'aloneS
 const rowOf = (fault: string, ...times: readonly string[]): string =>
   `${fault.padEnd(34)}${times.map((time) => time.padStart(10)).join('')}`;
 
-const formatSeconds = (seconds: number | null): string => (seconds === null ? 'never' : span(Math.ceil(seconds) * 1000));
+const formatSeconds = (seconds: number | null): string =>
+  seconds === null ? 'never' : span(Math.ceil(seconds) * 1000);
 
 /**
  * Formats the `weakest` line. It picks the fault that takes longest to mitigate, and names the step that takes up most

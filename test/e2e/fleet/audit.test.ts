@@ -41,7 +41,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)('quorate audit in a la
   }, 60_000);
 
   const quorate = async (...args: readonly string[]) =>
-    await run(process.execPath, [QUORATE, ...args], { cwd: folder, environment });
+    await run(process.execPath, [QUORATE, ...args], { cwd: folder, environment, signal: AbortSignal.timeout(120_000) });
   const editFleetsFile = (from: RegExp, to: string): void =>
     writeFileSync(fleets, readFileSync(fleets, 'utf8').replace(from, to));
 
