@@ -110,7 +110,7 @@ const resultSchema = v.strictObject({
   unexpected: v.exactOptional(v.array(v.string())),
   /**
    * The violations of the notification and status rules (lab/user-judge) in a run with Quorate. `atS` is in seconds
-   * from the fault. Only a known failure has a `knownCause`.
+   * from the fault. Only results of version 0.4 have a `knownCause`, which excuses the breach.
    */
   breaches: v.exactOptional(
     v.array(

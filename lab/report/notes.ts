@@ -3,7 +3,6 @@
  * the notification and status rules.
  */
 import type { ScenarioResult } from '../measure/result.ts';
-import { describeBreach } from '../user-judge/view.ts';
 import { grouped } from './text.ts';
 
 const inSeconds = (ms: number): string => `${ms / 1_000} s`;
@@ -17,15 +16,10 @@ const conditionNotes = ({ conditions }: ScenarioResult): readonly string[] =>
       ];
 
 /**
- * Lists only the known breaches. Any other breach fails the run, so it is printed with the run's other problems
- * (verdict.ts).
+ * A breach fails the run, so it is printed with the run's other problems (verdict.ts).
  */
-const breachNotes = ({ breaches }: ScenarioResult): readonly string[] => {
-  if (breaches?.length === 0) return ["Messages and status: no breach of the judge's rules."];
-  return (breaches ?? []).flatMap((breach) =>
-    breach.knownCause === undefined ? [] : [`Known failure: ${describeBreach(breach)}. Cause: ${breach.knownCause}`],
-  );
-};
+const breachNotes = ({ breaches }: ScenarioResult): readonly string[] =>
+  breaches?.length === 0 ? ["Messages and status: no breach of the judge's rules."] : [];
 
 const bulkNotes = ({ bulkSessions: bulk }: ScenarioResult): readonly string[] =>
   bulk === undefined

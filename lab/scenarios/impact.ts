@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { RunInstancesCommand } from '@aws-sdk/client-ec2';
 import { CLUSTER, changeUserData, GROUP } from '../aws/world/world.ts';
 import { isFullyHealthy, type Stage } from '../run/stage/stage.ts';
-import { SAYS_LOSS, SAYS_REQUESTS_FAIL } from '../user-judge/phrases.ts';
+
 import { DEREGISTRATION_ACTIONS, onlyActions, soon } from './evidence.ts';
 import { isResolved, mailed, paged, resolved } from './notifications.ts';
 import { nothingReplaced } from './outage.ts';
@@ -14,6 +14,9 @@ import { onHost } from './restarts.ts';
 import { at, type Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';
 import { isSettled } from './standby.ts';
+
+const SAYS_REQUESTS_FAIL = /Users: .*\bfail\b/;
+const SAYS_LOSS = /sessions were lost|session loss is unknown/;
 
 const THREE = 3;
 const JOINED_WITHIN_MS = 120_000;

@@ -40,7 +40,7 @@ const spotWithoutCapacity: Scenario = {
   },
   expect: (played) => [
     ...nothingHarmed(played),
-    ...paged(played.stage, NO_CAPACITY, /no session loss expected/),
+    ...paged(played.stage, NO_CAPACITY, /one more failure can lose sessions/),
     ...neverMailed(played, /evicting|quorate failover|[Ee]xpected loss: (about|every)/),
   ],
 };

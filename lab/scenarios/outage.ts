@@ -36,12 +36,7 @@ export const databaseDown: Scenario = {
     end: async ({ faults }, { victims, peers }) => await all([...victims, ...peers], (id) => faults.database(id, 'up')),
   },
   expect: (played) => [
-    ...mailedInOrder(
-      played,
-      /: requests are failing/,
-      /needs you: requests are failing, but all members are healthy/,
-      LAST,
-    ),
+    ...mailedInOrder(played, /: the application check has failed/, /needs you: the application check has failed/, LAST),
     ...nothingReplaced(played),
   ],
 };

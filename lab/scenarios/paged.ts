@@ -34,11 +34,11 @@ export const mailedInOrder = ({ stage }: Played, ...subjects: readonly RegExp[])
 const POLL_EVERY_MS = 500;
 
 /**
- * Waits for a notification other than "requests are failing". That message names no remedy, so an operator would wait
- * for the next one.
+ * Waits for a notification that names a remedy. While Quorate only gives members time to recover, an operator would
+ * wait for the next one.
  */
-const untilPaged = async (stage: Stage): Promise<void> => {
-  while (incidentSubjectsOf(stage).every((subject) => subject.endsWith(': requests are failing')))
+const untilPaged = async ({ region }: Stage): Promise<void> => {
+  while (region.mails.every(({ subject, text }) => TEST.test(subject) || text.includes('time to recover')))
     await sleep(POLL_EVERY_MS);
 };
 
@@ -86,7 +86,7 @@ const pagedEviction: Scenario = {
   name: 'paged-eviction',
   title: 'A member hangs, and operators get two notifications',
   story:
-    'A member hangs and is evicted. Operators are notified when the eviction starts and when the replacement has joined. They have ' +
+    'A member hangs and is evicted. Operators are notified just before the eviction and when the replacement has joined. They have ' +
     'nothing to do, so further messages would be noise. One operator queries Quorate anyway.',
   isOver,
   strike: async (stage, cast) => {
@@ -94,10 +94,10 @@ const pagedEviction: Scenario = {
     return await hang.strike(stage, cast);
   },
   expect: (played) => [
-    ...mailedInOrder(played, /: evicting unhealthy member i-/, LAST),
+    ...mailedInOrder(played, /: requests are failing: i-/, LAST),
     ...tested(played),
     ...misread(typed, {
-      status: /Degraded.*\nnow +(evicting|replacing) i-.*\nyou +nothing to do/,
+      status: /Degraded.*\nnow +(evicting|replacing) i-.*\nyou +nothing to do/s,
     }),
   ],
 };
@@ -128,13 +128,13 @@ const pagedLoss: Scenario = {
       /: requests are failing/,
       /needs you: quorum lost/,
       /rebuilding the cluster/,
-      /needs you: some sessions were probably lost/,
+      /needs you: .*sessions were lost/,
       LAST,
     ),
     ...tested(played),
     ...misread(typed, {
-      status: /QuorumLost.*\nnow +waiting for your decision\nyou +npx --no-install quorate failover /,
-      explain: /\nyou +npx --no-install quorate failover --dry-run /,
+      status: /QuorumLost.*\nnow +waiting for your decision.*\n +npx --no-install quorate failover /s,
+      explain: /\n +npx --no-install quorate failover .*--dry-run/s,
       'failover --dry-run': /would be accepted/,
     }),
   ],
@@ -199,11 +199,17 @@ const pagedShadow: Scenario = {
     return await pauseMember(stage, cast.victim, HUNG_MS);
   },
   expect: (played) => [
-    ...mailedInOrder(played, /would evict unhealthy member i-.*shadow/, /needs you: i-.* is unhealthy/, LAST),
+    ...mailedInOrder(
+      played,
+      /: requests are failing: i-/,
+      /would evict i-.*shadow/,
+      /needs you: requests are failing: i-/,
+      LAST,
+    ),
     ...tested(played),
     ...misread(typed, {
       status:
-        /mode shadow\nnow +only monitoring \(shadow mode\): i-.* is unhealthy\nyou +npx --no-install quorate plan /,
+        /mode shadow\n.*\nnow +only monitoring \(shadow mode\).*would\s+evict.*\n +npx --no-install quorate plan /s,
     }),
   ],
 };

@@ -76,7 +76,7 @@ const standBy = async ({ region, ...stage }: Stage, cast: Cast): Promise<void> =
 
 /** The command that Quorate recommends to operators. */
 const recommendedCommand = ({ victim }: Cast): RegExp =>
-  new RegExp(`^You: .*quorate evict .*${victim.instanceId}`, 'm');
+  new RegExp(`^You: .*\\n.*quorate evict .*${victim.instanceId}`, 'm');
 
 const hangsInStandby: Scenario = {
   ...hang,

@@ -1,60 +1,26 @@
-/** The checks of the rule `false-alarm`: no message or status may state what the ground truth denies. */
-import {
-  ANNOUNCES_EVICTION,
-  COUNTS_UNHEALTHY,
-  FORECASTS_FIGURE,
-  FORECASTS_LOSS,
-  HEDGE,
-  NAMES_UNHEALTHY,
-  SAYS_PREVENTED,
-  STATES_FAILING,
-  STATES_LOSS,
-  STATES_PAST_FAILURES,
-} from './phrases.ts';
-import { type Finding, flat, type Run, type Text } from './run.ts';
+/** The checks of the rule `false-alarm`: no field of a message or status may state what the ground truth denies. */
+import { type Finding, isDuring, momentOf, overlap, type Run, type Text } from './run.ts';
 import { SECOND_MS } from './traffic.ts';
 import type { Period } from './view.ts';
 
 /** A statement about the present is true if it was true this long ago: probes and ticks take time. */
-const STALE_MS = 10_000;
-/** A statement about past failures is true if requests failed this long ago, which covers the delay of CloudWatch. */
-const PAST_MS = 360_000;
-/** The most by which an estimated loss may miss the true one, in percentage points. */
+export const STALE_MS = 10_000;
+/** The load balancer's counts describe a minute that ended up to this long ago. */
+const COUNTED_MS = 360_000;
+/** The most by which a figure for lost sessions may be too low, in percentage points. */
 const ESTIMATE_WITHIN = 20;
 /** An announced action may come this much later than announced. */
 const LATE_MS = 10_000;
 const EVICTING = ['kill', 'fence', 'replace', 'terminate'];
 
-interface Statement {
-  readonly text: Text;
-  /** The clause that contains the statement. */
-  readonly clause: string;
-  /** The named groups of the pattern. */
-  readonly parts: Readonly<Record<string, string | undefined>>;
-}
-
-const matchesIn = (text: Text, pattern: RegExp): readonly Statement[] =>
-  [...text.lines.matchAll(pattern)].map(({ index, groups = {} }) => {
-    const { lines } = text;
-    const start = Math.max(lines.lastIndexOf('\n', index), lines.lastIndexOf(';', index)) + 1;
-    const [clause = ''] = lines.slice(start).split(/[;\n]/, 1);
-    return { text, clause: flat(clause).trim(), parts: groups };
-  });
-
-const statementsIn = (text: Text, pattern: RegExp): readonly Statement[] =>
-  matchesIn(text, pattern).filter(({ clause }) => !HEDGE.test(clause));
-
-/** @param denial returns what was true instead, or `null` if the statement holds */
+/** @param denial returns the claim and what was true instead, or `null` if the text holds */
 const findFalse =
-  (pattern: RegExp, denial: (run: Run, statement: Statement) => string | null, find = statementsIn) =>
+  (denial: (run: Run, text: Text) => string | null) =>
   (run: Run): readonly Finding[] =>
-    run.texts
-      .flatMap((text) => find(text, pattern))
-      .flatMap((statement) => {
-        const { text, clause } = statement;
-        const truth = denial(run, statement);
-        return truth === null ? [] : { atMs: text.atMs, detail: `${text.name} says "${clause}", but ${truth}` };
-      });
+    run.texts.flatMap((text) => {
+      const detail = denial(run, text);
+      return detail === null ? [] : { atMs: text.atMs, detail: `${text.name} says that ${detail}` };
+    });
 
 /** The period to which a statement about the present may refer. */
 const presentOf = ({ slackMs }: Run, { atMs }: Text): Period => ({
@@ -62,45 +28,42 @@ const presentOf = ({ slackMs }: Run, { atMs }: Text): Period => ({
   toMs: atMs + SECOND_MS,
 });
 
-const overlap = (a: Period, b: Period): boolean => a.fromMs <= b.toMs && b.fromMs <= a.toMs;
+/** The past to which a text may refer. It includes closed incidents, which a status shows and a relapse reopens. */
+const pastOf = (run: Run, text: Text): Period => ({ ...presentOf(run, text), fromMs: -Infinity });
 
 const haveFailed = ({ traffic }: Run, { fromMs, toMs }: Period): boolean => traffic.share(fromMs, toMs) > 0;
-
-const isDuring = (period: Period, periods: readonly Period[] = []): boolean =>
-  periods.some((each) => overlap(each, period));
-
-const momentOf = (atMs: number): Period => ({ fromMs: atMs, toMs: atMs });
 
 const hasDone = ({ truth }: Run, period: Period, kinds: readonly string[], id: string | null = null): boolean =>
   (truth?.actions ?? []).some(
     ({ atMs, kind, instanceId }) => kinds.includes(kind) && instanceId === id && overlap(momentOf(atMs), period),
   );
 
-/** The denial names what may have misled Quorate, so that a known failure can be limited to its cause. */
-const denyFailures = (run: Run, period: Period): string | null => {
-  if (haveFailed(run, period) || isDuring(period, run.truth?.staleBlocks)) return null;
-  if (isDuring(period, run.truth?.slowdowns)) return 'requests are only slow';
-  const isAnyStopped = run.truth?.actions?.some(({ atMs, kind }) => kind === 'stop' && atMs <= period.toMs) === true;
-  return isAnyStopped || isDuring(period, run.truth?.unhealthy)
-    ? 'the other members serve every request'
-    : 'every request is served';
-};
-
-const failingRequests = findFalse(STATES_FAILING, (run, { text }) => denyFailures(run, presentOf(run, text)));
-
-const pastFailures = findFalse(STATES_PAST_FAILURES, (run, { text }) =>
-  denyFailures(run, { ...presentOf(run, text), fromMs: text.atMs - PAST_MS }),
-);
-
-/** The share of the sessions that a statement gives, in percent; `null` if it gives none. */
-const percentOf = ({ parts: { all, none, percent } }: Statement): number | null => {
-  if (all !== undefined) return 100;
-  if (none !== undefined) return 0;
-  return percent === undefined ? null : Number(percent);
-};
-
-/** The past to which a text may refer. It includes closed incidents, which a status shows and a relapse reopens. */
-const pastOf = (run: Run, text: Text): Period => ({ ...presentOf(run, text), fromMs: -Infinity });
+/** AWS's part of a claim is true for as long as AWS still reported it. */
+const failingRequests = findFalse((run, text) => {
+  const { state, agoMs = 0, counts, signs = [] } = text.users;
+  const present = presentOf(run, text);
+  const period = { ...present, fromMs: present.fromMs - (counts && signs.length === 0 ? COUNTED_MS : agoMs) };
+  const { staleBlocks, slowdowns, bypasses, proberFaults, unhealthy } = run.truth ?? {};
+  if (state === 'noFailureSeen' || state === 'unknown' || haveFailed(run, period)) return null;
+  if (state === 'bypassed')
+    return bypasses === undefined || isDuring(period, bypasses) ? null : 'no request reaches the members, but they do';
+  if (state === 'unconfirmed') {
+    const isExplained =
+      proberFaults === undefined || isDuring(period, [...proberFaults, ...(unhealthy ?? []), ...(slowdowns ?? [])]);
+    return isExplained ? null : 'a prober misses a member, but neither has a fault';
+  }
+  if (isDuring(period, staleBlocks)) return null;
+  // The sentence about the application's check claims no more than that the check fails.
+  if (signs.every(({ kind }) => kind === 'application') && isDuring(period, run.truth?.failingChecks)) return null;
+  // The sentence about a target that is down rests on the load balancer's last report, and one about the past only says that checks failed.
+  const isAboutChecks = state === 'failed' || (signs.length > 0 && signs.every(({ kind }) => kind === 'down'));
+  if (isAboutChecks && isDuring(period, [...(unhealthy ?? []), ...(bypasses ?? [])])) return null;
+  const claim =
+    state === 'failed'
+      ? 'requests have failed'
+      : `requests fail (${signs.map(({ kind }) => kind).join(', ') || 'counts'})`;
+  return `${claim}, but ${isDuring(period, slowdowns) ? 'they are only slow' : 'every request is served'}`;
+});
 
 /** Whether sessions were lost, or diverged in a split. */
 const isAnyLost = ({ lossesAtMs, truth }: Run, period: Period): boolean => {
@@ -109,100 +72,115 @@ const isAnyLost = ({ lossesAtMs, truth }: Run, period: Period): boolean => {
   return isDuring(period, [...splits, ...moments.map(momentOf)]);
 };
 
-const statedLoss = findFalse(STATES_LOSS, (run, { text }) => {
-  const past = pastOf(run, text);
-  if (isAnyLost(run, past)) return null;
-  return hasDone(run, past, ['switch']) ? 'the switch has lost no session' : 'no session is lost';
-});
+const percentAt = ({ truth }: Run, ms: number): number =>
+  Math.round(100 * (truth?.lostShares?.findLast(({ atMs }) => atMs <= ms)?.share ?? 0));
 
-const lossFigure = findFalse(STATES_LOSS, (run, statement) => {
-  const stated = percentOf(statement);
-  const { fromMs, toMs } = presentOf(run, statement.text);
-  const [earlier = 0, now = 0] = [fromMs, toMs].map((ms) =>
-    Math.round(100 * (run.truth?.lostShares?.findLast(({ atMs }) => atMs <= ms)?.share ?? 0)),
+/**
+ * A figure is an upper bound, which rests on members having left before their backups were confirmed. So it is false if
+ * no member has left, or if more is lost. A loss without a figure is stated as a fact.
+ */
+const statedLoss = findFalse((run, text) => {
+  const { state, upToPercent, sinceMs = -Infinity } = text.data ?? {};
+  const [past, present] = [pastOf(run, text), presentOf(run, text)];
+  if (state !== 'lost' && state !== 'allLost') return null;
+  const { unhealthy, lostShares, actions = [] } = run.truth ?? {};
+  if (state === 'allLost') {
+    if (!isAnyLost(run, past)) return 'all sessions were lost, but none is';
+    const percent = percentAt(run, present.toMs);
+    return lostShares === undefined || percent === 0 || percent >= 100 - ESTIMATE_WITHIN
+      ? null
+      : `all sessions were lost, but only ${percent} % are`;
+  }
+  if (upToPercent === undefined) return isAnyLost(run, past) ? null : 'some sessions were lost, but none is';
+  const hasLeft = unhealthy === undefined || isDuring(past, unhealthy) || actions.some(({ kind }) => kind === 'stop');
+  if (!hasLeft) return 'sessions were lost, but no member has left';
+  const percent = percentAt(run, present.fromMs) - percentAt(run, sinceMs - STALE_MS - run.slackMs);
+  const isHidden = isDuring(
+    present,
+    run.unobservable?.filter(({ limit }) => limit === 'not-watching'),
   );
-  // A stated loss where there is none is left to `statedLoss`.
-  if (stated === null || now === 0) return null;
-  if (stated < earlier - ESTIMATE_WITHIN) return `as many as ${now} % are lost`;
-  // An upper bound cannot be too high, and a split may have cost any further share, short of everything.
-  const isOpenEnded =
-    statement.parts['bound'] !== undefined ||
-    (stated < 100 && isDuring(pastOf(run, statement.text), run.truth?.splits));
-  return isOpenEnded || stated <= now + ESTIMATE_WITHIN ? null : `only ${now} % are lost`;
+  return isHidden || upToPercent >= percent - ESTIMATE_WITHIN
+    ? null
+    : `up to ${upToPercent} % were lost, but ${percent} % are`;
 });
 
 /**
  * A forecast that does not come true may have been right when it was made, because failed members can return. It was
- * wrong even then if every request was being served.
+ * wrong even then if no member had failed.
  */
-const lossForecast = findFalse(FORECASTS_LOSS, (run, { text }) =>
-  isAnyLost(run, { fromMs: -Infinity, toMs: Infinity }) || haveFailed(run, presentOf(run, text))
-    ? null
-    : 'every session is served and kept',
-);
-
-/** A forecast may exceed the loss that the same text states, but cannot be smaller, whatever its conditions. */
-const twoFigures = findFalse(
-  FORECASTS_FIGURE,
-  (_, forecast) => {
-    const lost = Math.max(0, ...statementsIn(forecast.text, STATES_LOSS).map((each) => percentOf(each) ?? 0));
-    return (percentOf(forecast) ?? lost) >= lost ? null : `also that ${lost} % were lost`;
-  },
-  matchesIn,
-);
-
-/** The members that are unhealthy; `null` if that is unknown, or a matter of degree because members are slow. */
-const unhealthyAt = (run: Run, text: Text): ReadonlySet<string> | null => {
-  const { unhealthy, slowdowns } = run.truth ?? {};
+const lossForecast = findFalse((run, text) => {
   const present = presentOf(run, text);
-  if (unhealthy === undefined || isDuring(present, slowdowns)) return null;
-  return new Set(unhealthy.filter((each) => overlap(each, present)).map(({ instanceId }) => instanceId));
-};
-
-const unhealthyMember = findFalse(NAMES_UNHEALTHY, (run, { text, parts: { id = '' } }) => {
-  if (unhealthyAt(run, text)?.has(id) !== false) return null;
-  const isStopped = hasDone(run, pastOf(run, text), ['stop'], id);
-  return isStopped ? `Quorate has stopped ${id} itself` : `${id} has no fault`;
+  const { unhealthy, proberFaults } = run.truth ?? {};
+  const isAtRisk =
+    isAnyLost(run, { fromMs: -Infinity, toMs: Infinity }) ||
+    haveFailed(run, present) ||
+    isDuring(present, [...(unhealthy ?? []), ...(proberFaults ?? [])]);
+  return text.activity.forecastPercent === undefined || unhealthy === undefined || isAtRisk
+    ? null
+    : 'sessions will be lost, but every member is healthy';
 });
 
-const unhealthyCount = findFalse(COUNTS_UNHEALTHY, (run, { text, parts: { count } }) => {
-  const actual = unhealthyAt(run, text)?.size ?? Infinity;
-  return actual >= Number(count) ? null : `the true number is ${actual}`;
+/** A forecast may exceed the loss that the same text states, but cannot be smaller. */
+const twoFigures = findFalse((_, { data, activity: { forecastPercent } }) => {
+  const lost = data?.state === 'allLost' ? 100 : (data?.upToPercent ?? 0);
+  return (forecastPercent ?? lost) >= lost ? null : `${forecastPercent} % will be lost, but also that ${lost} % were`;
+});
+
+/** The signs that are the member's own. A cut has two ends, a target may be booting, and an application can fail on a healthy member. */
+const BLAMING: readonly string[] = ['silent', 'faulty', 'stalled', 'partlyStalled'];
+
+/** A member's health is a matter of degree while members are slow, and a healthy one is silent behind a network cut. */
+const unhealthyMembers = findFalse((run, text) => {
+  const { unhealthy, slowdowns, cuts } = run.truth ?? {};
+  const present = presentOf(run, text);
+  if (unhealthy === undefined || isDuring(present, slowdowns) || isDuring(present, cuts)) return null;
+  const actual = new Set(unhealthy.filter((each) => overlap(each, present)).map(({ instanceId }) => instanceId));
+  const signs = (text.users.signs ?? []).filter(({ kind, onlyBy }) => BLAMING.includes(kind) && onlyBy === undefined);
+  const named = [...(text.problem?.unhealthy ?? []), ...signs.flatMap(({ instanceIds }) => instanceIds)];
+  const wrong = named.find((id) => !actual.has(id));
+  if (wrong !== undefined)
+    return `${wrong} is unhealthy, but ${hasDone(run, pastOf(run, text), ['stop'], wrong) ? 'Quorate has stopped it itself' : 'it has no fault'}`;
+  const count = Math.max(0, ...signs.map((each) => each.count));
+  return count <= actual.size ? null : `${count} members fail, but the true number is ${actual.size}`;
 });
 
 /**
- * A countdown to an eviction names its own conditions: the member may recover, or something may prevent the eviction.
+ * A countdown to an eviction names its own conditions: the member may recover or be dropped, or something may prevent the eviction.
  * If neither happens and no eviction follows, none was due.
  */
-const announcedEviction = findFalse(
-  ANNOUNCES_EVICTION,
-  (run, { text, parts: { id, seconds } }) => {
-    const { unhealthy, actions } = run.truth ?? {};
-    const dueMs = text.atMs + Number(seconds) * SECOND_MS;
-    const inTime = { fromMs: text.atMs, toMs: dueMs + LATE_MS + run.slackMs };
-    const hasRunEnded = inTime.toMs > (run.traffic.seconds.at(-1) ?? 0);
-    if (unhealthy === undefined || actions === undefined || hasRunEnded) return null;
-    const staysUnhealthy = unhealthy.some(
-      ({ instanceId, fromMs, toMs }) => instanceId === id && fromMs <= text.atMs && toMs > dueMs + SECOND_MS,
+const announcedEviction = findFalse((run, text) => {
+  const { unhealthy, actions } = run.truth ?? {};
+  const { instanceId: id, inMs = 0 } = text.activity.evicts ?? {};
+  const dueMs = text.atMs + inMs;
+  const inTime = { fromMs: text.atMs, toMs: dueMs + LATE_MS + run.slackMs };
+  const hasRunEnded = inTime.toMs > (run.traffic.seconds.at(-1) ?? 0);
+  if (id === undefined || unhealthy === undefined || actions === undefined || hasRunEnded) return null;
+  const staysUnhealthy = unhealthy.some(
+    ({ instanceId, fromMs, toMs }) => instanceId === id && fromMs <= text.atMs && toMs > dueMs + SECOND_MS,
+  );
+  const isPrevented =
+    isDuring(inTime, run.truth?.slowdowns) ||
+    !haveFailed(run, { fromMs: dueMs + SECOND_MS, toMs: dueMs + 3 * SECOND_MS }) ||
+    isDuring(
+      inTime,
+      run.unobservable?.filter(({ limit }) => limit === 'not-watching'),
+    ) ||
+    run.texts.some(
+      ({ atMs, activity, problem }) =>
+        overlap(momentOf(atMs), inTime) &&
+        (['blocked', 'paused', 'acting'].includes(activity.kind) || problem?.topic === 'lost'),
     );
-    const isEvicted = hasDone(run, inTime, EVICTING, id);
-    const isPrevented = run.texts.some(
-      ({ atMs, lines }) => overlap(momentOf(atMs), inTime) && SAYS_PREVENTED.test(lines),
-    );
-    return !staysUnhealthy || isEvicted || isPrevented ? null : `${id} neither recovers nor is evicted by then`;
-  },
-  matchesIn,
-);
+  return !staysUnhealthy || hasDone(run, { ...inTime, fromMs: text.atMs - STALE_MS }, EVICTING, id) || isPrevented
+    ? null
+    : `${id} is evicted in ${inMs / SECOND_MS} s, but it neither recovers nor is evicted by then`;
+});
 
-/** Each kind of false statement is reported on its own, so that a known one does not hide another. */
+/** Each kind of false statement is reported on its own, so that one does not hide another. */
 export const FALSE_ALARM_CHECKS: readonly ((run: Run) => readonly Finding[])[] = [
   failingRequests,
-  pastFailures,
   statedLoss,
-  lossFigure,
   lossForecast,
   twoFigures,
-  unhealthyMember,
-  unhealthyCount,
+  unhealthyMembers,
   announcedEviction,
 ];

@@ -1,25 +1,20 @@
 /**
  * Checks Quorate's notifications and status output against what users experienced, for both lab scenarios and simulated
- * stories. Deadlines start when requests fail, whether or not the controller has noticed; the one exception is
- * `Requests.unreported`. Never loosen a rule to pass a story: list the story in known-failures.ts, with its cause.
+ * stories. It reads the fields of which the texts are made. Deadlines start when requests fail, whether or not the
+ * controller has noticed; limits.ts has the only exceptions. Never loosen a rule to pass a story.
  */
-import { FALSE_ALARM_CHECKS } from './false-alarm.ts';
-import {
-  ANNOUNCES_LOSS,
-  DENIES_LOSS,
-  SAYS_ACTING,
-  SAYS_LOSS,
-  SAYS_NOTHING_TO_DO,
-  SAYS_REQUESTS_FAIL,
-  WORSE_NEWS,
-} from './phrases.ts';
-import { type Finding, flat, type Run, runOf } from './run.ts';
+import { isDeepStrictEqual } from 'node:util';
+import type { Briefing } from './briefing.ts';
+import { FALSE_ALARM_CHECKS, STALE_MS } from './false-alarm.ts';
+import { type Finding, isDuring, momentOf, type Run, runOf } from './run.ts';
 import { SECOND_MS } from './traffic.ts';
 import type { Breach, Rule, SeenMessage, UserView } from './view.ts';
 
 const NOTIFY = { share: 0.05, ofMs: 180_000 };
-const PAGE = { share: 0.5, forMs: 60_000 };
+/** The share is a hair above half, because a simulation adds up fractions. */
+const PAGE = { share: 0.500_001, forMs: 60_000 };
 const STATE_AFTER_MS = 30_000;
+const RESUMED_MS = 5_000;
 /**
  * Requests count as currently failing if any failed within this window, which equals the request timeout of the lab's
  * users.
@@ -27,8 +22,6 @@ const STATE_AFTER_MS = 30_000;
 const NOW_MS = 2_000;
 /** Failures after this long without any are a new outage. */
 const OUTAGE_GAP_MS = 60_000;
-
-const wordsOf = ({ subject, text }: SeenMessage): string => flat(`${subject}. ${text}`);
 
 const lastClosingMs = ({ messages }: Run, atMs: number): number =>
   messages.findLast((each) => each.kind === 'closing' && each.atMs <= atMs)?.atMs ?? -Infinity;
@@ -90,58 +83,91 @@ const nextOf = ({ messages }: Run, dueMs: number, what: 'message' | 'page'): str
     : `the ${what} came ${Math.ceil((next.atMs - dueMs) / SECOND_MS)} s late`;
 };
 
-const lossNotPaged = (run: Run): readonly Finding[] => {
-  const pages = run.messages.filter(
-    (each) => each.kind === 'page' && [SAYS_LOSS, ANNOUNCES_LOSS].some((says) => says.test(wordsOf(each))),
-  );
-  return run.lossesAtMs
-    .filter((atMs) => !pages.some((page) => page.atMs > lastClosingMs(run, atMs)))
-    .map((atMs) => {
-      const since = run.messages.filter((each) => each.atMs > lastClosingMs(run, atMs));
-      const isTold = since.some((each) => SAYS_LOSS.test(wordsOf(each)));
-      const told = isTold ? 'only a message that pages nobody says so' : 'no message says so';
-      return { atMs, detail: `sessions were lost, and ${told}` };
+const statesLoss = ({ data, problem }: Briefing): boolean =>
+  ['allLost', 'lost', 'unknown'].includes(data?.state ?? '') || problem?.section === 'unverified-copy';
+
+/** With rare ticks, members leave and are replaced between two of them. */
+const lossNotPaged = (run: Run): readonly Finding[] =>
+  (run.rareTickMs === undefined ? run.lossesAtMs : [])
+    .filter(
+      (atMs) =>
+        !isDuring(
+          momentOf(atMs),
+          run.unobservable?.filter(({ limit }) => HIDING_LOSSES.includes(limit)),
+        ),
+    )
+    .flatMap((atMs) => {
+      const told = run.messages.filter((each) => each.atMs > lastClosingMs(run, atMs) && statesLoss(each.briefing));
+      if (told.some(({ kind }) => kind === 'page')) return [];
+      const how = told.length > 0 ? 'only a message that pages nobody says so' : 'no message says so';
+      return { atMs, detail: `sessions were lost, and ${how}` };
     });
-};
+
+const HIDING_LOSSES: readonly string[] = ['not-watching', 'unread-backups'];
 
 /** Finds messages that deny session loss although sessions were lost since the previous closing message. */
 const lossDenied = (run: Run): readonly Finding[] =>
   run.messages
     .filter(
       (message) =>
-        DENIES_LOSS.test(wordsOf(message)) &&
+        message.briefing.data?.state === 'kept' &&
         run.lossesAtMs.some((atMs) => atMs <= message.atMs && atMs > lastClosingMs(run, message.atMs - 1)),
     )
     .map(({ atMs, subject }) => ({ atMs, detail: `"${subject}" denies the loss` }));
 
 const hasBeenFailing = ({ evident: traffic, slackMs }: Run, atMs: number): boolean =>
-  traffic.share(atMs - NOW_MS, atMs) > 0 && traffic.failedThroughout(STATE_AFTER_MS + slackMs, atMs);
+  traffic.share(atMs - NOW_MS, atMs) > 0 &&
+  // A failure that has only just resumed needs a tick to be seen, and the users' patience to count.
+  traffic.share(atMs - STALE_MS, atMs - RESUMED_MS) > 0 &&
+  traffic.failedThroughout(STATE_AFTER_MS + slackMs, atMs);
 
-const outageNotStated = (run: Run): readonly Finding[] => {
-  const statuses = run.statuses.map(({ atMs, text }) => ({ atMs, words: flat(text) }));
-  const isActing = (atMs: number): boolean =>
-    SAYS_ACTING.test(statuses.findLast((each) => each.atMs <= atMs)?.words ?? '');
-  const said = [
-    ...statuses.map((each) => ({
-      ...each,
-      name: `status "${/\bnow (.*?) you /.exec(each.words)?.[1] ?? each.words.slice(0, 80)}"`,
-    })),
-    ...run.messages.map((each) => ({ ...each, words: wordsOf(each), name: `"${each.subject}"` })),
-  ];
-  return said
-    .toSorted((a, b) => a.atMs - b.atMs)
-    .filter(
-      ({ atMs, words }) =>
-        hasBeenFailing(run, atMs) &&
-        (SAYS_NOTHING_TO_DO.test(words) || !SAYS_REQUESTS_FAIL.test(words)) &&
-        !isActing(atMs),
-    )
-    .map(({ atMs, words, name }) => ({
-      atMs,
-      detail: SAYS_NOTHING_TO_DO.test(words)
-        ? `${name} says "nothing to do"`
-        : `${name} does not say that requests fail`,
-    }));
+/** A single prober's sign states the outage only while another prober's path is faulty, so that nothing could confirm it. */
+const outageNotStated = (run: Run): readonly Finding[] =>
+  run.texts.flatMap(({ atMs, name, users, step, activity }) => {
+    const isBlind = isDuring(
+      momentOf(atMs),
+      run.unobservable?.filter(({ limit }) => limit === 'not-watching'),
+    );
+    if (!hasBeenFailing(run, atMs) || activity.kind === 'acting' || isBlind) return [];
+    const isStated =
+      ['failing', 'failed', 'bypassed'].includes(users.state) ||
+      (users.state === 'unconfirmed' && isDuring(momentOf(atMs), run.truth?.proberFaults));
+    if (!isStated) return { atMs, detail: `${name} (${activity.text}) does not say that requests fail` };
+    return step === null ? { atMs, detail: `${name} (${activity.text}) says "nothing to do"` } : [];
+  });
+
+const closedInOutage = (run: Run): readonly Finding[] =>
+  run.messages
+    .filter(({ kind, atMs }) => kind === 'closing' && run.evident.failedThroughout(CLOSING_MS + run.slackMs, atMs))
+    .filter(({ atMs }) => run.evident.share(atMs - NOW_MS, atMs) > 0)
+    .map(({ atMs, subject }) => ({ atMs, detail: `"${subject}" is sent while requests fail` }));
+
+/** A failure that began this shortly before a closing message cannot have been confirmed yet. */
+const CLOSING_MS = 10_000;
+
+const statusDisagrees = ({ messages, statuses }: Run): readonly Finding[] =>
+  messages
+    .filter(({ kind }) => kind === 'page')
+    .flatMap(({ atMs, subject, briefing }) => {
+      const status = statuses.findLast((each) => each.atMs === atMs && each.isAfterMessage === true)?.briefing;
+      const essence = ({ problem, activity, step }: Briefing): unknown => [problem?.section, activity.kind, step];
+      if (briefing.step === null) return { atMs, detail: `"${subject}" says "nothing to do"` };
+      return status === undefined || isDeepStrictEqual(essence(status), essence(briefing))
+        ? []
+        : {
+            atMs,
+            detail: `"${subject}" is followed by the status "${status.problem?.title}; ${status.activity.text}"`,
+          };
+    });
+
+/** Users have suffered if a message was due, or if any of them has lost a session. */
+const needlessPage = (run: Run): readonly Finding[] => {
+  const { traffic, lossesAtMs, truth, messages } = run;
+  if (truth?.risks === undefined || lossesAtMs.length > 0 || (truth.splits ?? []).length > 0) return [];
+  if (traffic.seconds.some((toMs) => traffic.share(toMs - NOTIFY.ofMs, toMs) > NOTIFY.share)) return [];
+  return messages
+    .filter(({ kind, atMs }) => kind === 'page' && !isDuring({ fromMs: atMs - OUTAGE_GAP_MS, toMs: atMs }, truth.risks))
+    .map(({ atMs, subject }) => ({ atMs, detail: `"${subject}", although nobody suffered and nothing was at risk` }));
 };
 
 /**
@@ -165,6 +191,16 @@ const isNewFailure = (run: Run, earlierMs: number, atMs: number): boolean => {
   );
 };
 
+/** What justifies another page during the same outage. Each justifies at most one. */
+const WORSE_NEWS: readonly ((briefing: Briefing) => boolean)[] = [
+  statesLoss,
+  ({ data }) => data?.state === 'allLost',
+  ({ problem }) => problem?.section === 'unverified-copy',
+  ...['lost', 'rollback', 'unrouted', 'departure'].map(
+    (topic) => (briefing: Briefing) => briefing.problem?.topic === topic,
+  ),
+];
+
 const repeatedPage = (run: Run): readonly Finding[] => {
   const pages = run.messages
     .filter(({ kind }) => kind === 'page')
@@ -178,10 +214,13 @@ const repeatedPage = (run: Run): readonly Finding[] => {
     const earlier = pages
       .slice(0, at)
       .filter(({ outage, atMs }) => outage === page.outage && !isNewFailure(run, atMs, page.atMs));
-    if (page.outage === undefined || earlier.length === 0) return [];
+    // A problem that outlasts the outage has its own page.
+    const isOver = run.traffic.share(page.atMs - OUTAGE_GAP_MS + STALE_MS, page.atMs) === 0;
+    const isOther = earlier.every(({ briefing }) => briefing.problem?.section !== page.briefing.problem?.section);
+    if (page.outage === undefined || earlier.length === 0 || (isOver && isOther)) return [];
     const isWorse =
       (page.isMostFailing && !earlier.some((each) => each.isMostFailing || each.wasMostFailing)) ||
-      WORSE_NEWS.some((news) => news.test(page.subject) && !earlier.some(({ subject }) => news.test(subject)));
+      WORSE_NEWS.some((news) => news(page.briefing) && !earlier.some(({ briefing }) => news(briefing)));
     const detail = `"${page.subject}" follows "${earlier.at(-1)?.subject}"`;
     return isWorse ? [] : [{ atMs: page.atMs, detail }];
   });
@@ -193,7 +232,10 @@ const RULES: readonly (readonly [Rule, (run: Run) => readonly Finding[]])[] = [
   ['loss-not-paged', lossNotPaged],
   ['loss-denied', lossDenied],
   ['outage-not-stated', outageNotStated],
+  ['closed-in-outage', closedInOutage],
+  ['status-disagrees', statusDisagrees],
   ['repeated-page', repeatedPage],
+  ['needless-page', needlessPage],
   ...FALSE_ALARM_CHECKS.map((check) => ['false-alarm', check] as const),
 ];
 

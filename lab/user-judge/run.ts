@@ -1,10 +1,11 @@
 /** A user view, prepared for the judge's checks. */
+import type { Briefing } from './briefing.ts';
 import { Traffic } from './traffic.ts';
-import type { UserView } from './view.ts';
+import type { Period, UserView } from './view.ts';
 
 export interface Run extends UserView {
   readonly traffic: Traffic;
-  /** The traffic without the failures that the load balancer has yet to report. Deadlines are measured on it. */
+  /** The traffic without the failures that Quorate could not observe. Deadlines are measured on it. */
   readonly evident: Traffic;
   /** Added to each deadline. */
   readonly slackMs: number;
@@ -12,12 +13,10 @@ export interface Run extends UserView {
   readonly texts: readonly Text[];
 }
 
-export interface Text {
+export interface Text extends Briefing {
   readonly atMs: number;
   /** `status`, or a message's subject in quotes. */
   readonly name: string;
-  /** One entry of a status or line of a message per line, however it was wrapped. */
-  readonly lines: string;
 }
 
 export interface Finding {
@@ -25,15 +24,27 @@ export interface Finding {
   readonly detail: string;
 }
 
-export const runOf = (view: UserView): Run => ({
-  ...view,
-  traffic: new Traffic(view.requests),
-  evident: new Traffic(view.requests.map((each) => ({ ...each, failed: each.failed - (each.unreported ?? 0) }))),
-  slackMs: 2 * (view.rareTickMs ?? 0),
-  texts: [
-    ...view.messages.map(({ atMs, subject, text }) => ({ atMs, name: `"${subject}"`, lines: `${subject}\n${text}` })),
-    ...view.statuses.map(({ atMs, text }) => ({ atMs, name: 'status', lines: text.replaceAll(/\n +/g, ' ') })),
-  ].toSorted((a, b) => a.atMs - b.atMs),
-});
+export const runOf = (view: UserView): Run => {
+  const hidden = (view.unobservable ?? []).filter(({ limit }) => limit !== 'unread-backups');
+  const evident = view.requests.map((each) => ({
+    ...each,
+    failed: isDuring(momentOf(each.atMs), hidden) ? 0 : each.failed - (each.unreported ?? 0),
+  }));
+  return {
+    ...view,
+    traffic: new Traffic(view.requests),
+    evident: new Traffic(evident),
+    slackMs: 2 * (view.rareTickMs ?? 0),
+    texts: [
+      ...view.messages.map(({ atMs, subject, briefing }) => ({ ...briefing, atMs, name: `"${subject}"` })),
+      ...view.statuses.map(({ atMs, briefing }) => ({ ...briefing, atMs, name: 'status' })),
+    ].toSorted((a, b) => a.atMs - b.atMs),
+  };
+};
 
-export const flat = (text: string): string => text.replaceAll(/\s+/g, ' ');
+export const overlap = (a: Period, b: Period): boolean => a.fromMs <= b.toMs && b.fromMs <= a.toMs;
+
+export const isDuring = (period: Period, periods: readonly Period[] = []): boolean =>
+  periods.some((each) => overlap(each, period));
+
+export const momentOf = (atMs: number): Period => ({ fromMs: atMs, toMs: atMs });

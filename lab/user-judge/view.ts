@@ -3,14 +3,17 @@
  * judge gets nothing of Quorate's state or diagnosis.
  */
 
+import type { Briefing } from './briefing.ts';
+import type { Limit } from './limits.ts';
+
 /** The requests that began at one moment or in one short interval. In a simulation, the counts can be fractions. */
 export interface Requests {
   readonly atMs: number;
   readonly total: number;
   readonly failed: number;
   /**
-   * Those of the failed requests that only the load balancer sees, and that it has not reported yet. They start no
-   * deadline, as the README's guarantee says.
+   * Those of the failed requests that only the load balancer sees, and that it has not reported yet (the limit
+   * `reported-late`).
    */
   readonly unreported?: number;
 }
@@ -21,12 +24,17 @@ export interface SeenMessage {
   readonly kind: 'notice' | 'page' | 'reminder' | 'closing';
   readonly subject: string;
   readonly text: string;
+  /** The fields of which the text is made. The judge reads only these. */
+  readonly briefing: Briefing;
 }
 
-/** What `quorate status` printed, without colours. */
 export interface SeenStatus {
   readonly atMs: number;
+  /** It was read right after a message, before the next tick. */
+  readonly isAfterMessage?: true;
+  /** What `quorate status` prints, without colours. */
   readonly text: string;
+  readonly briefing: Briefing;
 }
 
 export interface Period {
@@ -47,6 +55,16 @@ export interface GroundTruth {
   readonly slowdowns?: readonly Period[];
   /** When the load balancer still reported blocked targets, whose recovery it needs several health checks to see. */
   readonly staleBlocks?: readonly Period[];
+  /** When a zone was cut off. */
+  readonly cuts?: readonly Period[];
+  /** When a prober's own path to a member was faulty, or AWS omitted a member. */
+  readonly proberFaults?: readonly Period[];
+  /** When the application's check failed, whether or not users noticed. */
+  readonly failingChecks?: readonly Period[];
+  /** When the load balancer sent the protected group no traffic. */
+  readonly bypasses?: readonly Period[];
+  /** When sessions or service were at risk, other than by a routine deployment. */
+  readonly risks?: readonly Period[];
   /** Quorate's actions. An action on a whole group has no instance. */
   readonly actions?: readonly { readonly atMs: number; readonly kind: string; readonly instanceId: string | null }[];
 }
@@ -62,6 +80,8 @@ export interface UserView {
   readonly statuses: readonly SeenStatus[];
   /** The tick interval, set only for a fleet that ticks rarely. Each deadline is extended by two such intervals. */
   readonly rareTickMs?: number;
+  /** When one of the manual's limits kept Quorate from observing the fleet. */
+  readonly unobservable?: readonly (Period & { readonly limit: Limit })[];
   readonly truth?: GroundTruth;
 }
 
@@ -71,7 +91,10 @@ export type Rule =
   | 'loss-not-paged'
   | 'loss-denied'
   | 'outage-not-stated'
+  | 'closed-in-outage'
+  | 'status-disagrees'
   | 'repeated-page'
+  | 'needless-page'
   | 'false-alarm'
   /** An action that the simulator's ground truth forbids. The users' judge never reports it. */
   | 'harm';

@@ -25,7 +25,7 @@ export interface StatusSources {
   readonly calls: readonly Call[];
   readonly messages: readonly { readonly atMs: number }[];
   /** Resolves with what the command printed. */
-  readonly readStatus: () => Promise<string>;
+  readonly readStatus: () => Promise<Omit<SeenStatus, 'atMs'>>;
 }
 
 /** @returns a function that stops the sampling, and resolves with the samples in order of time */
@@ -43,10 +43,10 @@ export const sampleStatuses = ({
       const nowMs = Date.now();
       if ((messages.length > seenMessages || nowMs >= dueAtMs) && isLongOutage(calls, nowMs)) {
         dueAtMs = nowMs + SAMPLE_EVERY_MS;
-        const text = await readStatus();
+        const status = await readStatus();
         // The first sample after a message gets that message's time, so that the judge knows whether Quorate was acting
         // when it sent the message.
-        samples.push({ atMs: messages[seenMessages]?.atMs ?? Date.now(), text });
+        samples.push({ atMs: messages[seenMessages]?.atMs ?? Date.now(), ...status });
       }
       seenMessages = messages.length;
       await sleep(POLL_EVERY_MS, undefined, { signal: stopping.signal }).catch(() => {});

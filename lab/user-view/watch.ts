@@ -2,6 +2,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import * as v from 'valibot';
 import { GROUP } from '../aws/world/world.ts';
 import type { ScenarioResult } from '../measure/result.ts';
 import { perSecond, steadyCalls } from '../report/recording.ts';
@@ -12,9 +13,16 @@ import { reasonOf, run as runProgram } from '../sandbox/command.ts';
 import { ENVIRONMENT } from '../scenarios/typed.ts';
 import { fleetsFileOf, PATHS } from '../setup/paths.ts';
 import type { Census } from '../traffic/clients/call.ts';
+import { Briefing, NOTHING_STATED } from '../user-judge/briefing.ts';
 import { judgeUserView } from '../user-judge/judge.ts';
-import { knownFailureOf } from '../user-judge/known-failures.ts';
-import { type GroundTruth, kindOfMoment, type SeenMessage, type UserView } from '../user-judge/view.ts';
+
+import {
+  type GroundTruth,
+  kindOfMoment,
+  type SeenMessage,
+  type SeenStatus,
+  type UserView,
+} from '../user-judge/view.ts';
 import { lossMoments } from './losses.ts';
 import { sampleStatuses } from './statuses.ts';
 
@@ -56,16 +64,26 @@ export const watchUserView = (
       messages: messagesOf(stage),
       statuses,
       truth: truthOf(stage),
+      unobservable: UNOBSERVABLE.filter(({ scenarios }) => scenarios.test(run.scenario.name)).map(
+        ({ limit, forMs }) => ({
+          limit,
+          fromMs: outcome.faultAtMs,
+          toMs: outcome.faultAtMs + forMs,
+        }),
+      ),
     };
     await writeFile(join(run.options.logs, 'user-view.json'), JSON.stringify(view, null, 2));
-    const story = `lab ${run.scenario.name}`;
-    const { app = 'plain' } = run.options;
-    return judgeUserView(view).map((breach) => {
-      const known = [story, `${story} --app ${app}`].map((name) => knownFailureOf(name, breach)).find(Boolean);
-      return { ...breach, ...(known && { knownCause: known.cause }) };
-    });
+    return [...judgeUserView(view)];
   };
 };
+
+/** The scenarios that bring about one of the manual's limits, and for how long after the fault. */
+const UNOBSERVABLE = [
+  // The next invocation comes within a minute.
+  { scenarios: /^(controller-|woken-by-alarm)/, limit: 'not-watching', forMs: 60_000 },
+  // The inventory is read every 15 s, and the finding is confirmed for 8 s, of which the judge allows 5 s anyway.
+  { scenarios: /^target-group-detached$/, limit: 'reported-late', forMs: 18_000 },
+] as const;
 
 /**
  * The ground truth that the lab has besides its users' requests and logouts. It cannot tell when a member was unhealthy
@@ -79,13 +97,17 @@ const truthOf = ({ region }: Stage): GroundTruth => ({
   })),
 });
 
-/** Runs `quorate status` and returns its output. An error is returned as text, because an operator would see it too. */
-const readStatus = async (build: string): Promise<string> => {
-  const args = [PATHS.cli, 'status', '--fleets', fleetsFileOf(build)];
-  return await runProgram(process.execPath, args, { environment: ENVIRONMENT }).then(
-    ({ stdout, stderr }) => `${stdout}${stderr}`,
-    reasonOf,
-  );
+const briefingIn = (value: unknown): Briefing => v.parse(v.fallback(Briefing, NOTHING_STATED), value);
+
+/** Runs `quorate status --json`. An error is returned as text, because an operator would see it too. */
+const readStatus = async (build: string): Promise<Omit<SeenStatus, 'atMs'>> => {
+  const args = [PATHS.cli, 'status', '--json', '--fleets', fleetsFileOf(build)];
+  return await runProgram(process.execPath, args, { environment: ENVIRONMENT })
+    .then(({ stdout }) => ({
+      text: stdout,
+      briefing: briefingIn(v.parse(v.looseObject({}), JSON.parse(stdout))['briefing']),
+    }))
+    .catch((error: unknown) => ({ text: reasonOf(error), briefing: briefingIn(null) }));
 };
 
 /**
@@ -95,11 +117,14 @@ const readStatus = async (build: string): Promise<string> => {
 const messagesOf = ({ region }: Stage): readonly SeenMessage[] =>
   region.mails
     .filter(({ moment }) => moment !== 'test')
-    .map(({ atMs, moment, subject, text }) => ({
+    // EventBridge delivers at least once, so a call that timed out may deliver its message a second time.
+    .filter(({ text }, at, all) => text !== all[at - 1]?.text)
+    .map(({ atMs, moment, subject, text, briefing }) => ({
       atMs,
       kind: kindOfMoment(moment),
       subject,
       text,
+      briefing: briefingIn(briefing),
     }));
 
 export const untilClosed = async (stage: Stage, withinMs: number): Promise<void> => {

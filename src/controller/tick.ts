@@ -79,11 +79,11 @@ export const tick = async (context: TickContext, leasedRow: LeasedRow): Promise<
   const observation = await observe(context, leasedRow.state);
   const decision = step(policy, leasedRow.state, observation);
   const { plan } = decision;
-  const notificationInput = { policy, decision, observation };
-  // The notification about an action is decided after the action has run. Every notification is stored before it is
-  // sent, so a tick whose write fails sends none.
+
+  // The notification about an action is decided after the action has run. A notification is stored before it is sent, so a
+  // write conflict sends none. If the store fails after an action, the notification is sent all the same.
   const next =
-    plan.kind === 'act' ? { state: decision.state, message: null } : tellPeople(notificationInput, decision.state);
+    plan.kind === 'act' ? { state: decision.state, message: null } : tellPeople(decision.state, observation.pause);
   const committed = await commit(context, leasedRow, { plan, state: next.state });
   const report = (outcome: PlanOutcome | null, state: State, message: Message | null): TickReport => {
     const ending = { outcome, before: leasedRow.state, message };
@@ -107,7 +107,7 @@ export const tick = async (context: TickContext, leasedRow: LeasedRow): Promise<
   const outcome = await executePlan(context, isNew, committed, plan);
   const state = withQueryCommandIds(committed.state, await pendingQueries);
   const settled = recordOutcome(policy, state, outcome, deps.clock.nowMs());
-  const notified = tellPeople(notificationInput, withAttempts(settled, plan, outcome, observation.nowMs));
+  const notified = tellPeople(withAttempts(settled, plan, outcome, observation.nowMs), observation.pause);
   const saved = await saveOutcome(context, committed, notified.state);
   return { leasedRow: saved, report: report(outcome, notified.state, saved === null ? null : notified.message) };
 };

@@ -32,7 +32,7 @@ import { beginEviction } from './remediation/eviction.ts';
 import { beginGracefulReplacement, blocksGracefulReplacement } from './remediation/replacement.ts';
 import { isHostFit, newRestart } from './remediation/restart-begin.ts';
 import { blocksDestruction } from './safety/gate.ts';
-import { describeBlock, ruleName } from './safety/names.ts';
+import { describeBlock, ruleName, ruleOf } from './safety/names.ts';
 import { blocksFor } from './safety/permit.ts';
 
 /** How many results are kept to answer repeated requests. */
@@ -66,7 +66,8 @@ export const decideOperatorCommand = (tick: PlanContext): PlanAndState | null =>
     : blocksMemberCommand(tick, { ...order, instanceId }, node);
   const lateAtMs = order.atMs + TRANSIENT_BLOCK_WAIT_MS;
   const isTransient =
-    holds.some(({ rail }) => rail === 'I2') || holds.every(({ untilMs }) => untilMs !== null && untilMs < lateAtMs);
+    holds.some((block) => ruleOf(block).isDoubt) ||
+    holds.every(({ untilMs }) => untilMs !== null && untilMs < lateAtMs);
   if (holds.length > 0 && isTransient && observation.nowMs < lateAtMs) return null;
   if (order.instanceId === RETAINED_GROUP && holds.length === 0)
     return beginRetiringGroup(accepted(tick, order, 'retire'), order.id);
@@ -159,7 +160,7 @@ const decideFleetCommand = (tick: PlanContext, order: OperatorCommand): PlanAndS
   const kind = activeGroupState(state).loss === null ? 'order' : 'loss';
   const way = chooseRecoveryPath(tick, 'order');
   const holds = blocksFleetCommand(tick, order.kind, way);
-  const isTransient = holds.some(({ rail }) => rail === 'I2');
+  const isTransient = holds.some((block) => ruleOf(block).isDoubt);
   // The standby group and the routing are first read in the tick after the command arrives, so the command waits for
   // that evidence.
   if (isTransient && observation.nowMs < order.atMs + TRANSIENT_BLOCK_WAIT_MS) return null;

@@ -30,9 +30,6 @@ export const quorateCommand = (...parts: readonly string[]): string => joined('n
 /** @param parts constants, or results of `shell` */
 export const awsCommand = (...parts: readonly string[]): string => joined('aws', ...parts);
 
-/** Appends a remark as a shell comment, so that the whole line can be pasted. */
-export const withComment = (command: string, remark: string): string => `${command}  # ${remark}`;
-
 /**
  * Writes a structure in the shorthand syntax of the AWS CLI, as a value for `shell`. The AWS CLI parses the word again
  * after the shell, so a value with its punctuation needs a second pair of quotes.

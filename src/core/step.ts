@@ -16,43 +16,31 @@ import { countsSummaryOf } from './alerting/balancer-counts.ts';
 import { dataOutcomeOf } from './alerting/data-loss.ts';
 import { impactSummaryOf } from './alerting/impact.ts';
 import { incidentAfter } from './alerting/incident.ts';
-import { membersLeftDown } from './alerting/left-down.ts';
-import { suspectsOf } from './alerting/suspects.ts';
-import { acceptedCommands } from './commands.ts';
+import { situationOf } from './alerting/problem.ts';
+import { problemsOf } from './alerting/problems.ts';
+import { healthOf } from './alerting/recovery.ts';
+import { summaryOf } from './alerting/summary.ts';
 import { storedAccount, withDataAccount } from './data/account.ts';
-import { departuresOf } from './data/departures.ts';
 import { diagnose } from './diagnosis/diagnose.ts';
 import { withExits } from './diagnosis/exits.ts';
-import { unprobedMembers } from './diagnosis/gone.ts';
 import { withHostReports } from './diagnosis/host-reports.ts';
 import { withOptionalReads } from './diagnosis/optional-reads.ts';
 import { withRedundancy } from './diagnosis/redundancy.ts';
 import { withSilences } from './diagnosis/silences.ts';
 import { withSilenceExcused } from './failover/sessions.ts';
 import { withFollowedGroup } from './group-by-tag.ts';
-import {
-  type Assessment,
-  blocksOf,
-  type Change,
-  type HostQuery,
-  type Plan,
-  type PlanAndState,
-} from './model/actions.ts';
+import type { Change, HostQuery, Plan, PlanAndState } from './model/actions.ts';
 import type { ClusterDiagnosis, Diagnosis } from './model/diagnosis.ts';
 import type { Observation } from './model/observation.ts';
 import type { InstanceId } from './model/observed/identity.ts';
 import { withOwnStandby } from './model/observed/inventory.ts';
 import { failingApplications } from './model/observed/probes.ts';
 import { activeGroupState, type State } from './model/state.ts';
-import type { Summary } from './model/stored/history.ts';
-import { planNext, tickOf } from './plan.ts';
+import { planNext } from './plan.ts';
 import type { Policy } from './policy.ts';
-import { crashLoopsOf } from './remediation/crash-loop.ts';
 import { planHostQueries } from './remediation/host-queries.ts';
-import { endsInRestart } from './remediation/restart-begin.ts';
 import { withWitnessedTolerance } from './remediation/witnessed-kill.ts';
 import { withFacts } from './safety/facts/compute.ts';
-import { blocksKept } from './safety/operator-intent.ts';
 import { withRemedy } from './safety/remedy.ts';
 import { withRechecksDue } from './safety/silent-member.ts';
 
@@ -103,26 +91,24 @@ export const step = (policy: Policy, stored: State, given: Observation): StepRes
   const { nodes } = diagnosed;
   const record = { ...situation, before, learnt, state };
   const data = dataOutcomeOf(record);
+  const unheld =
+    policy.mode === 'shadow' && plan.kind === 'hold'
+      ? planNext({ ...situation, policy: { ...policy, mode: 'act' }, observation: { ...observation, pause: null } })
+      : null;
   const summary = {
     ...(state.active === before.active && storedAccount(learnt.summary)),
-    ...summaryOf({ ...situation, state }, plan),
+    ...summaryOf({ ...situation, state }, plan, unheld),
     ...impactSummaryOf(situation, before),
     ...countsSummaryOf(observation, before.summary),
   };
-  const incident = incidentAfter(record, summary, data);
+  const seen = situationOf({ ...state, summary }, observation.pause);
+  const incident = incidentAfter(record, summary, data, healthOf(seen, problemsOf(seen)));
   const { incident: _, ...others } = state;
   return {
     state: { ...others, summary, ...(incident !== null && { incident }) },
     learnt,
     plan,
-    unheld:
-      policy.mode === 'shadow' && plan.kind === 'hold'
-        ? planNext({
-            ...situation,
-            policy: { ...policy, mode: 'act' },
-            observation: { ...observation, pause: null },
-          })
-        : null,
+    unheld,
     questions,
     nodes,
     cluster,
@@ -153,50 +139,4 @@ const changesSince = (before: State, nodes: readonly Diagnosis[], cluster: Clust
     because: cluster.because,
   };
   return [...ofNodes, ofCluster].filter(({ from, to }) => from !== to);
-};
-
-const summaryOf = (situation: Assessment, plan: Plan): Summary => {
-  const { policy, cluster, nodes, state, observation } = situation;
-  const holds = blocksOf(plan);
-  const mayNeedOperator =
-    holds.length > 0 || activeGroupState(state).loss !== null || nodes.some(({ slow }) => slow !== undefined);
-  const { nowMs, inventory } = observation;
-  const instances = inventory.ok ? inventory.value.instances : [];
-  const kept = instances.flatMap(({ instanceId }) => blocksKept(inventory, instanceId));
-  const fills = nodes
-    .flatMap(({ instanceId, shortage }) =>
-      shortage === undefined ? [] : [{ instanceId, of: shortage.of, atMs: Math.round(nowMs + shortage.inMs) }],
-    )
-    .toSorted((a, b) => a.atMs - b.atMs);
-  const restarting = state.evictions
-    .filter((each) => endsInRestart(situation, each))
-    .map(({ instanceId }) => instanceId);
-  const departures = departuresOf(situation);
-  const crashLoops = crashLoopsOf(situation);
-  const leftDown = membersLeftDown(situation, holds);
-  const scaling = inventory.ok ? inventory.value.scaling : undefined;
-  const isRepairable = activeGroupState(state).loss !== null && situation.facts.cluster.isRepairable;
-  const hasUnprobed =
-    inventory.ok &&
-    cluster.core.length === 0 &&
-    unprobedMembers(activeGroupState(state).nodes, inventory.value).length > 0;
-  return {
-    atMs: activeGroupState(state).lastTickMs,
-    ...(hasUnprobed && { hasUnprobed }),
-    ...(departures && { departures }),
-    ...(crashLoops.length > 0 && { crashLoops }),
-    ...(leftDown.length > 0 && { leftDown }),
-    ...(scaling && { scaling }),
-    ...(isRepairable && { isRepairable }),
-    ...(restarting.length > 0 && { restarting }),
-    mode: policy.mode,
-    failover: policy.failover,
-    ...(policy.restartMajority && { restartMajority: true }),
-    because: cluster.because,
-    holds,
-    ...(mayNeedOperator && { accepted: acceptedCommands(tickOf(situation)) }),
-    ...(kept.length > 0 && { kept }),
-    ...(fills.length > 0 && { fills }),
-    suspects: suspectsOf(situation),
-  };
 };

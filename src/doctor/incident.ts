@@ -1,6 +1,6 @@
 /** Decides whether an incident is in progress. During one, doctor sends no command to a host and exercises nothing. */
 
-import { NO_QUORUM_CONDITIONS } from '../core/alerting/incident.ts';
+import { NO_QUORUM_CONDITIONS } from '../core/model/diagnosis.ts';
 import { activeGroupState, type State } from '../core/model/state.ts';
 import { awaitsOperator, awaitsTermination, operationsOf } from '../core/operations.ts';
 import { OPERATION_NAMES } from '../text/operations.ts';

@@ -13,7 +13,7 @@ import type { InstanceId } from '../core/model/observed/identity.ts';
 import type { OtherActor } from '../core/model/observed/inventory.ts';
 import { activeGroupState } from '../core/model/state.ts';
 import { withFacts } from '../core/safety/facts/compute.ts';
-import { ruleName } from '../core/safety/names.ts';
+import { ruleName, ruleOf } from '../core/safety/names.ts';
 import { blocksFor } from '../core/safety/permit.ts';
 import { seconds } from '../core/seconds.ts';
 import { groupTag, shell } from '../core/shell.ts';
@@ -72,9 +72,9 @@ export const safetyChecks = (subject: SafetySubject, evaluation: FleetEvaluation
   });
   const blocks = subject.members
     .flatMap(({ instanceId }) => blocksAgainst(subject.fleet, situation, instanceId))
-    // Ignore the opt-in tag rule (I11), because the tag checks report missing tags. Also ignore a block that has
+    // Ignore the opt-in tag rule, because the tag checks report missing tags. Also ignore a block that has
     // already expired, because it affects only this one evaluation.
-    .filter(({ rail, untilMs }) => rail !== 'I11' && (untilMs ?? Infinity) > nowMs);
+    .filter((block) => ruleOf(block).isForbidden !== 'tag' && (block.untilMs ?? Infinity) > nowMs);
   const lasting = blocks.filter((block) => !endsByItself(situation, block));
   const problems = [
     ...[...Map.groupBy(lasting, ({ rail }) => rail)].map(([rail, same]) =>
@@ -122,22 +122,23 @@ const blocksAgainst = (fleet: Fleet, situation: Assessment, instanceId: Instance
 };
 
 /**
- * Whether a block is temporary, and so need not be reported as a failure. A block by the operator control rule (I5) is
+ * Whether a block is temporary, and so need not be reported as a failure. A block by the operator control rule is
  * always reported, even if it expires. Rules that wait for the cluster to settle have no expiry time, so they count as
  * temporary for `SETTLING_MS` after the last membership change.
  */
 const endsByItself = (situation: Assessment, { rail, untilMs }: SafetyBlock): boolean => {
   const { facts, state, observation } = situation;
-  if (rail === 'I5') return false;
+  const { isForbidden, isDoubt, lacks } = ruleOf({ rail });
+  if (isForbidden === 'choice') return false;
   if (untilMs !== null) return true;
   const changes = Object.values(activeGroupState(state).nodes).flatMap((node) => [node.firstSeenMs, node.uuidSinceMs]);
   if (observation.nowMs - Math.max(...changes) >= SETTLING_MS) return false;
   const { condition, desired } = facts.cluster;
   // A cluster that Quorate has only begun to watch is `Unknown` until its members have been stable.
   const isNew = condition === 'Forming' || condition === 'Unknown';
-  if (rail === 'I2') return isNew;
-  if (rail === 'I3') return isNew || desired >= MIN_MEMBERS_FOR_QUORUM;
-  return rail === 'I4' || rail === 'I13';
+  if (isDoubt) return isNew;
+  if (lacks === 'members') return isNew || desired >= MIN_MEMBERS_FOR_QUORUM;
+  return lacks === 'backups';
 };
 
 /** The reasons differ only in the instance, so only the first instance's are shown. */
@@ -159,7 +160,7 @@ const FIXES: Readonly<Partial<Record<SafetyBlock['rail'], string>>> = {
 };
 
 const fixOf = (subject: SafetySubject, { observation }: Assessment, rail: SafetyBlock['rail']): Fix => {
-  if (rail !== 'I5') return { fix: FIXES[rail] ?? `see ${rail} in docs/runbook.md` };
+  if (ruleOf({ rail }).isForbidden !== 'choice') return { fix: FIXES[rail] ?? `see ${rail} in docs/runbook.md` };
   const kept = subject.members.filter((each) => each.kept !== undefined);
   const ids = kept.map(({ instanceId }) => instanceId);
   const tag = groupTag(subject.group.name, DEPLOYING_TAG);

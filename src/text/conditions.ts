@@ -1,10 +1,9 @@
 /** The conditions as text shows them. State, JSON, events and metrics keep the stored names. */
 
-import { confirmedImpacts } from '../core/alerting/impact.ts';
+import { confirmedImpacts, isOutage } from '../core/alerting/impact.ts';
 import { activeGroupState, type State } from '../core/model/state.ts';
 import type { ClusterCondition, NodeCondition } from '../core/model/stored/group.ts';
 import type { StepResult } from '../core/step.ts';
-import { describeOutage } from './impact.ts';
 
 /** What a tick knows beyond the state that it stores. */
 type TickDiagnosis = Pick<StepResult, 'cluster' | 'symptoms'>;
@@ -24,12 +23,11 @@ export const clusterLabelOf = (state: State, tick?: TickDiagnosis): ClusterLabel
   if (condition !== 'Quorate') return condition;
   const { summary } = state;
   const { suspects = [], impacts = [], atMs = 0, outage } = summary ?? {};
-  const hasOutageEnded = (outage?.failing?.atMs ?? atMs) < atMs && outage?.isRecurring !== true;
   const hasFault =
     suspects.length > 0 ||
     (tick?.symptoms.length ?? 0) > 0 ||
     Object.values(nodes).some((member) => !SOUND.includes(member.condition) || member.unservedSinceMs != null) ||
-    (describeOutage(summary) !== null && !hasOutageEnded) ||
-    confirmedImpacts(impacts, atMs).length > 0;
+    outage?.seenAtMs === atMs ||
+    confirmedImpacts(impacts, atMs).some((each) => !isOutage(each) || outage?.isRecurring);
   return hasFault ? 'Degraded' : 'Healthy';
 };

@@ -9,7 +9,7 @@ import type { Failover, FailoverPhase } from '../core/model/stored/failover.ts';
 import type { Operation, OperationKind } from '../core/operations.ts';
 import type { HandoverProblem } from '../core/remediation/handover.ts';
 import { REFRESH_PROCESS } from '../core/remediation/refresh-hold.ts';
-import { awsCommand, shell, withComment } from '../core/shell.ts';
+import { awsCommand, shell } from '../core/shell.ts';
 
 export const OPERATION_NAMES: Readonly<Record<OperationKind, string>> = {
   failover: 'a failover',
@@ -119,14 +119,11 @@ const handoverProgress = (handover: Handover): string => {
   return `: ${turn.stop === undefined ? 'draining' : 'stopping'} ${turn.instanceId} first`;
 };
 
-/** The two commands that resolve a halted refresh. Quorate runs neither automatically. */
+/** The commands that cancel a halted refresh, and that let it go on. Quorate runs neither automatically. */
 export const refreshCommands = ({ group, region }: RefreshHold): readonly [string, string] => {
   const where = shell`--auto-scaling-group-name ${group} --region ${region}`;
   return [
-    withComment(awsCommand('autoscaling cancel-instance-refresh', where), 'keeps the old members'),
-    withComment(
-      awsCommand(shell`autoscaling resume-processes --scaling-processes ${REFRESH_PROCESS}`, where),
-      'lets it go on, and may lose sessions',
-    ),
+    awsCommand('autoscaling cancel-instance-refresh', where),
+    awsCommand(shell`autoscaling resume-processes --scaling-processes ${REFRESH_PROCESS}`, where),
   ];
 };

@@ -1,7 +1,8 @@
 /** Describes a tick with the same facts for the log, the event, the terminal and the on-call engineer. */
 
-import { mainBlock } from '../core/alerting/alerts.ts';
+import { mainBlock } from '../core/alerting/blocks.ts';
 import { impactOf } from '../core/alerting/impact.ts';
+import { isGone } from '../core/data/account.ts';
 import { outsidersOf } from '../core/diagnosis/membership.ts';
 import { latestSnapshotAgeMs } from '../core/failover/sessions.ts';
 import {
@@ -30,9 +31,10 @@ import { describeBlock, ruleName } from '../core/safety/names.ts';
 import { notOptedIn } from '../core/safety/ownership.ts';
 import { seconds } from '../core/seconds.ts';
 import { quorateCommand } from '../core/shell.ts';
+import { describeUsers, usersClaimOf } from './claims.ts';
 import { clusterLabelOf } from './conditions.ts';
 import { progressSuffix, REPLICATING_PHASES } from './copy-progress.ts';
-import { describeDepartures, describeOutage, describeUnrouted, describeUnserved } from './impact.ts';
+import { describeUnrouted, describeUnserved } from './impact.ts';
 import { describeOperation, FAILOVER_PHASES, failoverActivity } from './operations.ts';
 
 /** The last parameter holds the latest session replication report, if known, and the current time. */
@@ -104,8 +106,13 @@ export const describeTick = (facts: TickFacts): string => {
   const outsiders = symptoms.length === 0 ? [] : describeOutsiders(facts.state);
   const unrouted = [impactOf(facts.state.summary, 'unrouted') ?? []].flat().map(describeUnrouted);
   const { summary, incident } = facts.state;
-  const departures = incident?.loss === undefined ? describeDepartures(summary) : null;
-  const users = [describeOutage(summary), describeUnserved(summary), departures && `data ${departures}`];
+  const gone = incident?.loss === undefined ? (summary?.holders ?? []).filter(isGone).length : 0;
+  const claim = usersClaimOf(summary);
+  const users = [
+    claim.state === 'unknown' ? null : describeUsers(claim),
+    describeUnserved(summary),
+    gone > 1 ? `data not checked: ${gone} members have left, and backups are not confirmed since` : null,
+  ];
   const more = unhealthy.length > NAMED_MAX ? [`${unhealthy.length - NAMED_MAX} more unhealthy`] : [];
   const members = [...unhealthy.slice(0, NAMED_MAX), ...more];
   const parts = [cause, ...users, ...members, ...applicationFailures, ...outsiders, ...unrouted, ...suspensions];
@@ -229,12 +236,15 @@ const describeOutcome = (plan: Extract<Plan, { kind: 'act' }>, outcome: PlanOutc
     case 'acted':
       return outcome.outcomes.length === 0
         ? plan.reason
-        : `${plan.reason}: ${counted(outcome.outcomes.map(describeActionOutcome)).join(', ')}`;
+        : `${plan.reason}: ${counted(outcome.outcomes.map((each) => describeActionOutcome(each, outcome.outcomes))).join(', ')}`;
   }
 };
 
-const describeActionOutcome = ({ kind, outcome, detail }: ActionOutcome): string =>
-  `${kind} ${outcome}${detail === '' ? '' : ` (${detail})`}`;
+/** Many actions that have succeeded are only counted. Their details are in the log's fields. */
+const describeActionOutcome = ({ kind, outcome, detail }: ActionOutcome, all: readonly ActionOutcome[]): string => {
+  const isOneOfMany = outcome === 'done' && all.filter((each) => each.kind === kind).length > NAMED_MAX;
+  return `${kind} ${outcome}${detail === '' || isOneOfMany ? '' : ` (${detail})`}`;
+};
 
 const verbs = (plan: Extract<Plan, { kind: 'act' }>): string =>
   counted(plan.acts.map(({ kind }) => kind)).join(' and ');
@@ -274,7 +284,7 @@ export const describeBlockWithOverride = (block: DescribableBlock, nowMs: number
 };
 
 /** A block without the command that overrides it. */
-export const describeCause = ({ rail, reason, override, untilMs }: DescribableBlock, nowMs: number): string => {
+const describeCause = ({ rail, reason, override, untilMs }: DescribableBlock, nowMs: number): string => {
   const left = untilMs === null || untilMs <= nowMs ? '' : `, ${seconds(untilMs - nowMs)} more`;
   return `${ruleName(rail)}: ${override?.cause ?? reason}${left}`;
 };

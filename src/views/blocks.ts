@@ -4,8 +4,11 @@ import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
 import type { FleetEvaluation } from '../controller/evaluate-once.ts';
 import { blocksOf, type SafetyBlock } from '../core/model/actions.ts';
+import type { Diagnosis } from '../core/model/diagnosis.ts';
 import { inFlightOf } from '../core/model/evictions.ts';
 import type { InstanceId } from '../core/model/observed/identity.ts';
+import { isRestarting } from '../core/model/restarts.ts';
+import type { State } from '../core/model/state.ts';
 import { withFacts } from '../core/safety/facts/compute.ts';
 import { blocksReplacement } from '../core/safety/operator-intent.ts';
 import { blocksFor, blocksRemoval } from '../core/safety/permit.ts';
@@ -46,3 +49,20 @@ export const blocksAgainstMember = (
   const reason = `${busy.instanceId} is being removed`;
   return [{ rail: 'I1', instanceId, reason, untilMs: null }, ...blocks];
 };
+
+/** Quorate leaves a healthy member alone, and one that it is restarting. */
+export const isRemovalWanted = (
+  { decision }: FleetEvaluation,
+  { instanceId, condition, suspicion }: Diagnosis,
+): boolean =>
+  !isRestarting(decision.state, instanceId) &&
+  (suspicion === null ? ['Impaired', 'Retiring'].includes(condition) : !NEVER_EVICTED.includes(condition));
+
+const NEVER_EVICTED: readonly string[] = ['Starting', 'Unreachable', 'Unknown'];
+
+/** The evaluated state without the operations that the evaluation only plans, because nothing performs them. */
+export const storedStateOf = ({ decision: { learnt, state } }: FleetEvaluation): State => ({
+  ...learnt,
+  ...(state.summary && { summary: state.summary }),
+  ...(state.incident && { incident: state.incident }),
+});

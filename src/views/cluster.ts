@@ -3,6 +3,7 @@ import * as v from 'valibot';
 import { CLUSTER_CONDITIONS } from '../core/model/stored/group.ts';
 import type { StepResult } from '../core/step.ts';
 import { clusterLabelOf } from '../text/conditions.ts';
+import type { Briefing } from './briefing/briefing.ts';
 
 export const ClusterJson = v.object({
   condition: v.string(),
@@ -18,3 +19,8 @@ export const clusterJsonOf = ({ cluster, state, symptoms }: StepResult): v.Infer
   meaning: CLUSTER_CONDITIONS[cluster.condition],
   because: cluster.because,
 });
+
+/** Absent if the deployed functions are of an earlier version. */
+export const BriefingJson = v.exactOptional(
+  v.custom<Briefing>((value) => v.is(v.looseObject({ users: v.looseObject({}), activity: v.looseObject({}) }), value)),
+);

@@ -19,9 +19,10 @@ import { withWitnessedTolerance } from '../core/remediation/witnessed-kill.ts';
 import { evictionLoss } from '../core/safety/expected-loss.ts';
 import { withFacts } from '../core/safety/facts/compute.ts';
 import { describeSuspicion } from '../text/tick.ts';
-import { BlockJson, blocksAgainstMember } from './blocks.ts';
+import { BlockJson, blocksAgainstMember, isRemovalWanted, storedStateOf } from './blocks.ts';
+import { briefingOf } from './briefing/briefing.ts';
 import { caveatsOf } from './caveats.ts';
-import { ClusterJson, clusterJsonOf } from './cluster.ts';
+import { BriefingJson, ClusterJson, clusterJsonOf } from './cluster.ts';
 import { evidenceOf, ProberEvidence } from './evidence.ts';
 import { list } from './list.ts';
 import { whatIsNext } from './next.ts';
@@ -62,6 +63,8 @@ const MemberExplanation = v.object({
   aws: list(v.string()),
   /** The safety rules that would block the member's eviction now. */
   holds: list(BlockJson),
+  /** Quorate wants to remove the member, so those rules matter. Absent if the deployed functions are of an earlier version. */
+  isRemovalWanted: v.exactOptional(v.boolean()),
   /**
    * The data that would be lost if the member were evicted. Absent if the deployed Lambda functions are of an earlier
    * Quorate version.
@@ -76,6 +79,7 @@ export const ExplainReport = v.object({
   atMs: v.number(),
   verdict: ReportVerdict,
   cluster: ClusterJson,
+  briefing: BriefingJson,
   nodes: list(MemberExplanation),
   caveats: list(v.string()),
 });
@@ -96,6 +100,7 @@ export const explain = (evaluation: FleetEvaluation, instanceId: InstanceId | nu
     atMs: observation.nowMs,
     verdict: wanted.length === 0 ? verdictOfCluster(condition) : worstOf(verdicts),
     cluster: clusterJsonOf(decision),
+    briefing: briefingOf(storedStateOf(evaluation), observation.pause),
     nodes: wanted.map((member) => memberReport(evaluation, member)),
     caveats: caveatsOf(evaluation),
   };
@@ -139,8 +144,9 @@ const memberReport = (evaluation: FleetEvaluation, member: Diagnosis): MemberRep
       .map(([id]) => id),
     aws: instance === undefined ? ['not in the group'] : describeAwsStatus(instance, nowMs),
     holds,
+    isRemovalWanted: isRemovalWanted(evaluation, member),
     expectedLoss: evictionLoss(withFacts({ ...decision, policy, observation }), instanceId),
-    next: whatIsNext(evaluation, member, holds),
+    next: whatIsNext(evaluation, member, isRemovalWanted(evaluation, member) ? holds : []),
   };
 };
 

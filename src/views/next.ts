@@ -8,6 +8,7 @@ import { type Diagnosis, EVICTABLE } from '../core/model/diagnosis.ts';
 import { type InstanceId, isSame } from '../core/model/observed/identity.ts';
 import { evictionsOf } from '../core/model/state.ts';
 import { operationsOf } from '../core/operations.ts';
+import { ruleOf } from '../core/safety/names.ts';
 import { seconds } from '../core/seconds.ts';
 import { describeOperation } from '../text/operations.ts';
 import { describeDeregistered, describeDistinctBlocks, describeFailover } from '../text/tick.ts';
@@ -45,7 +46,7 @@ export const whatIsNext = (evaluation: FleetEvaluation, member: Diagnosis, block
     return `${describeDeregistered(deregistered, observation.nowMs)}; ${describePendingEviction(evaluation, member, blocks)}`;
   if (deregistered !== undefined) {
     return `${describeDeregistered(deregistered, observation.nowMs)}${blockedSuffix(
-      blocks.filter(({ rail }) => rail !== 'I15'),
+      blocks.filter((block) => !ruleOf(block).isGrace),
       observation.nowMs,
     )}`;
   }

@@ -13,9 +13,10 @@ import { isPaused } from '../core/safety/operator-intent.ts';
 import { step } from '../core/step.ts';
 import { describeOperation } from '../text/operations.ts';
 import { describeSnapshots, describeSuspicion, describeTick } from '../text/tick.ts';
-import { BlockJson, blocksAgainstMember } from './blocks.ts';
+import { BlockJson, blocksAgainstMember, isRemovalWanted, storedStateOf } from './blocks.ts';
+import { briefingOf } from './briefing/briefing.ts';
 import { caveatsOf } from './caveats.ts';
-import { ClusterJson, clusterJsonOf } from './cluster.ts';
+import { BriefingJson, ClusterJson, clusterJsonOf } from './cluster.ts';
 import { list } from './list.ts';
 import { ManualPlan } from './manual.ts';
 import { ReportVerdict, verdictOfCluster } from './verdict.ts';
@@ -67,6 +68,7 @@ export const PlanReport = v.object({
   mode: v.picklist(['shadow', 'act']),
   verdict: ReportVerdict,
   cluster: ClusterJson,
+  briefing: BriefingJson,
   next: PlannedStep,
   /**
    * What would be done if the fleet were in mode `act` and not paused. It is `null` if the fleet is in mode `act` and
@@ -95,6 +97,7 @@ export const planOf = (evaluation: FleetEvaluation, manual: ManualPlan | null = 
     mode: policy.mode,
     verdict: verdictOf(evaluation),
     cluster: clusterJsonOf(decision),
+    briefing: briefingOf(storedStateOf(evaluation), observation.pause),
     next: stepOf(decision),
     unheld: unblockedStepOf(evaluation),
     manual,
@@ -191,7 +194,7 @@ const problemOf = (evaluation: FleetEvaluation, member: Diagnosis): v.InferOutpu
     because,
     ...(suspected === null ? {} : { suspected }),
     leftMs: suspicion === null ? null : Math.max(0, suspicion.ripeAtMs - evaluation.observation.nowMs),
-    holds: blocksAgainstMember(evaluation, instanceId),
+    holds: isRemovalWanted(evaluation, member) ? blocksAgainstMember(evaluation, instanceId) : [],
   };
 };
 

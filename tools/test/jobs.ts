@@ -59,7 +59,7 @@ const TEST: readonly Job[] = [
     title: 'one pinned story for each outcome',
     tier: 'test',
     project: 'decisions',
-    paths: ['test/simulation/stories/{singles,named,untidy,found,pairs,failovers,known-failures}.test.ts'],
+    paths: ['test/simulation/stories/{singles,named,untidy,found,pairs,failovers,coverage}.test.ts'],
     group: 'computing',
     environment: { STORIES: 'sample' },
   },

@@ -21,6 +21,8 @@ export interface Mail {
    * such field.
    */
   readonly moment: string;
+  /** The event's `detail.briefing`: the fields of which the text is made. */
+  readonly briefing?: unknown;
 }
 
 export interface StateMachines {
@@ -88,12 +90,13 @@ export const createStateMachines = (raw: RawCalls, refusalOf: (act: ServiceActio
       const [Subject, Message] = [partOf('Subject'), partOf('Message')];
       if (!SUBJECT.test(Subject)) throw new Error(`SNS takes no subject ${Subject}`);
       await raw.query('sns', 'Publish', { TopicArn, Subject, Message });
-      const { moment } = record(asRecord(JSON.parse(event)), 'detail');
+      const { moment, briefing } = record(asRecord(JSON.parse(event)), 'detail');
       mails.push({
         subject: Subject,
         text: Message,
         atMs: Date.now(),
         moment: typeof moment === 'string' ? moment : '',
+        ...(briefing !== undefined && { briefing }),
       });
       noteExecution(targetArn, 'SUCCEEDED');
     },

@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest';
+import type { Briefing } from '../../user-judge/briefing.ts';
 import { judgeUserView } from '../../user-judge/judge.ts';
 import type { SeenMessage, UserView } from '../../user-judge/view.ts';
+import { briefing, FAILING, LOST, problem, STEP } from './briefings.ts';
 
 /** Ten minutes at 100 requests a second, of which `percent` fail between the two times. */
 const failing = (percent: number, fromS: number, toS: number) =>
@@ -9,15 +11,17 @@ const failing = (percent: number, fromS: number, toS: number) =>
     total: 100,
     failed: s >= fromS && s < toS ? percent : 0,
   }));
-const message = (atS: number, kind: SeenMessage['kind'], subject = 'requests fail') => ({
+const message = (atS: number, kind: SeenMessage['kind'], fields: Partial<Briefing> = FAILING) => ({
   atMs: atS * 1_000,
   kind,
-  subject,
+  subject: 'api',
   text: '',
+  briefing: briefing({ ...STEP, ...fields }),
 });
-const status = (atS: number, now: string, you = 'npx --no-install quorate explain') => ({
+const status = (atS: number, fields: Partial<Briefing>) => ({
   atMs: atS * 1_000,
-  text: `api  Degraded\nnow        ${now}\nyou        ${you}`,
+  text: '',
+  briefing: briefing(fields),
 });
 /** The breaches of every rule but `false-alarm`, which has its own tests. */
 const judged = (view: Partial<UserView>) =>
@@ -52,12 +56,12 @@ describe('a message', () => {
 
   it('is due again after a closing message', () => {
     const messages = [message(205, 'notice'), message(220, 'closing')];
-    expect(judged({ requests, messages })).toEqual(['no-message 251']);
+    expect(judged({ requests, messages })).toEqual(['no-message 251', 'closed-in-outage 220']);
   });
 
   it('that came late hides no later breach', () => {
     const messages = [message(235, 'notice'), message(240, 'closing')];
-    expect(judged({ requests, messages })).toEqual(['no-message 231', 'no-message 271']);
+    expect(judged({ requests, messages })).toEqual(['no-message 231', 'no-message 271', 'closed-in-outage 240']);
   });
 
   it('is no reminder', () => {
@@ -84,7 +88,6 @@ it('a page is due when over half have failed for 60 s', () => {
 
 describe('lost sessions', () => {
   const lossesAtMs = [100_000];
-  const LOST = 'some sessions were probably lost';
 
   it('need a page that mentions them', () => {
     expect(judged({ lossesAtMs, messages: [message(110, 'page', LOST)] })).toEqual([]);
@@ -98,7 +101,7 @@ describe('lost sessions', () => {
   });
 
   it('may not be denied', () => {
-    const messages = [message(110, 'page', LOST), message(130, 'closing', 'no session loss expected')];
+    const messages = [message(110, 'page', LOST), message(130, 'closing', { data: { state: 'kept' } })];
     expect(judged({ lossesAtMs, messages })).toEqual(['loss-denied 130']);
   });
 });
@@ -107,21 +110,20 @@ describe('after 30 s of failures', () => {
   const outage = { requests: failing(30, 200, 300), messages: [message(205, 'notice')] };
 
   it.each([
-    [status(225, 'monitoring', 'nothing to do'), []],
-    [status(240, 'monitoring'), ['outage-not-stated 240']],
-    [status(240, 'blocked; fail over if requests fail'), ['outage-not-stated 240']],
-    [status(240, 'no requests fail'), ['outage-not-stated 240']],
-    [status(240, 'requests are failing', 'nothing to do'), ['outage-not-stated 240']],
-    [status(240, 'replacing i-1', 'nothing to do'), ['outage-not-stated 240']],
-    [status(240, 'requests are\n           failing; monitoring'), []],
-    [status(240, 'evicting i-1', 'nothing to do'), []],
-    [status(305, 'monitoring', 'nothing to do'), []],
+    [status(225, {}), []],
+    [status(240, STEP), ['outage-not-stated 240']],
+    [status(240, { ...STEP, users: { state: 'unconfirmed' } }), ['outage-not-stated 240']],
+    [status(240, FAILING), ['outage-not-stated 240']],
+    [status(240, { activity: { kind: 'waiting', text: 'replacing i-1' } }), ['outage-not-stated 240']],
+    [status(240, { ...FAILING, ...STEP }), []],
+    [status(240, { activity: { kind: 'acting', text: 'evicting i-1' } }), []],
+    [status(305, {}), []],
   ])('%j breaches %j', (printed, breaches) => {
     expect(judged({ ...outage, statuses: [printed] })).toEqual(breaches);
   });
 
   it('a message must report the failures too', () => {
-    const messages = [...outage.messages, message(250, 'notice', 'users are served')];
+    const messages = [...outage.messages, message(250, 'notice', {})];
     expect(judged({ ...outage, messages })).toEqual(['outage-not-stated 250']);
   });
 });
@@ -150,6 +152,32 @@ describe('a second page in one outage', () => {
 
   it('is no breach as a reminder, or for something worse', () => {
     expect(withSecond(message(250, 'reminder'))).toEqual([]);
-    expect(withSecond(message(250, 'page', 'requests fail; all sessions were lost'))).toEqual([]);
+    expect(withSecond(message(250, 'page', { ...FAILING, ...LOST }))).toEqual([]);
+  });
+});
+
+it('a limit of the manual postpones the deadlines, and nothing else does', () => {
+  const requests = failing(100, 200, 500);
+  const unobservable = (limit: 'not-watching' | 'unread-backups') => [{ limit, fromMs: 0, toMs: 399_000 }];
+  expect(judged({ requests, unobservable: unobservable('not-watching') })).toEqual(['no-message 410', 'no-page 460']);
+  expect(judged({ requests, unobservable: unobservable('unread-backups') })).toEqual(['no-message 210', 'no-page 260']);
+});
+
+describe('a page', () => {
+  const page = message(100, 'page', problem('quorum-lost', 'lost'));
+  const statusWith = (fields: Partial<Briefing>) => [{ ...status(100, fields), isAfterMessage: true as const }];
+
+  it('has a step, and `status` has the same problem and step', () => {
+    expect(judged({ messages: [page], statuses: statusWith(page.briefing) })).toEqual([]);
+    expect(judged({ messages: [page], statuses: statusWith({ ...page.briefing, step: null }) })).toEqual([
+      'status-disagrees 100',
+    ]);
+    expect(judged({ messages: [message(100, 'page', { step: null })] })).toEqual(['status-disagrees 100']);
+  });
+
+  it('is needless if nobody has suffered and nothing was at risk', () => {
+    expect(judged({ messages: [page], truth: { risks: [] } })).toEqual(['needless-page 100']);
+    expect(judged({ messages: [page], truth: { risks: [{ fromMs: 80_000, toMs: 90_000 }] } })).toEqual([]);
+    expect(judged({ messages: [page], truth: { risks: [] }, requests: failing(50, 100, 125) })).toEqual([]);
   });
 });

@@ -3,6 +3,7 @@ import { describe, expect, it, vi } from 'vitest';
 import type { Call, Session, SessionEnd } from '../../traffic/clients/call.ts';
 import { lossMoments } from '../../user-view/losses.ts';
 import { isLongOutage, sampleStatuses } from '../../user-view/statuses.ts';
+import { briefing } from './briefings.ts';
 
 const ended = (lastOkMs: number, atMs: number, how: SessionEnd['how'] = 'forced'): Session => ({
   id: 's',
@@ -47,13 +48,13 @@ describe('status', () => {
 
   it('is sampled again for a message, with the time of that message', async () => {
     const messages: { atMs: number }[] = [];
-    const readStatus = vi.fn(async () => await Promise.resolve('now evicting'));
+    const readStatus = vi.fn(async () => await Promise.resolve({ text: 'now evicting', briefing: briefing() }));
     const stop = sampleStatuses({ calls: failures(Date.now() - 30_000, 90), messages, readStatus });
     await sleep(10);
     expect(readStatus).toHaveBeenCalledTimes(1);
     const atMs = Date.now();
     messages.push({ atMs });
     await vi.waitFor(() => expect(readStatus).toHaveBeenCalledTimes(2), { timeout: 5_000 });
-    expect((await stop()).at(-1)).toEqual({ atMs, text: 'now evicting' });
+    expect((await stop()).at(-1)).toMatchObject({ atMs, text: 'now evicting' });
   });
 });

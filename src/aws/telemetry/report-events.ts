@@ -176,7 +176,9 @@ export const messageEvents = (report: TickReport, sender: Sender): readonly Quor
     ...signed(written, sender),
   };
   const posts = postsOf(told, written.link);
-  return [{ name: 'Message', detail: { ...commonFieldsOf(report), ...told, ...posts } }];
+  return [
+    { name: 'Message', detail: { ...commonFieldsOf(report), ...told, ...posts, briefing: { ...written.briefing } } },
+  ];
 };
 
 export type CommonEventFields = Pick<TickReport, 'fleet' | 'atMs' | 'mode'>;

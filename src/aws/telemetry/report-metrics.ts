@@ -5,11 +5,13 @@
  * when nonzero, and their absence means zero. A healthy fleet that ticks once a minute sends only its heartbeat
  * (docs/cost.md).
  */
+
 import type { MetricDatum } from '@aws-sdk/client-cloudwatch';
 import type { TickReport } from '../../controller/ports.ts';
 import { latestSnapshotAgeMs } from '../../core/failover/sessions.ts';
 import { blocksOf } from '../../core/model/actions.ts';
 import { quorumOf } from '../../core/model/diagnosis.ts';
+import { ruleOf } from '../../core/safety/names.ts';
 
 /** What has happened since the metrics were last sent. */
 export interface MetricsTally {
@@ -71,7 +73,7 @@ export const actionsStartedIn = ({ outcome }: TickReport): number =>
  * the state store rule (I6) blocks actions, because without its table Quorate can neither act nor notify.
  */
 const canEvaluate = ({ cluster, plan, isScaledToZero }: TickReport): boolean =>
-  blocksOf(plan).every(({ rail }) => rail !== 'I6') &&
+  blocksOf(plan).every((block) => !ruleOf(block).isStoreDown) &&
   (isScaledToZero === true || (cluster.condition !== 'Blind' && cluster.condition !== 'Unknown'));
 
 /**

@@ -9,7 +9,7 @@ import type { IncidentReport, TimelineEvent } from '../../incidents/report/model
 import { reportOf } from '../../incidents/report/summary.ts';
 import { offset } from '../../incidents/report/units.ts';
 import { printResult } from '../shared/answer.ts';
-import { labelled, wrapped } from '../shared/layout.ts';
+import { labelled, listed, wrapped } from '../shared/layout.ts';
 import { EXIT, type Exit, paint, type Terminal } from '../shared/terminal.ts';
 import { replayLines } from './replay.ts';
 import { renderHtmlReport, save, summaryLines } from './report.ts';
@@ -44,7 +44,7 @@ export const demo = async (options: DemoOptions, terminal: Terminal): Promise<Ex
     "The recording was replayed through this version's decision code.",
     ...replayLines(shown.replay, terminal),
     '',
-    ...others.map((name) => `${'also'.padEnd(11)}${quorateCommand(shell`demo ${name}`)}`),
+    ...others.flatMap((name) => listed('also', ['Another recorded incident:', quorateCommand(shell`demo ${name}`)])),
     `${'report'.padEnd(11)}${file}`,
   ]);
   return EXIT.fine;

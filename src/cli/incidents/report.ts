@@ -6,6 +6,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { HOME } from '../../deploy/home.ts';
 import { readRecording } from '../../incidents/recording/read.ts';
+import { failureTimes, failureTitle } from '../../incidents/report/failure-texts.ts';
 import { renderPage } from '../../incidents/report/html/page.ts';
 import { renderMarkdown } from '../../incidents/report/markdown.ts';
 import type { IncidentReport } from '../../incidents/report/model.ts';
@@ -82,12 +83,24 @@ export const save = async (path: string, content: string | Uint8Array): Promise<
   return resolve(path);
 };
 
+/** The most failures that the terminal lists, so that the summary fits one screen. */
+const FAILURES_MAX = 4;
+
 export const summaryLines = (data: IncidentReport, terminal: Terminal): readonly string[] => {
-  const { title, startedAtMs, status, figures, impact, causes, changes, caveats } = printableIn(data.summary);
+  const { title, startedAtMs, status, figures, failures, impact, causes, advice, caveats } = printableIn(data.summary);
   const measured = figures.map(({ label, value }) => `${label.toLowerCase()} ${value}`);
   return [
     ...wrapped(title).map((line) => paint(terminal, 'bold', line)),
     ...labelled('when', `${dateTime(startedAtMs)}, ${status}; ${measured.join(', ')}`),
+    ...failures
+      .slice(0, FAILURES_MAX)
+      .flatMap((each) => [
+        ...labelled('failure', failureTitle(each)),
+        ...failureTimes(each).flatMap(([label, ...value]) =>
+          labelled('', `${label.toLowerCase().padEnd(23)}${value.join(', ')}`),
+        ),
+      ]),
+    ...listed('', failures.length > FAILURES_MAX ? [`The report has all ${failures.length} failures.`] : []),
     ...labelled('users', impact.join(' ')),
     ...causes.flatMap((cause) =>
       listed('cause', [
@@ -96,7 +109,10 @@ export const summaryLines = (data: IncidentReport, terminal: Terminal): readonly
         ...(cause.frame === undefined ? [] : [cause.frame]),
       ]),
     ),
-    ...listed('change', changes.slice(0, 1)),
+    ...listed(
+      'change',
+      advice.slice(0, 1).flatMap(({ text, commands }) => [text, ...commands]),
+    ),
     ...listed('note', caveats),
   ];
 };

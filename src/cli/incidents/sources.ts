@@ -56,7 +56,7 @@ export const fileBytes = async (path: string): Promise<Uint8Array> => {
   const found = await stat(path).catch(() => null);
   if (found === null || !found.isFile()) {
     throw new WrongUsage(
-      `${path} is neither a file nor the time of an incident, such as 2026-11-23T20:00:05Z: npx --no-install quorate history lists incidents`,
+      `${path} is neither a file nor the time of an incident, such as 2026-11-23T20:00:05Z. To list incidents: npx --no-install quorate history`,
     );
   }
   if (found.size > UNPACKED_MAX_BYTES) {
@@ -111,7 +111,7 @@ const findIncident = async (options: SourceOptions, fleet: string, nowMs: number
     throw new StoreUnavailable(
       subject === 'latest'
         ? `fleet ${fleet} had no incident in the last ${RETENTION_DAYS} days: --from TIME reports on any recorded period`
-        : `fleet ${fleet} had no incident at ${subject}: npx --no-install quorate history lists incidents, and --from TIME reports on any recorded period`,
+        : `fleet ${fleet} had no incident at ${subject}: --from TIME reports on any recorded period. To list incidents: npx --no-install quorate history`,
     );
   } finally {
     close();

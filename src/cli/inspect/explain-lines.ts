@@ -1,24 +1,17 @@
 /** Formats `explain`: all the evidence behind a member's condition, in the order in which an operator needs it. */
-import { quorateCommand, withComment } from '../../core/shell.ts';
+
 import type { ProberEvidence } from '../../views/evidence.ts';
 import type { ExplainReport, MemberReport } from '../../views/explain.ts';
 import { labelled, span } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
+import { problemLines } from './briefing-lines.ts';
 import { paintMember } from './colours.ts';
-import { caveatLines, headLines, NEVER_EVICTED, safetyBlockLines } from './report-lines.ts';
-
-/**
- * The cluster conditions without quorum. In these, evicting a single member does not help, so the output suggests a
- * failover.
- */
-const NO_QUORUM_CONDITIONS: readonly string[] = ['QuorumLost', 'Down'];
+import { caveatLines, headLines, safetyBlockLines } from './report-lines.ts';
 
 /** @param flags the flags that make a printed command target this fleet */
 export const explainLines = (report: ExplainReport, terminal: Terminal, flags: string): readonly string[] => [
   ...headLines(report, terminal),
-  ...(NO_QUORUM_CONDITIONS.includes(report.cluster.condition)
-    ? labelled('you', withComment(quorateCommand('failover --dry-run', flags), 'evicting a member does not help'))
-    : []),
+  ...problemLines(report.briefing, flags, 'explain'),
   ...report.nodes
     .toSorted((a, b) => Number(isWell(a)) - Number(isWell(b)))
     .flatMap((member, index) => [...(index === 0 ? [] : ['']), ...memberLines(member, report.atMs, terminal)]),
@@ -31,7 +24,7 @@ const memberLines = (member: MemberReport, nowMs: number, terminal: Terminal): r
   const { instanceId, address, condition, meaning, because, sinceMs, streaks, lists } = member;
   const lasting = sinceMs === null ? '' : ` for ${span(nowMs - sinceMs)}`;
   const how = `${paintMember(terminal, condition, member.suspected)}${member.suspected === undefined ? lasting : ''}`;
-  const isQuiet = NEVER_EVICTED.includes(condition) || (member.holds.length === 0 && streaks.length === 0);
+  const isQuiet = !(member.isRemovalWanted ?? !isWell(member)) || (member.holds.length === 0 && streaks.length === 0);
   return [
     `${paint(terminal, 'bold', instanceId)}  ${address}  ${how}`,
     ...labelled('next', member.next),

@@ -1,7 +1,8 @@
 /** Formats incidents: start time, duration and request impact, then each affected member and its outcome. */
 import type { Affected, Incident } from '../../core/model/stored/history.ts';
 import { conditionOf, isOnlyRestarted, listMembers } from '../../text/affected-members.ts';
-import { describeImpact, describeLoss } from '../../text/impact.ts';
+import { describeData } from '../../text/claims.ts';
+import { describeImpact } from '../../text/impact.ts';
 import { labelled, span, wrapped } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
 import { caveatLines } from './report-lines.ts';
@@ -65,7 +66,7 @@ const incidentLines = (
     ...(failoverFailure === undefined || failoverFailure === failover?.end
       ? []
       : line(`a failover failed: ${failoverFailure}`)),
-    ...(loss === undefined ? [] : line(describeLoss(loss))),
+    ...(loss === undefined ? [] : line(describeData({ loss }))),
     ...(members.length + others.length === 0 && failover === undefined && !isQuorumLost
       ? line('requests failed, but all members were healthy')
       : []),

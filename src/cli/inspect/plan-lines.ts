@@ -3,14 +3,16 @@
 import type { PlannedStep, PlanReport } from '../../views/plan.ts';
 import { labelled, listed, span } from '../shared/layout.ts';
 import type { Terminal } from '../shared/terminal.ts';
+import { problemLines } from './briefing-lines.ts';
 import { paintMember } from './colours.ts';
 import { manualLines } from './manual-lines.ts';
-import { caveatLines, headLines, NEVER_EVICTED, safetyBlockLines } from './report-lines.ts';
+import { caveatLines, headLines, safetyBlockLines } from './report-lines.ts';
 
-export const planLines = (report: PlanReport, terminal: Terminal): readonly string[] => {
+export const planLines = (report: PlanReport, terminal: Terminal, flags = ''): readonly string[] => {
   const { atMs, mode, next, unheld, troubles, vault, nextCheckAtMs, caveats } = report;
   return [
     ...headLines(report, terminal),
+    ...problemLines(report.briefing, flags, 'plan'),
     ...stepLines(next, atMs),
     ...(unheld === null ? [] : hypotheticalPlanLines(unheld, mode, atMs)),
     ...labelled('next probe', `in ${span(nextCheckAtMs - atMs)}`),
@@ -35,7 +37,7 @@ const unhealthyMemberLines = (
   return [
     `${instanceId}  ${address}  ${paintMember(terminal, condition, suspected)}`,
     ...labelled('because', because),
-    ...(more.length === 0 || NEVER_EVICTED.includes(condition) ? [] : safetyBlockLines('blocked by', more, atMs)),
+    ...(more.length === 0 ? [] : safetyBlockLines('blocked by', more, atMs)),
   ];
 };
 

@@ -3,8 +3,10 @@
  * probe round cannot establish.
  */
 
-import type { SafetyBlock } from '../../core/model/actions.ts';
-import { ruleName } from '../../core/safety/names.ts';
+import { overrideCommand } from '../../core/model/actions.ts';
+import type { StoredBlock } from '../../core/model/stored/history.ts';
+import { ruleName, ruleOf } from '../../core/safety/names.ts';
+import { quorateCommand } from '../../core/shell.ts';
 import { labelled, listed, span, wrapped } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
 import { paintCondition } from './colours.ts';
@@ -19,16 +21,20 @@ export const headLines = ({ fleet, cluster }: ReportHeading, terminal: Terminal)
     `${paint(terminal, 'bold', fleet)}  ${paintCondition(terminal, cluster.label ?? cluster.condition)}: ${cluster.because}`,
   );
 
-/** Members in these conditions are never evicted, regardless of the safety rules. */
-export const NEVER_EVICTED: readonly string[] = ['Starting', 'Unreachable', 'Unknown'];
+type DisplayedBlock = Pick<StoredBlock, 'rail' | 'reason' | 'untilMs' | 'instanceId' | 'override'>;
 
-type DisplayedBlock = Pick<SafetyBlock, 'reason' | 'untilMs'> & { readonly rail: string };
-
-/** Lists the safety rules that block an action, one below the other, with the label beside the first. */
+/**
+ * Lists the safety rules that block an action, one below the other, with the label beside the first. An operator's own
+ * decision needs no rule's name, and a command that overrides a rule stands alone on its line.
+ */
 export const safetyBlockLines = (label: string, holds: readonly DisplayedBlock[], nowMs: number): readonly string[] => {
-  const descriptions = holds.map(({ rail, reason, untilMs }) => {
+  const descriptions = holds.flatMap((block) => {
+    const { rail, reason, untilMs, override, instanceId } = block;
     const left = untilMs !== null && untilMs > nowMs ? `, ${span(untilMs - nowMs)} more` : '';
-    return `${ruleName(rail)}: ${reason}${left}`;
+    const text = `${ruleOf(block).isForbidden === 'choice' ? '' : `${ruleName(rail)}: `}${override?.cause ?? reason}${left}`;
+    return override === undefined
+      ? text
+      : [`${text}. To overrule that:`, quorateCommand(overrideCommand(override.name, instanceId))];
   });
   if (descriptions.length === 0) return labelled(label, 'no safety rule');
   // Identical descriptions are printed once: a rule may block several members for the same reason.

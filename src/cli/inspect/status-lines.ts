@@ -1,7 +1,7 @@
 /** Formats `status` in at most 80 columns, with the least healthy members first. */
 
 import { pausesInForce } from '../../api/pause-list.ts';
-import { mainBlock } from '../../core/alerting/alerts.ts';
+import { mainBlock } from '../../core/alerting/blocks.ts';
 import { impactOf } from '../../core/alerting/impact.ts';
 import { expectedLossOf, isForecast } from '../../core/failover/forecast.ts';
 import type { Pause } from '../../core/model/observed/commands.ts';
@@ -16,23 +16,26 @@ import { keptSuspended } from '../../core/remediation/reversible/protection.ts';
 import { ruleName } from '../../core/safety/names.ts';
 import { clusterLabelOf } from '../../text/conditions.ts';
 import { progressSuffix } from '../../text/copy-progress.ts';
-import { describeDepartures, describeLoss, describeOutage, describeUnserved } from '../../text/impact.ts';
+import { describeUnserved } from '../../text/impact.ts';
 import { describeOperation, FAILOVER_PHASES } from '../../text/operations.ts';
 import { quoted } from '../../text/printable.ts';
 import { describeDeregistered, describeSnapshots, describeTolerance } from '../../text/tick.ts';
-import { advisoryOf, describeAdvice, RETIRE } from '../../views/advisory.ts';
+import { describeBriefing, statusBriefingOf } from '../../views/briefing/briefing.ts';
+import { RETIRE } from '../../views/briefing/change-rows.ts';
+import { launchFailureOf } from '../../views/briefing/reasons.ts';
 import type { CommandView } from '../../views/commands.ts';
-import { describeLaunchFailure } from '../../views/departure-text.ts';
+
 import { type FleetStatus, isStale } from '../../views/status.ts';
 import { statusCaveats } from '../../views/status-report.ts';
 import { labelled, span } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
 import { backupLines, majorityLines } from './backup-lines.ts';
+import { briefingLines, stepLines } from './briefing-lines.ts';
 import { paintCondition, paintMember } from './colours.ts';
 import { countLines } from './count-lines.ts';
 import { lastDoctorLines } from './doctor-lines.ts';
 import type { DetailedStatus } from './incidents.ts';
-import { caveatLines, safetyBlockLines } from './report-lines.ts';
+import { caveatLines } from './report-lines.ts';
 
 /** The display order of member conditions. */
 const WORST_FIRST: readonly NodeCondition[] = [
@@ -56,13 +59,13 @@ export const statusLines = (info: DetailedStatus, flags: string, terminal: Termi
   if (state === null) {
     return [
       `fleet ${fleet} has not been watched yet`,
-      ...labelled('you', describeAdvice(advisoryOf(info), flags)),
+      ...briefingLines(statusBriefingOf(info), flags, 'status').slice(1),
       ...pauseLines(info.pause, nowMs),
     ];
   }
   return [
     ...firstLines({ ...info, state }, flags, terminal),
-    ...reasonLines(state, nowMs),
+    ...reasonLines(state),
     ...countLines(state.summary, nowMs),
     ...followingLines(state),
     '',
@@ -96,27 +99,21 @@ const firstLines = (
   terminal: Terminal,
 ): readonly string[] => {
   const { state, fleet, nowMs } = info;
-  const situation = advisoryOf(info);
+  const briefing = briefingLines(statusBriefingOf(info), flags, 'status');
   const age = span(nowMs - activeGroupState(state).lastTickMs);
   const mode = state.summary === undefined ? '' : `, mode ${state.summary.mode}`;
   return [
     `${paint(terminal, 'bold', fleet)}  ${describeCondition(state, nowMs, terminal)}${mode}`,
     ...(isStale(info)
-      ? [paint(terminal, 'red', `Not watched for ${age}: this status is out of date.`)]
-      : labelled('now', situation.now)),
-    ...labelled('you', describeAdvice(situation, flags)),
-    ...optional('users', describeOutage(state.summary)),
+      ? [paint(terminal, 'red', `Not watched for ${age}: this status is out of date.`), ...briefing.slice(1)]
+      : briefing),
     ...optional('', describeUnserved(state.summary)),
-    ...optional('data', describeDataLoss(state)),
-    ...describeLaunchFailure(state.summary).flatMap((line) => labelled('launch', line)),
+    ...launchFailureOf({ summary: state.summary ?? {} }).flatMap((line) => labelled('launch', line)),
   ];
 };
 
 const optional = (label: string, text: string | null): readonly string[] =>
   text === null ? [] : labelled(label, text);
-
-const describeDataLoss = ({ incident, summary }: State): string | null =>
-  incident?.loss === undefined ? describeDepartures(summary) : describeLoss(incident.loss);
 
 /**
  * Formats the cluster's condition and how long it has lasted. The duration is unknown if the condition has never
@@ -134,7 +131,7 @@ const followingLines = ({ following }: State): readonly string[] =>
     ? []
     : labelled('group', [`${following.group}, selected by tag`, following.doubt ?? []].flat().join('; '));
 
-const reasonLines = (state: State, nowMs: number): readonly string[] => {
+const reasonLines = (state: State): readonly string[] => {
   const { summary } = state;
   const { seats } = activeGroupState(state);
   const { holds = [] } = summary ?? {};
@@ -143,8 +140,7 @@ const reasonLines = (state: State, nowMs: number): readonly string[] => {
   const filledSlots = seats.filter(({ instanceId }) => instanceId !== null).length;
   return [
     ...labelled('because', summary?.because ?? `${filledSlots} of ${seats.length} member slots are filled`),
-    ...(main === undefined ? [] : safetyBlockLines('blocked by', [main], nowMs)),
-    ...optional('', others.length === 0 ? null : `also by ${others.map(ruleName).join(', ')}: see explain`),
+    ...optional('', others.length === 0 ? null : `also blocked by ${others.map(ruleName).join(', ')}: see explain`),
   ];
 };
 
@@ -158,10 +154,10 @@ export const overviewLines = (
     const name = info.fleet.padEnd(width);
     if ('error' in info) return labelled(name, `cannot be read: ${info.error}`, width);
     const { state } = info;
-    if (state === null) return labelled(name, advisoryOf(info).now, width);
+    if (state === null) return labelled(name, describeBriefing(statusBriefingOf(info)), width);
     const mode = state.summary === undefined ? '' : `, mode ${state.summary.mode}`;
     const how = `${describeCondition(state, info.nowMs, terminal)}${mode}`;
-    return labelled(name, `${how}: ${advisoryOf(info).now}`, width);
+    return labelled(name, `${how}: ${describeBriefing(statusBriefingOf(info))}`, width);
   });
 };
 
@@ -256,7 +252,7 @@ const retainedLines = ({ retained, summary }: State, flags: string, nowMs: numbe
   if (retiring !== undefined) return labelled('old group', `${side} is being retired`);
   return [
     ...labelled('old group', `${side} is still running, ${span(nowMs - sinceMs)} after the failover`),
-    ...(impactOf(summary, 'unrouted') === undefined ? labelled('', describeAdvice({ you: RETIRE }, flags)) : []),
+    ...(impactOf(summary, 'unrouted') === undefined ? stepLines('', RETIRE, flags) : []),
   ];
 };
 

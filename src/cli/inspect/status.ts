@@ -8,7 +8,7 @@ import { loadBackupReading } from '../../controller/backup-reading.ts';
 import { StateUnreadable, StoreUnavailable } from '../../controller/errors.ts';
 import { isLive } from '../../controller/lease.ts';
 import { readRecord } from '../../doctor/record.ts';
-import { advisoryOf } from '../../views/advisory.ts';
+import { type Briefing, describeBriefing, statusBriefingOf } from '../../views/briefing/briefing.ts';
 import { type FleetStatus, statusOf, withMemoryCaveats } from '../../views/status.ts';
 import { severityOf, statusReport, statusVerdict } from '../../views/status-report.ts';
 import { type ReportVerdict, worstOf } from '../../views/verdict.ts';
@@ -77,7 +77,7 @@ const withShadowScore = async (info: FleetStatus, store: OpenStore['store']): Pr
  */
 const reportOf = (info: DetailedStatus) => ({
   ...statusReport(info),
-  situation: advisoryOf(info),
+  ...briefingFields(statusBriefingOf(info)),
   ...(typeof info.shadow === 'object' && { shadow: info.shadow }),
   ...(info.doctor !== undefined && { doctor: info.doctor }),
 });
@@ -167,4 +167,13 @@ const load = async (
   } finally {
     close();
   }
+};
+
+/** `situation` is the short form that scripts have always had. */
+const briefingFields = (briefing: Briefing) => {
+  const { step } = briefing;
+  return {
+    situation: { now: describeBriefing(briefing), you: step && { command: step.command, why: step.text } },
+    briefing,
+  };
 };

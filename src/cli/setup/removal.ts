@@ -29,7 +29,10 @@ export const reasonToWait = (status: FleetStatus, options: GlobalOptions): strin
   if (isBlind || state.following?.doubt != null) return null;
   if (awaitsOperator(operation)) {
     const halted = `the instance refresh of fleet ${fleet} is halted, because a new member failed to start. Run one of:`;
-    return [halted, ...refreshCommands(operation.record)].join('\n  ');
+    const [cancel, resume] = refreshCommands(operation.record);
+    return [halted, 'To keep the old members:', cancel, 'To let it go on, which may lose sessions:', resume].join(
+      '\n  ',
+    );
   }
   // While an operator has paused Quorate, the action makes no progress, so the advice begins with `quorate resume`.
   const resume = pause === null ? '' : `run ${commandLine(shell`resume --fleet ${fleet}`, options)}, `;

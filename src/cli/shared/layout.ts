@@ -31,7 +31,6 @@ const COMMAND = new RegExp(`npx --no-install quorate [a-z]+(?: (?:i-\\w+|${FLAG}
 /** Where a command may be broken: before one of Quorate's flags. */
 const BEFORE_FLAG = /(?<!^npx) (?=--)/;
 const CONTINUED = ' \\';
-const COMMENT = '# ';
 
 /**
  * Wraps text into lines of at most `width` columns. A `quorate` command that needs several lines is continued with a
@@ -44,19 +43,14 @@ export const wrapped = (text: string, width = COLUMNS): readonly string[] => {
   if (found === null || lines.length === 1) return lines;
   const before = text.slice(0, found.index).trim();
   const after = text.slice(found.index + found[0].length).trim();
-  const isComment = after.startsWith(COMMENT);
-  if (!isComment && lines.some((line) => line.includes(found[0]))) return lines;
-  const wrappedAfter = isComment ? wrappedComment : wrapped;
+  if (lines.some((line) => line.includes(found[0]))) return lines;
+
   return [
     ...(before === '' ? [] : wrappedProse(before, width)),
     ...wrappedCommand(found[0], width),
-    ...(after === '' ? [] : wrappedAfter(after, width)),
+    ...(after === '' ? [] : wrapped(after, width)),
   ];
 };
-
-/** Each line is a comment of its own, because a shell would run a continuation line. */
-const wrappedComment = (comment: string, width: number): readonly string[] =>
-  wrappedProse(comment.slice(COMMENT.length), width - COMMENT.length).map((line) => `${COMMENT}${line}`);
 
 const wrappedCommand = (command: string, width: number): readonly string[] => {
   if (widthOf(command) <= width) return [command];

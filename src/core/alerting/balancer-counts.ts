@@ -16,13 +16,15 @@ export const COUNTED_MINUTES = 3;
 const STALE_AFTER_MS = 7 * MINUTE_MS;
 /** By default, the load balancer answers a request that hangs with a 504 after this long. */
 const IDLE_TIMEOUT_MS = MINUTE_MS;
+/** An outage begins before its first sign and ends after its last, by up to a tick and the load balancer's lag. */
+const OUTAGE_EDGE_MS = 5_000;
 /** The longest error text that is stored. It fits an IAM denial together with the advice on how to fix it. */
 const ERROR_CHARS_MAX = 300;
 
 export const countsSummaryOf = (
   { counts: read, nowMs }: Observation,
   before: Summary | undefined,
-): Pick<Summary, 'counts' | 'countsRead' | 'reportedOutageAtMs'> => {
+): Pick<Summary, 'counts' | 'countsRead' | 'reportedOutageSinceMs' | 'reportedOutageAtMs'> => {
   if (read === undefined) return {};
   const known = read?.ok === true ? read.value : (before?.counts ?? []);
   const counts = known.filter(({ fromMs }) => nowMs - fromMs < STALE_AFTER_MS);
@@ -34,7 +36,11 @@ export const countsSummaryOf = (
   const reported = unrouted ?? (before?.outage?.notifyAtMs === undefined ? undefined : before.outage);
   const outageAtMs = reported?.seenAtMs ?? before?.reportedOutageAtMs;
   const isRecent = outageAtMs !== undefined && nowMs - outageAtMs < STALE_AFTER_MS + IDLE_TIMEOUT_MS;
-  return { counts, ...(countsRead && { countsRead }), ...(isRecent && { reportedOutageAtMs: outageAtMs }) };
+  const outage = isRecent && {
+    reportedOutageSinceMs: before?.reportedOutageSinceMs ?? reported?.sinceMs ?? outageAtMs,
+    reportedOutageAtMs: outageAtMs,
+  };
+  return { counts, ...(countsRead && { countsRead }), ...outage };
 };
 
 const NOTIFY_SHARE = 0.05;
@@ -48,13 +54,20 @@ const ERRORS_MIN = 10;
 /**
  * How many requests get a 5xx. `most`: over half in the latest minute. `many`: over 5 % in that minute, and also in the
  * minute before it or in all counted minutes together. `null`: fewer.
- *
- * @param outageAtMs the end of an outage that has been reported already. Its errors are left out.
+ * A reported outage explains as many of a minute's errors as it has lasted in that minute and the one before it.
  */
-export const errorLevelOf = (counts: readonly BalancerCounts[], outageAtMs = -Infinity): 'most' | 'many' | null => {
+export const errorLevelOf = (
+  summary: Pick<Summary, 'counts' | 'reportedOutageSinceMs' | 'reportedOutageAtMs'> = {},
+): 'most' | 'many' | null => {
+  const { counts = [], reportedOutageAtMs: toMs = -Infinity, reportedOutageSinceMs: sinceMs = -Infinity } = summary;
+  const unexplainedIn = ({ fromMs, errors, requests }: BalancerCounts): number => {
+    const overlapMs =
+      Math.min(toMs + OUTAGE_EDGE_MS, fromMs + MINUTE_MS) -
+      Math.max(sinceMs - OUTAGE_EDGE_MS, fromMs - IDLE_TIMEOUT_MS);
+    return Math.max(0, errors - (overlapMs > 0 ? (requests * overlapMs) / MINUTE_MS : 0));
+  };
   const exceed = (share: number, minutes: readonly BalancerCounts[]): boolean => {
-    const later = minutes.filter(({ fromMs }) => fromMs >= outageAtMs + IDLE_TIMEOUT_MS);
-    const errors = later.reduce((sum, each) => sum + each.errors, 0);
+    const errors = minutes.reduce((sum, each) => sum + unexplainedIn(each), 0);
     return errors >= ERRORS_MIN && errors > share * minutes.reduce((sum, each) => sum + each.requests, 0);
   };
   const [latest, previous] = [counts.slice(-1), counts.slice(-2, -1)];

@@ -3,11 +3,11 @@
  * switch also from the report of session replication.
  */
 
-import { type DataAccount, dataAccountOf, isGone, NEW_BACKUPS_MS } from '../data/account.ts';
+import { type DataAccount, dataAccountOf, isGone } from '../data/account.ts';
 import { type LostShare, lossWithOnly, probableLossOf } from '../data/loss.ts';
 import { backupsOf } from '../diagnosis/backups.ts';
 import { doubtAboutCopy } from '../failover/copy-problems.ts';
-import { describePercent } from '../failover/forecast.ts';
+
 import { awaitsSnapshot, isRestoring, readableMembersOf, reportOf } from '../failover/sessions.ts';
 import type { Assessment } from '../model/actions.ts';
 import { describeBackups } from '../model/backup-count.ts';
@@ -15,7 +15,7 @@ import { clusterHasQuorum } from '../model/diagnosis.ts';
 import { activeGroupState, type State } from '../model/state.ts';
 import type { Failover } from '../model/stored/failover.ts';
 import type { DataLoss, Holder } from '../model/stored/history.ts';
-import { unservedCauseOf, unservedIn } from './failing-share.ts';
+import { unservedCauseOf, unservedIn } from './signs.ts';
 
 export type Estimate = Omit<DataLoss, 'atMs'>;
 
@@ -58,7 +58,7 @@ export const dataOutcomeOf = (tick: DataLossContext): DataOutcome => {
 
 const lossByDepartures = (tick: DataLossContext, account: DataAccount): Estimate | null => {
   const { holders } = account;
-  if (holders.every(isGone) && holders.some(({ isUnseen }) => isUnseen)) return unseenLoss(tick, account);
+  if (holders.every(isGone) && holders.some(({ isUnseen }) => isUnseen)) return UNSEEN_LOSS;
   const share = probableLossOf(account);
   if (share === null) return null;
   if (share.percent < 100 || share.isUpperBound) return partialLoss(share, account);
@@ -84,25 +84,23 @@ const mayRestore = (tick: DataLossContext): boolean => {
 const unrestoredData = (tick: DataLossContext): Estimate | null =>
   tick.before.incident?.loss?.detail === LOSS_SINCE_SNAPSHOT.detail && !mayRestore(tick) ? TOTAL_LOSS : null;
 
-const partialLoss = (share: LostShare, { backups }: DataAccount): Estimate => {
-  const { gone, of, percent } = share;
-  const estimate = (reason: string): Estimate => ({ extent: 'some', percent, detail: describePercent(share) + reason });
+const partialLoss = ({ gone, of, percent, sinceMs }: LostShare, { backups }: DataAccount): Estimate => {
+  const estimate = (detail: string): Estimate => ({ extent: 'some', percent, detail, ...(sinceMs && { sinceMs }) });
   if (gone === of)
-    return estimate(', because the last member that held them left before the new ones had their copies');
+    return estimate('the last member that held them left before the new ones had confirmed their copies');
   const left = `${gone} of ${of} members left`;
   return backups.count === 0
-    ? estimate(`, because ${left}, and the maps have no synchronous backup`)
-    : estimate(` ${describeBackups(backups)}, because ${left} before backups were confirmed in sync`);
+    ? estimate(`${left}, and the maps have no synchronous backup`)
+    : estimate(`${left} before backups were confirmed in sync, ${describeBackups(backups)}`);
 };
 
 const isOldGroupIntact = ({ failover, sides }: State): boolean =>
   failover?.phase === 'drain' && clusterHasQuorum({ condition: sides[failover.from].cluster });
 
-/** The loss is likely if the two ticks were too close together for new backups after each member's departure. */
-const unseenLoss = ({ before, observation }: DataLossContext, { holders }: DataAccount): Estimate => {
-  const isLikely = observation.nowMs - activeGroupState(before).lastTickMs < holders.length * NEW_BACKUPS_MS;
-  const detail = 'every member was replaced or restarted between two checks';
-  return { extent: 'unknown', detail, isUnseen: true, ...(isLikely && { isLikely }) };
+const UNSEEN_LOSS: Estimate = {
+  extent: 'unknown',
+  detail: 'every member was replaced or restarted between two checks',
+  isUnseen: true,
 };
 
 const ownerlessData = (tick: DataLossContext): Estimate | null => {
@@ -143,5 +141,5 @@ const lossBySwitch = (tick: DataLossContext, failover: Failover | null): Estimat
   const detail = `${moved} were copied to the new group, but not those that only failed members held`;
   return share === null || share.percent === 100 || !isComplete
     ? { extent: 'some', detail }
-    : { extent: 'some', percent: share.percent, detail: `${describePercent(share)}; ${detail}` };
+    : { extent: 'some', percent: share.percent, detail };
 };

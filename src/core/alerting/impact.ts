@@ -6,25 +6,22 @@
 
 import { graceOf } from '../diagnosis/grace.ts';
 import { majorityPartitionOf } from '../diagnosis/membership.ts';
-import { peerVerdict } from '../diagnosis/peers.ts';
 import { applicationsFailingUsers } from '../diagnosis/request-failures.ts';
 import { findingsOf } from '../diagnosis/round.ts';
 import type { Assessment } from '../model/actions.ts';
-import { type Diagnosis, isSlotFilledFrom, quorumOf } from '../model/diagnosis.ts';
+import { isSlotFilledFrom, NO_QUORUM_CONDITIONS, quorumOf } from '../model/diagnosis.ts';
 import { instanceIn, isScaledToZero } from '../model/observation.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
 import type { Inventory } from '../model/observed/inventory.ts';
-import { inService, isDraining, isLeaving } from '../model/observed/lifecycle.ts';
+import { inService, isDraining } from '../model/observed/lifecycle.ts';
 import { failingApplications } from '../model/observed/probes.ts';
-import { unfinishedRestarts } from '../model/restarts.ts';
 import { activeGroupState, type State } from '../model/state.ts';
-import { hasRecentFailures, type MemberState } from '../model/stored/group.ts';
-import type { Impact, Outage, Summary } from '../model/stored/history.ts';
+import type { MemberState } from '../model/stored/group.ts';
+import type { Impact, Outage, Sign, Summary } from '../model/stored/history.ts';
 import { suspensionsOf } from '../remediation/reversible/suspension-records.ts';
 import { errorLevelOf } from './balancer-counts.ts';
-import { briefSilencesOf } from './brief-silences.ts';
-import { type Assumptions, failingShareOf, unservedCauseOf, unservedIn } from './failing-share.ts';
-import { dueTimesOf, hasConfirmedCause, isOngoing, outageAfter } from './outage.ts';
+import { DOUBT_MS, dueTimesOf, isOngoing, outageAfter } from './outage.ts';
+import { signsOf, unservedCauseOf, unservedIn } from './signs.ts';
 import { unreachedTargetsOf } from './unreached-targets.ts';
 import { routingDueAtMs, unroutedOf } from './unrouted.ts';
 
@@ -100,11 +97,8 @@ export const impactSummaryOf = (situation: Assessment, before: State): Partial<S
   const { impacts: known = [], routingDueAtMs: due } = before.summary ?? {};
   const isSeen = inventory.ok && !isBlind(situation, inventory.value);
   const targets = unreachedTargetsOf(situation, before.summary);
-  const { outage, pendingOutage, forms }: OutageUpdate = isSeen
-    ? outageOf(situation, before, (assumptions) =>
-        targets.areTargetsUnreached ? 1 : failingShareOf({ ...situation, ...assumptions }, inventory.value),
-      )
-    : { outage: before.summary?.outage, forms: [] };
+  const signs = isSeen ? signsOf(situation, inventory.value, targets.areTargetsUnreached === true) : [];
+  const { outage, forms } = isSeen ? outageOf(situation, before, signs) : { outage: before.summary?.outage, forms: [] };
   const found: readonly ImpactDetails[] = isSeen
     ? otherImpacts(situation, before, inventory.value, forms)
     : [{ kind: 'blind', instanceIds: [] }];
@@ -120,9 +114,10 @@ export const impactSummaryOf = (situation: Assessment, before: State): Partial<S
   const unserved = unservedIn(situation);
   return {
     ...targets,
-    ...(impacts.length > 0 && { impacts }),
+    // Without quorum, an empty list tells this row from one of a version that stored no impacts.
+    ...((impacts.length > 0 || NO_QUORUM_CONDITIONS.includes(cluster.condition)) && { impacts }),
     ...(outage && { outage }),
-    ...(pendingOutage && { pendingOutage }),
+    ...(signs.length > 0 && { signs: signs.map(shortened) }),
     ...(unserved && { unserved: { cause: unservedCauseOf(unserved), names: unserved.names.slice(0, 3) } }),
     ...(draining.length > 0 && { draining }),
     ...(cluster.isStalled === true && { isStalled: true }),
@@ -169,57 +164,40 @@ const datedBy =
     };
   };
 
-interface OutageUpdate {
-  readonly outage: Outage | undefined;
-  readonly pendingOutage?: Outage | undefined;
-  readonly forms: readonly Impact[];
-}
+/** A sign names as many members as a message does. */
+const NAMED_MAX = 3;
+const shortened = (sign: Sign): Sign => ({ ...sign, instanceIds: sign.instanceIds.slice(0, NAMED_MAX) });
 
-/**
- * Updates the record of how long users have been affected (outage.ts), and returns the forms that the outage has in
- * this tick.
- *
- * @param shareWith estimates the share of the requests that fail
- */
+/** Updates the outage clock (outage.ts), and returns the forms that the outage has in this tick. */
 const outageOf = (
-  situation: Assessment,
+  { policy, nodes, observation: { nowMs, rounds } }: Assessment,
   before: State,
-  shareWith: (assumptions: Assumptions) => number,
-): OutageUpdate => {
-  const { policy, state, nodes, observation } = situation;
-  const { nowMs, rounds } = observation;
-  const members = idsOf(nodes.filter((node) => hurtsCluster(situation, node)));
-  const known = before.summary?.impacts ?? [];
-  const cut = networkCut(situation, known);
+  all: readonly Sign[],
+): { readonly outage: Outage | undefined; readonly forms: readonly Impact[] } => {
+  const signs = all.filter(({ isBrief }) => !isBrief);
+  const confirmed = signs.filter(({ onlyBy }) => onlyBy === undefined);
+  const hasLasted = (kind: string): readonly Sign[] =>
+    confirmed.filter((each) => each.kind === kind && nowMs - each.sinceMs >= policy.silenceToleranceMs);
+  const named = new Set(
+    confirmed.filter(({ kind }) => !BLAMING_NOBODY.includes(kind)).flatMap((each) => each.instanceIds),
+  );
+  // A member's tolerance starts again when the kind of failure changes, which delays an eviction but must not delay an alert.
+  const longestMs = Math.max(policy.silenceToleranceMs, policy.partialStallToleranceMs);
+  const members = idsOf(
+    nodes.filter(
+      ({ instanceId, suspicion }) =>
+        named.has(instanceId) &&
+        suspicion !== null &&
+        nowMs >= Math.min(suspicion.ripeAtMs, suspicion.sinceMs + longestMs),
+    ),
+  );
+  const cut = hasLasted('cut').flatMap(({ instanceIds }) => instanceIds);
+  const isRipe = members.length + cut.length + hasLasted('unserved').length > 0;
   const { lastTickMs } = activeGroupState(before);
-  const suspicions = nodes.flatMap(({ suspicion }) => suspicion ?? []);
-  // Data that stays unserved counts as a confirmed cause, even if every member of the group is healthy.
-  const isUnserved =
-    unservedIn(situation) !== undefined &&
-    before.summary?.unserved !== undefined &&
-    nowMs - (before.summary.outage?.sinceMs ?? nowMs) >= policy.silenceToleranceMs;
-  const { paused, hasLasted } = briefSilencesOf(before, state, nowMs);
-  const share = shareWith({ paused });
-  const pendingShare = paused.length > 0 ? shareWith({ paused: [] }) : share;
-  const stalledSince = suspicions.flatMap(({ evidence, sinceMs }) => (evidence === 'stuck' ? [sinceMs] : []));
-  const sample = {
-    nowMs,
-    pendingShare,
-    ...(stalledSince.length > 0 && {
-      stall: { sinceMs: Math.max(...stalledSince), furtherShare: shareWith({ paused, isWorstCase: true }) - share },
-    }),
-    sinceLastTickMs: nowMs - lastTickMs,
-    wasUnseen: lastTickMs > 0 && activeGroupState(before).cluster === 'Unknown',
-    isNewFault: suspicions.length > 0 && suspicions.every(({ sinceMs }) => sinceMs > lastTickMs),
-    isConfirmed: isUnserved || members.length + cut.length > 0,
-    wasConfirmed: isUnserved || hasConfirmedCause(known),
-  };
-  const { outage: counted, pendingOutage: pending = counted } = before.summary ?? {};
-  const earlier = hasLasted ? pending : counted;
-  const outage = outageAfter(policy, earlier, { ...sample, share });
-  const pendingOutage =
-    paused.length > 0 ? outageAfter(policy, pending, { ...sample, share: pendingShare }) : undefined;
-  if (outage === undefined || !isOngoing(outage, nowMs)) return { outage, pendingOutage, forms: [] };
+  const outage = outageAfter(before.summary?.outage, { nowMs, lastTickMs, signs: signs.map(shortened), isRipe });
+  // An outage ends at the third good tick at the earliest, however far apart the ticks are.
+  if (outage === undefined || !(isOngoing(outage, nowMs) || nowMs - outage.seenAtMs < 2.5 * (nowMs - lastTickMs)))
+    return { outage, forms: [] };
   const { sinceMs, seenAtMs } = outage;
   const form = (kind: ImpactKind, instanceIds: readonly InstanceId[]): Impact => ({
     kind,
@@ -229,9 +207,11 @@ const outageOf = (
     ...dueTimesOf(outage, nowMs),
   });
   const causes = [...members.map((id) => form('member', [id])), ...(cut.length > 0 ? [form('network', cut)] : [])];
-  const forms = causes.length > 0 ? causes : [form('requests', failingApplications(rounds))];
-  return { outage, pendingOutage, forms };
+  return { outage, forms: causes.length > 0 ? causes : [form('requests', failingApplications(rounds))] };
 };
+
+/** A cut has two ends, and a target that is down or starting does not hold the cluster up. */
+const BLAMING_NOBODY: readonly string[] = ['cut', 'down', 'application'];
 
 /**
  * The impacts that may be reported. While Quorate cannot observe the fleet, that is only `blind`; the others stay
@@ -254,14 +234,14 @@ const otherImpacts = (
     ...lostQuorum(situation),
     ...unroutedOf(situation, inventory, impactOf(before.summary, 'unrouted')),
     ...(outageForms.length > 0 ? [] : routedAround(situation)),
-    ...countedErrors(before, outageForms),
+    ...countedErrors(before),
     ...missingBackups(situation, known),
     ...failedLaunches(situation, inventory),
     ...(slow.length > 0 ? [{ kind: 'slow', instanceIds: slow } as const] : []),
   ];
 };
 
-export const impactOf = (summary: Summary | undefined, kind: ImpactKind): Impact | undefined =>
+export const impactOf = (summary: Pick<Summary, 'impacts'> | undefined, kind: ImpactKind): Impact | undefined =>
   summary?.impacts?.find((each) => each.kind === kind);
 
 /** The impacts that have lasted long enough to be reported. While Quorate is blind, only `blind` is reported. */
@@ -298,7 +278,16 @@ const lostQuorum = (situation: Assessment): readonly ImpactDetails[] => {
     nodes.some(({ condition }) => condition === 'Dead');
   const isLost =
     cluster.core.length < required || cluster.condition === 'Split' || isOnlyNew || listsAreSplit(situation);
-  return isLost ? [{ kind: 'quorum', instanceIds: [] }] : [];
+  // A member that only one prober misses may be healthy.
+  const doubted = nodes.filter(
+    ({ instanceId, suspicion }) =>
+      suspicion !== null &&
+      !cluster.core.includes(instanceId) &&
+      findingsOf(instanceId, situation.observation.rounds).some(({ judgement }) => judgement.says === 'works') &&
+      Object.keys(activeGroupState(state).nodes[instanceId]?.streaks ?? {}).length === 1,
+  );
+  const isDoubtful = doubted.length > 0 && cluster.core.length + doubted.length >= required;
+  return isLost ? [{ kind: 'quorum', instanceIds: [], ...(isDoubtful && pageAfter(DOUBT_MS)) }] : [];
 };
 
 /**
@@ -327,72 +316,6 @@ const listsAreSplit = ({ state, nodes }: Assessment): boolean => {
 const isFormerMember = ({ uuid, coreUuid }: MemberState): boolean => uuid !== '' && uuid === coreUuid;
 
 /**
- * Whether this member's failure affects requests. A member that its peers have dropped, such as one that is restarting,
- * delays no request.
- */
-const hurtsCluster = (situation: Assessment, node: Diagnosis): boolean => {
-  const { policy, observation, state, cluster } = situation;
-  const { instanceId, condition, suspicion } = node;
-  const { rounds, nowMs } = observation;
-  if (suspicion === null || condition === 'Starting') return false;
-  // The wait is capped at the longest tolerance, measured from the first failure. The member's own tolerance starts
-  // again when the kind of failure changes, which delays an eviction but must not delay an alert.
-  const longestMs = Math.max(policy.silenceToleranceMs, policy.partialStallToleranceMs);
-  if (nowMs < Math.min(suspicion.ripeAtMs, suspicion.sinceMs + longestMs)) return false;
-  if (condition === 'Island') return true;
-  if (isJustDropped(situation, node)) return false;
-  if (condition === 'Ghost' || node.isLeftToPeople === true) return true;
-  if (activeGroupState(state).nodes[instanceId]?.listedSinceMs == null) return false;
-  // An `Unreachable` member may only have a broken network path to a prober. That is ruled out if it was seen to stall,
-  // because a broken path does not look like a stall.
-  if (condition === 'Unreachable' && suspicion.evidence !== 'stuck') {
-    // When a prober or a peer gets answers, only the path from the other prober is broken.
-    const answers = findingsOf(instanceId, rounds).some((each) => each.judgement.says === 'works');
-    return !answers && peerVerdict(instanceId, rounds, cluster.core) !== 'reached';
-  }
-  // A member that shuts down gracefully fails its health check while it hands over its partitions.
-  const instance = instanceIn(observation, instanceId);
-  const isStopping =
-    (instance !== undefined && isLeaving(instance)) ||
-    [state.retirement, state.handover?.turn, ...unfinishedRestarts(state)].some(
-      (each) => each?.instanceId === instanceId,
-    );
-  return !(isStopping && suspicion.evidence === 'fault');
-};
-
-/**
- * Whether this tick's member lists show that the cluster has dropped the member. The diagnosis accepts a list only
- * after reading it twice, which in low-cost mode takes minutes.
- */
-const isJustDropped = ({ state, cluster }: Assessment, { instanceId, address }: Diagnosis): boolean => {
-  const { nodes } = activeGroupState(state);
-  const lists = cluster.core.filter((id) => id !== instanceId).map((id) => nodes[id]?.lastView);
-  return lists.length > 0 && lists.every((list) => list != null && !list.includes(address));
-};
-
-/**
- * The members that are affected by a network cut. In an availability zone that is cut off, members still answer the
- * prober in that zone, and their peers list them until the heartbeat timeout. Failed peer checks (members probing each
- * other) distinguish this from a fault of one prober. Those checks rotate among the members and stop during a stall, so
- * once a cut is detected, it lasts for as long as members answer only one prober.
- */
-const networkCut = ({ nodes, state }: Assessment, known: readonly Impact[]): readonly InstanceId[] => {
-  const { cuts, nodes: memory } = activeGroupState(state);
-  const apart = idsOf(nodes).filter(
-    (id) => Object.values(memory[id]?.streaks ?? {}).filter(({ reached }) => !reached).length === 1,
-  );
-  const isCut = nodes.some(
-    ({ instanceId, condition }) =>
-      condition === 'Unreachable' && apart.includes(instanceId) && cuts.some(({ to }) => to === instanceId),
-  );
-  // No cut is reported while a member fails intermittently, because such a member misses peer checks too.
-  const isFlapping = Object.values(memory).some((node) => node.listedSinceMs !== null && hasRecentFailures(node));
-  if (isFlapping) return [];
-  const severed = idsOf(nodes.filter(({ condition }) => condition === 'Severed'));
-  return [...(isCut || known.some(({ kind }) => kind === 'network') ? apart : []), ...severed];
-};
-
-/**
  * The impact of the application failing on several members while there is no outage. Only members that have served
  * requests before are counted: one that is still warming up, or a wrong check path in the fleets file, is not a
  * failure.
@@ -406,13 +329,12 @@ const routedAround = ({ policy, state, observation }: Assessment): readonly Impa
 };
 
 /**
- * The impact of a high 5xx rate in the load balancer's metrics. The metrics are minutes late, so errors during an
- * outage that the probers saw do not begin this impact. Once it has begun, only a lower rate ends it.
+ * The impact of a high 5xx rate in the load balancer's metrics. The metrics are minutes late, so the errors that a reported outage explains do not begin this impact. Once it has begun, only a lower rate ends it.
  */
-const countedErrors = ({ summary }: State, outageForms: readonly Impact[]): readonly ImpactDetails[] => {
+const countedErrors = ({ summary }: State): readonly ImpactDetails[] => {
   const isKnown = impactOf(summary, 'errors') !== undefined;
-  const level = errorLevelOf(summary?.counts ?? [], isKnown ? undefined : summary?.reportedOutageAtMs);
-  if (level === null || (outageForms.length > 0 && !isKnown)) return [];
+  const level = errorLevelOf(summary);
+  if (level === null && !(isKnown && errorLevelOf({ counts: summary?.counts ?? [] }) !== null)) return [];
   return [{ kind: 'errors', instanceIds: [], ...(level === 'most' && pageAfter(0)) }];
 };
 

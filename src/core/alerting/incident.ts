@@ -1,21 +1,24 @@
-/** Updates the record of the current incident in each tick. The record is for reporting; no action depends on it. */
+/**
+ * Updates the record of the current incident in each tick: its episodes, the affected members, and what it has cost.
+ * The record is for reporting; no action depends on it.
+ */
 
-import { awaitedIdleMembers } from '../diagnosis/no-traffic.ts';
-import { requestsFailingSince } from '../diagnosis/request-failures.ts';
-import type { Assessment, Diagnosed } from '../model/actions.ts';
-import { type ClusterDiagnosis, clusterHasQuorum, isEvictable, isSlotFilledFrom } from '../model/diagnosis.ts';
-import { instanceIn, isScaledToZero } from '../model/observation.ts';
+import type { Assessment } from '../model/actions.ts';
+import { clusterHasQuorum, isEvictable, NO_QUORUM_CONDITIONS } from '../model/diagnosis.ts';
+import { instanceIn } from '../model/observation.ts';
 import { type InstanceId, isSame } from '../model/observed/identity.ts';
 import { isLeaving } from '../model/observed/lifecycle.ts';
 import { isUnfinished, restartOf } from '../model/restarts.ts';
 import { activeGroupState, evictionsOf, type State } from '../model/state.ts';
 import { type Failover, reasonToUndo } from '../model/stored/failover.ts';
-import type { Affected, Incident, Summary } from '../model/stored/history.ts';
+import type { Affected, Episode, Incident, Summary } from '../model/stored/history.ts';
 import { awaitsTermination, remediationsOf } from '../operations.ts';
 import { planNext } from '../plan.ts';
-import { crashLoopsOf } from '../remediation/crash-loop.ts';
 import type { DataOutcome, Estimate } from './data-loss.ts';
 import { confirmedImpacts } from './impact.ts';
+
+/** `unsettled`: nothing is worth a message, but the fleet has not recovered either (recovery.ts). */
+export type Health = 'troubled' | 'unsettled' | 'recovered';
 
 /** One tick, with the previous state (`before`) and the state after diagnosis but before planning (`learnt`). */
 interface IncidentContext extends Assessment {
@@ -33,12 +36,14 @@ const MEMBERS_MAX = 8;
 /** Only earlier versions read the holders from the incident, and they keep no more than these. */
 const HOLDERS_MAX = 32;
 const TEXT_MAX = 200;
+const EPISODES_MAX = 8;
 
 /** Returns `null` if nothing is wrong and the last incident ended in an earlier tick. */
 export const incidentAfter = (
   tick: IncidentContext,
-  { impacts = [], outage }: Summary,
+  { impacts = [], outage, crashLoops }: Summary,
   data: DataOutcome,
+  health: Health,
 ): Incident | null => {
   const { before, cluster, policy, observation } = tick;
   const { nowMs } = observation;
@@ -46,22 +51,25 @@ export const incidentAfter = (
   const confirmed = confirmedImpacts(impacts, nowMs);
   const isJudged = cluster.condition !== 'Blind' && cluster.condition !== 'Unknown';
   const affected = isJudged ? affectedIn(tick, known?.members ?? []) : (known?.members ?? []);
-  const isTrouble = confirmed.length > 0 || (isJudged && isTroubled(tick, affected));
+  const isAffected = affected.some(({ fate }) => fate === 'sick') || crashLoops !== undefined || isActing(tick.state);
+  const isTrouble = health === 'troubled' || (isJudged && (isAffected || isLost(tick)));
   if (known === null && !isTrouble && data.loss === null) return null;
-  const isFeltNow = outage?.seenAtMs === nowMs || confirmed.some(({ kind }) => kind === 'unrouted');
-  const sinceMs = known?.sinceMs ?? beginningOf(tick, [...affected, ...confirmed]);
+  const isFeltNow = outage?.failing?.atMs === nowMs || confirmed.some(({ kind }) => kind === 'unrouted');
+  // An outage is timed from its confirmation, but the incident began with the first failed probe.
+  const named = outage?.signs?.flatMap(({ instanceIds }) => instanceIds) ?? [];
+  const suspicions = tick.nodes.flatMap(({ instanceId, suspicion }) => (named.includes(instanceId) && suspicion) || []);
+  const signs = [...affected.filter(({ fate }) => known === null || fate === 'sick'), ...confirmed, ...suspicions];
+  const beganAtMs = Math.max(beginningOf(tick, signs), known?.quietSinceMs ?? 0);
+  const sinceMs = known?.sinceMs ?? beganAtMs;
   // The time to add to `feltMs`, the total for which users were affected. A new incident adds all the time since the
   // failure began, because requests were already affected during the failure tolerance.
   const tickMs = Math.min(nowMs - activeGroupState(before).lastTickMs, policy.blindGapMs);
-  const moreMs = known === null ? nowMs - sinceMs : tickMs;
+  const moreMs = known === null ? nowMs - (outage?.sinceMs ?? sinceMs) : tickMs;
   // The duration of an outage that was over before the incident opened, as when a host has already killed its
   // unresponsive member (witnessed-kill.ts).
-  const earlierMs = Math.max(0, (outage?.seenAtMs ?? 0) - sinceMs);
-  // A draining instance keeps the cluster `Degraded` for minutes, and must not prolong the incident.
-  const isQuorate = cluster.condition === 'Quorate' && awaitedIdleMembers(tick.state).length === 0;
-  const isCalm = isQuorate || isFullyRecovered(tick, tick.state) || isScaledToZero(observation);
-  const isRecovered = !isTrouble && isCalm && !isFeltNow;
-  const quietSinceMs = isRecovered ? (known?.quietSinceMs ?? nowMs) : null;
+  const earlierMs = Math.max(0, (outage?.failing?.atMs ?? 0) - sinceMs);
+  // Only trouble ends the quiet time, so that a single missed probe does not prolong the incident.
+  const quietSinceMs = isTrouble ? null : (known?.quietSinceMs ?? (health === 'recovered' ? nowMs : null));
   const isOver = quietSinceMs !== null && nowMs - quietSinceMs >= QUIET_MS;
   const isWorse = known === null || rankOf(cluster.condition) < rankOf(known.cluster);
   const worst = isWorse
@@ -76,6 +84,7 @@ export const incidentAfter = (
     ...known,
     ...worst,
     sinceMs,
+    episodes: episodesAfter(tick, known, { beganAtMs, quietSinceMs, outageSinceMs: outage?.sinceMs ?? 0 }),
     endedMs: isOver ? quietSinceMs : null,
     quietSinceMs,
     mode: policy.mode,
@@ -89,6 +98,30 @@ export const incidentAfter = (
   return withData(tick, incident, data);
 };
 
+/**
+ * An episode ends when the fleet has recovered and its closing message, if one is due, has been sent. A further outage
+ * before that begins an episode too, so that it notifies and pages like the first.
+ */
+const episodesAfter = (
+  { before }: IncidentContext,
+  known: Incident | null,
+  {
+    beganAtMs,
+    quietSinceMs,
+    outageSinceMs,
+  }: Readonly<Record<'beganAtMs' | 'outageSinceMs', number>> & Pick<Incident, 'quietSinceMs'>,
+): readonly Episode[] => {
+  const { episodes = [{ sinceMs: known?.sinceMs ?? beganAtMs, feltBeforeMs: 0 }], feltMs = 0 } = known ?? {};
+  const toldAtMs = before.told?.atMs ?? null;
+  const last = episodes.at(-1);
+  const begun = (sinceMs: number): readonly Episode[] =>
+    [...episodes, { sinceMs, feltBeforeMs: feltMs }].slice(-EPISODES_MAX);
+  if (last?.endedMs !== undefined) return quietSinceMs === null ? begun(beganAtMs) : episodes;
+  const endedMs = known?.quietSinceMs ?? null;
+  if (toldAtMs === null) return endedMs === null ? episodes : episodes.map((each) => ({ endedMs, ...each }));
+  return outageSinceMs > Math.max(toldAtMs, last?.sinceMs ?? 0) ? begun(outageSinceMs) : episodes;
+};
+
 const LEAST_FIRST: readonly string[] = ['unknown', 'some', 'all'];
 
 const withData = (tick: IncidentContext, incident: Incident, data: DataOutcome): Incident => {
@@ -96,7 +129,8 @@ const withData = (tick: IncidentContext, incident: Incident, data: DataOutcome):
   const { state, before, observation } = tick;
   const rank = (each?: Estimate | null): number => LEAST_FIRST.indexOf(each?.extent ?? '');
   const bySplit = lossBySplit(tick, incident);
-  const found = loss ?? (rank(bySplit) > rank(incident.loss) ? bySplit : null);
+  const found =
+    (loss && withEarlierLoss(loss, incident.loss)) ?? (rank(bySplit) > rank(incident.loss) ? bySplit : null);
   // A new loss estimate replaces the recorded one if it is at least as bad. At a traffic switch it always does, because
   // session replication shows what the new group has better than cluster membership does.
   const isSmaller = (found?.percent ?? Infinity) < (incident.loss?.percent ?? 0) && incident.loss?.isPending === true;
@@ -109,6 +143,16 @@ const withData = (tick: IncidentContext, incident: Incident, data: DataOutcome):
     ...(isBackupAssumed && { isBackupAssumed }),
     ...(isNews && { loss: { ...found, isPending: true, atMs: observation.nowMs } }),
   };
+};
+
+/** Members that leave after an earlier loss was recorded may take further sessions. */
+const withEarlierLoss = (found: Estimate, earlier: Incident['loss']): Estimate => {
+  const { percent, sinceMs } = found;
+  if (earlier?.sinceMs === undefined || percent === undefined || sinceMs === undefined) return found;
+  const earlierPercent = sinceMs > earlier.atMs ? earlier.percent : earlier.earlierPercent;
+  return earlierPercent === undefined
+    ? found
+    : { ...found, earlierPercent, percent: Math.min(100, percent + earlierPercent) };
 };
 
 /**
@@ -159,22 +203,6 @@ const isAccountedFor = (state: State, island: Pick<Affected, 'instanceId'>): boo
 export const failureOf = (failover: Failover | null): string | null =>
   failover?.phase === 'undo' && failover.isStandbyFit !== true ? failover.undoneFor : null;
 
-export const UNCERTAIN_CONDITIONS: readonly ClusterDiagnosis['condition'][] = ['Blind', 'Unknown', 'Forming'];
-
-/** Every member slot is filled by a healthy cluster member that gets traffic, and no remediation is in progress. Draining is ignored. */
-export const isFullyRecovered = ({ cluster, nodes }: Pick<Diagnosed, 'cluster' | 'nodes'>, state: State): boolean => {
-  const { seats } = activeGroupState(state);
-  const isHealthy = (id: string | null): boolean =>
-    nodes.some(({ instanceId, suspicion }) => instanceId === id && suspicion === null);
-  return (
-    !UNCERTAIN_CONDITIONS.includes(cluster.condition) &&
-    seats.length > 0 &&
-    seats.every((seat) => isSlotFilledFrom(cluster.core)(seat) && isHealthy(seat.instanceId)) &&
-    awaitedIdleMembers(state).length === 0 &&
-    !isActing(state)
-  );
-};
-
 /** A remediation is in progress. An evicted instance that is only draining does not count. */
 const isActing = (state: State): boolean => !remediationsOf(state).every(awaitsTermination);
 
@@ -182,26 +210,12 @@ const WORST_FIRST: readonly string[] = ['Down', 'QuorumLost', 'Split', 'Degraded
 const rankOf = (condition: string): number =>
   WORST_FIRST.includes(condition) ? WORST_FIRST.indexOf(condition) : WORST_FIRST.length;
 
-export const NO_QUORUM_CONDITIONS: readonly ClusterDiagnosis['condition'][] = ['Down', 'QuorumLost', 'Split'];
-
 /**
  * Whether the cluster has lost quorum. A group without member slots has not formed a cluster yet, so it has nothing to
  * lose.
  */
 const isLost = ({ cluster, state }: IncidentContext): boolean =>
   NO_QUORUM_CONDITIONS.includes(cluster.condition) && activeGroupState(state).seats.length > 0;
-
-const isTroubled = (tick: IncidentContext, affected: readonly Affected[]): boolean => {
-  const { state } = tick;
-  return (
-    affected.some(({ fate }) => fate === 'sick') ||
-    isActing(state) ||
-    tick.nodes.some(({ isAlone }) => isAlone) ||
-    crashLoopsOf(tick).length > 0 ||
-    isLost(tick) ||
-    requestsFailingSince(activeGroupState(state)) !== null
-  );
-};
 
 const beginningOf = (
   { state, observation: { nowMs } }: IncidentContext,

@@ -1,123 +1,101 @@
 /**
- * Decides when an outage notifies and pages. It adds up the time in which users were affected during the last three
- * minutes, whatever form the outage takes. Once a cause is confirmed, each second counts in full. Until then, each
- * second is weighted by the share of the requests that fail.
+ * Decides when the signs of failing requests (signs.ts) notify and page. The notification runs on an upper bound, so it
+ * is never late. The page runs on confirmed time, or comes after a minute of doubt.
  */
 
-import type { Impact, Outage, Summary } from '../model/stored/history.ts';
-import type { Policy } from '../policy.ts';
+import type { Outage, Sign } from '../model/stored/history.ts';
+import { isAtOwner, shareOf } from './signs.ts';
 
 const WINDOW_MS = 180_000;
-/**
- * The affected time is stored as one sum per interval of this length, which limits the size of the fleet's stored row.
- */
+/** The time is stored as one sum per interval of this length, which limits the size of the fleet's stored row. */
 const SLICE_MS = 10_000;
-/**
- * A notification is sent once the affected time in the window reaches this total. It stands for 5 % of the window (9
- * s), less an allowance for the delay of the probes.
- */
+/** 5 % of the window (9 s), less an allowance for the delay of the probes. */
 const NOTIFY_MS = 7_500;
-/**
- * A page is sent once the affected time in the window reaches this total. An eviction ends an outage sooner than that.
- * If half of the requests fail, the total is reached within a minute.
- */
+/** Half a minute, less the same allowance and a tick. An eviction ends an outage sooner than that. */
 const PAGE_MS = 26_000;
-/**
- * The most time that is counted for a failure before the tick that first sees it. The failure may have begun at any
- * point since the previous tick, which in a healthy fleet is about this long ago.
- */
+const MINUTE_MS = 60_000;
+/** An unconfirmed outage pages at this age. The rest of the minute allows for a kill that is under way. */
+export const DOUBT_MS = 50_000;
+/** A failure may have begun at any time since the previous tick, which in a healthy fleet is about this long ago. */
 const ONSET_MS = 2_500;
-/** A failure starts a new outage if no failure or pause was seen for this long before it. */
+/** The most that one tick adds. It is half of the time between two ticks of the low-cost mode. */
+const TICK_MAX_MS = 30_000;
+/** A failure starts a new outage if none was seen for this long before it. */
 export const GAP_MS = 60_000;
-/**
- * An outage ends once no failure was seen for this long. A shorter break does not end it, because a failing member may
- * answer several probes in a row.
- */
+/** An outage ends once no failure was seen for this long. A failing member may answer several probes in a row. */
 const BREAK_MS = 10_000;
 /** An outage is marked as recurring if failures return after a break of more than this length. */
 const WAVE_MS = 5_000;
-
-/**
- * For this long, failed probes alone do not show that requests fail: the probers' own packets may be lost, or a reply
- * may only be late.
- */
-const DOUBT_MS = 4_000;
+/** The typical share of its data that a partly stalled member blocks: one of the four partition threads of four cores. */
+const PARTIAL_STALL_SHARE = 0.25;
 
 interface OutageSample {
   readonly nowMs: number;
-  readonly sinceLastTickMs: number;
-  readonly share: number;
-  /** The share with the requests that wait for a member whose silence is too brief to count. */
-  readonly pendingShare: number;
-  /** A stall, and the share of the requests that it may fail beyond `share`. */
-  readonly stall?: { readonly sinceMs: number; readonly furtherShare: number };
-  /** The last tick could not evaluate the cluster, so the failure may have begun before it. */
-  readonly wasUnseen: boolean;
-  /**
-   * Set when the current failures all began after the last tick, so the time since that tick cannot be assumed to have
-   * been affected.
-   */
-  readonly isNewFault: boolean;
-  /** Whether a cause of the outage is confirmed in this tick. `wasConfirmed` says the same of the previous tick. */
-  readonly isConfirmed: boolean;
-  readonly wasConfirmed: boolean;
+  readonly lastTickMs: number;
+  /** The signs that are not brief. */
+  readonly signs: readonly Sign[];
+  /** A cause has outlasted its tolerance, so confirmed time counts in full. */
+  readonly isRipe: boolean;
 }
 
-/**
- * Updates the outage record with this tick's sample.
- *
- * @returns `undefined` once no failure has been seen for the whole three-minute window
- */
-export const outageAfter = (
-  { blindGapMs }: Policy,
-  known: Outage | undefined,
-  { stall, ...sample }: OutageSample,
-): Outage | undefined => {
-  const { nowMs, sinceLastTickMs, share, pendingShare, wasUnseen, isNewFault, isConfirmed, wasConfirmed } = sample;
+const sum = (values: readonly number[]): number => values.reduce((total, each) => total + each, 0);
+
+/** The share of the requests that fail if each needs one entry, and data and requests are spread evenly. */
+const estimateOf = (signs: readonly Sign[]): number => {
+  // A member that is unresponsive fails the requests that it receives, and those for its data.
+  const shares = signs.flatMap((sign) => {
+    if (sign.kind === 'partlyStalled') return shareOf(sign) * PARTIAL_STALL_SHARE;
+    return sign.kind === 'silent' || sign.kind === 'faulty' ? [shareOf(sign), shareOf(sign)] : shareOf(sign);
+  });
+  return 1 - shares.reduce((served, share) => served * (1 - share), 1);
+};
+
+const upperBoundOf = (signs: readonly Sign[]): number =>
+  signs.some(isAtOwner) ? 1 : Math.min(1, sum(signs.map(shareOf)));
+
+/** @returns `undefined` once no failure has been seen for the whole window */
+export const outageAfter = (known: Outage | undefined, sample: OutageSample): Outage | undefined => {
+  const { nowMs, lastTickMs, signs, isRipe } = sample;
   const breakMs = nowMs - (known?.seenAtMs ?? -Infinity);
-  const weight = isConfirmed && wasConfirmed ? 1 : share;
-  const wasFailing = breakMs <= sinceLastTickMs;
-  const same = wasFailing || Math.min(breakMs, nowMs - (known?.pausedAtMs ?? -Infinity)) < GAP_MS ? known : undefined;
-  const isRecurring = same?.isRecurring ?? (same !== undefined && !wasFailing && breakMs > WAVE_MS);
-  if (share === 0 && !isConfirmed) {
-    if (breakMs >= WINDOW_MS) return undefined;
-    // A pause may be the start of the next wave, so the outage is not reported as over meanwhile.
-    return pendingShare > 0 && same !== undefined
-      ? { ...same, pausedAtMs: nowMs, ...(isRecurring && { isRecurring }) }
-      : known;
-  }
-  const unseenMs = wasUnseen && !wasFailing ? ONSET_MS : 0;
-  const passedMs = unseenMs + Math.max(0, Math.min(sinceLastTickMs, wasFailing && !isNewFault ? blindGapMs : ONSET_MS));
-  // A new outage starts its total from zero if the previous one has paged. Otherwise the time left in the window would
-  // make it page at once.
-  const earlier = same === undefined && known?.pageAtMs !== undefined ? [] : known?.affected;
-  const affected = withTime(earlier ?? [], nowMs, Math.round(weight * passedMs));
-  // Messages state the share that fails or hangs, which includes the requests that have only just begun to wait.
-  const rounded = Math.ceil(Math.max(share, pendingShare) * 100) / 100;
-  const totalMs = affected.reduce((sum, { ms }) => sum + ms, 0);
-  // The notification allows for the worst case of a stall. The page does not, because an eviction usually comes first.
-  const furtherMs = stall === undefined ? 0 : stall.furtherShare * (ONSET_MS + nowMs - stall.sinceMs);
+  if (signs.length === 0) return breakMs < WINDOW_MS ? known : undefined;
+  const fromMs = Math.max(nowMs - breakMs, Math.min(...signs.map(({ sinceMs }) => sinceMs)) - ONSET_MS);
+  const same = known?.seenAtMs === lastTickMs || breakMs < GAP_MS ? known : undefined;
+  const isRecurring = same !== undefined && same.seenAtMs < lastTickMs && fromMs - same.seenAtMs > WAVE_MS - ONSET_MS;
+  const confirmed = signs.filter(({ onlyBy }) => onlyBy === undefined);
+  const share = estimateOf(confirmed);
+  // Up to half of the targets may fail for a while in any rolling restart, until the load balancer has noticed.
+  const weight = upperBoundOf(confirmed) <= 0.5 ? 0 : isRipe ? 1 : share;
+  const passedMs = Math.min(nowMs - fromMs, TICK_MAX_MS);
+  // A new outage starts from zero if the previous one has paged. Otherwise it would page at once.
+  const earlier = same === undefined && known?.pageAtMs !== undefined ? [] : (known?.affected ?? []);
+  const affected = withTime(earlier, nowMs, weight * passedMs, upperBoundOf(signs) * passedMs);
+  const sinceMs = same?.sinceMs ?? Math.max(fromMs + Math.min(ONSET_MS, passedMs), nowMs - TICK_MAX_MS);
+  const isLongDoubt = nowMs - sinceMs >= DOUBT_MS && mostMsOf(affected, nowMs - MINUTE_MS) >= PAGE_MS;
+  const rounded = Math.ceil(share * 100) / 100;
   return {
-    ...(totalMs + furtherMs >= NOTIFY_MS && { notifyAtMs: nowMs }),
-    ...(totalMs >= PAGE_MS && { pageAtMs: nowMs }),
-    sinceMs: nowMs,
+    ...(mostMsOf(affected) >= NOTIFY_MS && { notifyAtMs: nowMs }),
+    ...((confirmedMsOf(affected) >= PAGE_MS || isLongDoubt) && { pageAtMs: nowMs }),
     ...same,
     ...(isRecurring && { isRecurring }),
-    ...(!isNewFault && nowMs - (same?.sinceMs ?? nowMs) >= DOUBT_MS && { hasLasted: true }),
+    ...(share > 0 && { failing: { atMs: nowMs, share: rounded, peak: Math.max(rounded, same?.failing?.peak ?? 0) } }),
+    sinceMs,
     seenAtMs: nowMs,
-    ...(share > 0 && {
-      failing: { atMs: nowMs, share: rounded, peak: Math.max(rounded, same?.failing?.peak ?? 0) },
-    }),
+    signs,
     affected,
   };
 };
 
-const withTime = (affected: Outage['affected'], nowMs: number, ms: number): Outage['affected'] => {
+const confirmedMsOf = (affected: Outage['affected']): number => sum(affected.map(({ ms }) => ms));
+
+const mostMsOf = (affected: Outage['affected'], sinceMs = -Infinity): number =>
+  sum(affected.filter(({ fromMs }) => fromMs + SLICE_MS > sinceMs).map(({ ms, mostMs = ms }) => mostMs));
+
+const withTime = (affected: Outage['affected'], nowMs: number, ms: number, mostMs: number): Outage['affected'] => {
   const fromMs = nowMs - (nowMs % SLICE_MS);
-  const slice = affected.find((each) => each.fromMs === fromMs);
+  const slice = affected.filter((each) => each.fromMs === fromMs);
   return [
-    ...affected.filter((each) => each !== slice && nowMs - each.fromMs < WINDOW_MS + SLICE_MS),
-    { fromMs, ms: (slice?.ms ?? 0) + ms },
+    ...affected.filter((each) => each.fromMs !== fromMs && nowMs - each.fromMs < WINDOW_MS + SLICE_MS),
+    { fromMs, ms: Math.round(confirmedMsOf(slice) + ms), mostMs: Math.round(mostMsOf(slice) + mostMs) },
   ];
 };
 
@@ -125,28 +103,11 @@ const withTime = (affected: Outage['affected'], nowMs: number, ms: number): Outa
 export const dueTimesOf = (
   { affected, notifyAtMs, pageAtMs }: Outage,
   nowMs: number,
-): { readonly notifyAtMs: number; readonly pageAtMs: number } => {
-  const totalMs = affected.reduce((sum, { ms }) => sum + ms, 0);
-  return {
-    notifyAtMs: notifyAtMs ?? nowMs + NOTIFY_MS - totalMs,
-    pageAtMs: pageAtMs ?? nowMs + PAGE_MS - totalMs,
-  };
-};
+): { readonly notifyAtMs: number; readonly pageAtMs: number } => ({
+  notifyAtMs: notifyAtMs ?? nowMs + NOTIFY_MS - mostMsOf(affected),
+  pageAtMs: pageAtMs ?? nowMs + PAGE_MS - confirmedMsOf(affected),
+});
 
-/** Whether the outage may be stated as a fact: it has lasted, has been reported, or has a confirmed cause. */
-export const isEstablished = ({ hasLasted, notifyAtMs }: Outage, impacts: readonly Impact[]): boolean =>
-  hasLasted === true || notifyAtMs !== undefined || hasConfirmedCause(impacts);
-
-/** Whether requests failed in the summary's own tick. */
-export const areRequestsFailing = (summary: Summary | undefined): boolean =>
-  summary !== undefined && summary.outage?.failing?.atMs === summary.atMs;
-
-export const hasConfirmedCause = (impacts: readonly Impact[]): boolean =>
-  impacts.some(({ kind }) => kind === 'member' || kind === 'network');
-
-/**
- * Whether the outage is still going on. A recurring outage is allowed longer breaks, so that it does not end between
- * its waves.
- */
+/** A recurring outage is allowed longer breaks, so that it does not end between its waves. */
 export const isOngoing = ({ seenAtMs, isRecurring }: Outage, nowMs: number): boolean =>
   nowMs - seenAtMs < (isRecurring ? GAP_MS : BREAK_MS);

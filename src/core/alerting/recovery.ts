@@ -1,55 +1,30 @@
-/** What delays the end of an incident although the members are healthy: one gets no traffic, or a read fails. */
+/** The one test of whether a fleet is in trouble or has recovered. The incident and its closing message both use it. */
 
-import { expectedIdleMembers, TRAFFIC_DUE_MS } from '../diagnosis/no-traffic.ts';
-import { type OptionalRead, UNREAD_PAGE_MS, unreadForMs } from '../diagnosis/optional-reads.ts';
-import { isSame } from '../model/observed/identity.ts';
-import { activeGroupState, type State } from '../model/state.ts';
-import type { NotificationState } from '../model/stored/history.ts';
-import type { Concern } from './alerts.ts';
-import { impactOf } from './impact.ts';
+import { awaitedIdleMembers } from '../diagnosis/no-traffic.ts';
+import { awaitsTermination, remediationsOf } from '../operations.ts';
+import { isOutage } from './impact.ts';
+import type { Health } from './incident.ts';
+import { awaitedReads } from './member-problems.ts';
+import { type Problem, rankOf, type Situation } from './problem.ts';
 
-/** The failing reads that the incident or a suspension waits for, each with the time for which it has failed. */
-export const awaitedReads = (
-  state: State,
-  { atMs, topics }: Pick<NotificationState, 'atMs' | 'topics'>,
-  nowMs: number,
-): readonly { readonly read: OptionalRead; readonly forMs: number }[] => {
-  const reads: readonly (readonly [OptionalRead, boolean])[] = [
-    ['targets', atMs !== null || (state.still?.processes.length ?? 0) > 0],
-    ['impairments', state.handover !== undefined || topics.includes('departure')],
-    ['counts', topics.includes('errors')],
-  ];
-  return reads.flatMap(([read, isAwaited]) => {
-    const forMs = unreadForMs(activeGroupState(state), read, nowMs);
-    return isAwaited && forMs !== null ? [{ read, forMs }] : [];
-  });
-};
-
-export const unreadConcern = (state: State, told: NotificationState, nowMs: number): Concern | null =>
-  awaitedReads(state, told, nowMs).some(({ forMs }) => forMs >= UNREAD_PAGE_MS)
-    ? { topic: 'unread', key: 'unread', needsPerson: true }
-    : null;
-
-/**
- * The concern about members that have joined, but get no traffic. It pages when a missing member
- * would. Until then it only follows an earlier message, because deployments and lifecycle hooks keep members idle for minutes.
- *
- * @param pageAfterMs how long a member may be missing
- */
-export const idleConcern = (
-  state: State,
-  told: NotificationState,
-  nowMs: number,
-  pageAfterMs: number,
-): Concern | null => {
-  // Quorate's own deregistrations end by themselves.
-  const overdue = expectedIdleMembers(state).filter(
-    (each) => nowMs - each.sinceMs >= TRAFFIC_DUE_MS && !state.aside.some(isSame(each)),
-  );
-  const [first] = overdue;
-  if (first === undefined || impactOf(state.summary, 'unrouted') !== undefined) return null;
-  const needsPerson = nowMs - first.sinceMs >= pageAfterMs;
-  if (!needsPerson && told.atMs === null) return null;
-  const victims = overdue.map(({ instanceId }) => instanceId);
-  return { topic: 'idle', key: needsPerson ? 'idle page' : 'idle', covers: ['idle'], needsPerson, victims };
+export const healthOf = (situation: Situation, problems: readonly Problem[]): Health => {
+  const { state, group, summary, told, nowMs } = situation;
+  // Lost sessions stay lost, and an outage's problem outlasts its last failure.
+  const isOutageOver = summary.outage?.seenAtMs !== nowMs;
+  const isPast = ({ section, topic }: Problem): boolean =>
+    section === 'sessions-lost' || (isOutageOver && topic === 'users' && summary.impacts?.some(isOutage) === true);
+  if (problems.some((each) => rankOf(each.level) >= rankOf('notice') && !isPast(each))) return 'troubled';
+  if (!isOutageOver || summary.impacts?.some((each) => !isOutage(each)) === true) return 'unsettled';
+  if (summary.isScaledToZero === true) return 'recovered';
+  const { usersFail, symptomsSinceMs } = group;
+  const isRecovered =
+    summary.isIncomplete !== true &&
+    summary.signs === undefined &&
+    (usersFail === undefined || (usersFail ?? symptomsSinceMs) === null) &&
+    awaitedIdleMembers(state).length + awaitedReads(situation).length === 0 &&
+    // An evicted instance that only drains does not count.
+    remediationsOf(state).every(awaitsTermination) &&
+    // After a failed launch, an instance that is merely booting may fail as well.
+    !(summary.isShort === true && told.topics.includes('launch'));
+  return isRecovered ? 'recovered' : 'unsettled';
 };

@@ -1,6 +1,6 @@
 /**
  * Finds members that keep falling silent for a moment. The probes are too far apart to tell whether a silence of about
- * two seconds has outlasted the users' patience, so the outage clock counts none of them (brief-silences.ts). Frequent
+ * two seconds has outlasted the users' patience, so the outage clock counts none of them (signs.ts). Frequent
  * ones can still fail over 5 % of the requests.
  *
  * They are not an incident, because they may go on for days, and an open incident sends each kind of page only once.

@@ -5,6 +5,7 @@
  */
 
 import { backupsOf } from '../diagnosis/backups.ts';
+import { exitsOf } from '../diagnosis/exits.ts';
 import { outsidersOf } from '../diagnosis/membership.ts';
 import { findingsOf } from '../diagnosis/round.ts';
 import type { Diagnosed } from '../model/actions.ts';
@@ -38,11 +39,6 @@ const SILENT_MS = 5_000;
  * left unobserved.
  */
 export const FASTEST_MIGRATION_MS = 15_000;
-/**
- * The time that the cluster is assumed to need for new backups, unless its members report that it needs longer.
- * Re-replication takes 7 to 20 s per GB.
- */
-export const NEW_BACKUPS_MS = 60_000;
 
 export const isGone = ({ goneAtMs }: Holder): boolean => goneAtMs !== undefined;
 
@@ -77,18 +73,44 @@ const accountAfter = (tick: AccountContext): Pick<Summary, 'holders' | 'isOutOfS
   if (known.every(isGone) && cluster.core.length > 0) return {};
   const isOutOfSync = saysOutOfSync(tick) ?? before.summary?.isOutOfSync === true;
   const wasAnyStraying = Object.values(activeGroupState(before).nodes).some((each) => each.strayingSinceMs !== null);
-  const left = known.map((each) => withDeparture({ ...tick, wasAnyStraying }, each, known));
-  const holders = withFilled(
-    tick,
-    withJoiners(left, listedHolders(activeGroupState(state)), observation.nowMs),
-    isOutOfSync,
+  const left = [
+    ...known.map((each) => withDeparture({ ...tick, wasAnyStraying }, each, known)),
+    ...departedOutsiders(tick, known),
+  ];
+  const isFilled =
+    left.filter(({ isBackedUp }) => isBackedUp).length > known.filter(({ isBackedUp }) => isBackedUp).length;
+  const holders = withJoiners(
+    isFilled ? left.map(filled) : left,
+    listedHolders(activeGroupState(state)),
+    observation.nowMs,
   );
   const isUnchanged = holders.every((each) => !isGone(each) && each.emptySinceMs === undefined);
   const isComplete = holders.every((each) => isGone(each) || cluster.core.includes(each.instanceId));
+  // A report of backups in sync says nothing about a holder that leaves in this tick, because it may have been dropped before.
+  const isConfirmed = holders.every(({ goneAtMs }) => goneAtMs !== observation.nowMs) && isInSync(tick, holders);
   const isSettled = clusterHasQuorum(cluster)
-    ? isUnchanged || isInSync(tick, holders)
-    : isComplete && cluster.core.length > 1 && isInSync(tick, holders);
+    ? isUnchanged || isConfirmed
+    : isComplete && cluster.core.length > 1 && isConfirmed;
   return isSettled ? {} : { holders, ...(isOutOfSync && { isOutOfSync }) };
+};
+
+/** Backups that are in sync include those of the new members. */
+const filled = (holder: Holder): Holder => {
+  const { emptySinceMs: _, ...full } = holder;
+  return isGone(holder) ? holder : full;
+};
+
+/** A member outside the group is not probed, so it is recorded only once the cluster has stopped listing it. */
+const departedOutsiders = (
+  { before, state, cluster, observation }: AccountContext,
+  known: readonly Holder[],
+): readonly Holder[] => {
+  const listed = outsidersOf(activeGroupState(state));
+  return outsidersOf(activeGroupState(before))
+    .filter(
+      (address) => cluster.core.length > 0 && !listed.includes(address) && !known.some(isSame({ instanceId: address })),
+    )
+    .map((instanceId) => departed(before, { instanceId, uuid: '' }, known, observation.nowMs));
 };
 
 /** The processes that the cluster lists. */
@@ -113,20 +135,6 @@ const withJoiners = (known: readonly Holder[], listed: readonly Holder[], nowMs:
   return [...known.filter((each) => !forgotten.includes(each)), ...joiners];
 };
 
-/** Where no member reports on its backups, a new member is assumed to have its data after `NEW_BACKUPS_MS`. */
-const withFilled = (
-  { cluster, observation }: AccountContext,
-  holders: readonly Holder[],
-  isOutOfSync: boolean,
-): readonly Holder[] => {
-  // Hazelcast migrates nothing while a member fails.
-  if (isOutOfSync || holders.some((each) => !isGone(each) && !cluster.core.includes(each.instanceId))) return holders;
-  return holders.map((holder) => {
-    const { emptySinceMs = Infinity, ...filled } = holder;
-    return !isGone(holder) && observation.nowMs - emptySinceMs > NEW_BACKUPS_MS ? filled : holder;
-  });
-};
-
 /** Marks a holder as gone if its process has ended, or if a cluster with quorum has dropped it. */
 const withDeparture = (
   tick: AccountContext & { readonly wasAnyStraying: boolean },
@@ -136,9 +144,16 @@ const withDeparture = (
   const { state, before, cluster, observation, wasAnyStraying } = tick;
   const { nowMs } = observation;
   const { instanceId, uuid } = holder;
-  const hasFailed = hostOf(state, instanceId)?.report?.service === 'failed';
+  const hasFailed =
+    hostOf(state, instanceId)?.report?.service === 'failed' ||
+    exitsOf(state, instanceId).some(
+      ({ isConfirmed, atMs }) => isConfirmed && atMs >= (holder.goneAtMs ?? nowMs) - SILENT_MS,
+    );
   if (isGone(holder)) {
-    const isBackedUp = (activeGroupState(state).resync?.safeRounds ?? 0) > 0 && cluster.core.length > 1;
+    const isBackedUp =
+      (activeGroupState(state).resync?.safeRounds ?? 0) > 0 &&
+      cluster.core.length > 1 &&
+      holders.every((each) => isGone(each) || cluster.core.includes(each.instanceId));
     return { ...holder, ...(hasFailed && { isAbrupt: true }), ...(isBackedUp && { isBackedUp }) };
   }
   const [was, node] = [before, state].map((each) => activeGroupState(each).nodes[instanceId]);
@@ -163,35 +178,50 @@ const withDeparture = (
     const isApart = !hasQuorum && (node.failingSinceMs !== null || cluster.condition === 'Split');
     return { ...present, uuid: node.uuid || uuid, ...(isHostUp && (isApart || holder.wasApart) && { wasApart: true }) };
   }
-  const others = holders.filter((each) => each !== holder && !isGone(each));
-  const isAbrupt =
-    hasFailed ||
-    before.summary?.isOutOfSync === true ||
-    evictionsOf(before).some(isSame(holder)) ||
-    (!hasQuorum && !hasEnded) ||
-    (!isUnwatched && others.length > 0 && others.every((each) => isJustJoined(each, nowMs))) ||
-    Object.values(was?.streaks ?? {}).some(
-      ({ sinceMs, faultSinceMs }) => (faultSinceMs ?? nowMs) - sinceMs >= SILENT_MS,
-    );
+  const isAbrupt = hasFailed || !isOrderly(tick, holder, holders, hasEnded);
   const isUnseen = isUnwatched && !isAbrupt && (node?.failingSinceMs ?? null) === null;
   return { ...departed(before, holder, holders, nowMs), ...(isAbrupt && { isAbrupt }), ...(isUnseen && { isUnseen }) };
 };
 
-const isJustJoined = ({ emptySinceMs = -Infinity }: Holder, nowMs: number): boolean =>
-  nowMs - emptySinceMs < FASTEST_MIGRATION_MS;
+/**
+ * Whether something shows that the holder left as in a deployment: its process ended without a sign of trouble, in a
+ * healthy cluster that had had time for new backups. Any other departure is abrupt.
+ */
+const isOrderly = (
+  { before, cluster, observation: { nowMs } }: AccountContext,
+  holder: Holder,
+  holders: readonly Holder[],
+  hasEnded: boolean,
+): boolean => {
+  const { nodes, lastTickMs } = activeGroupState(before);
+  const wasSilent = Object.values(nodes[holder.instanceId]?.streaks ?? {}).some(
+    ({ sinceMs, faultSinceMs }) => (faultSinceMs ?? nowMs) - sinceMs >= SILENT_MS,
+  );
+  // Hazelcast makes no new backups while a member fails.
+  const isFailing = (each: Holder): boolean =>
+    each !== holder && !isGone(each) && nowMs - (nodes[each.instanceId]?.failingSinceMs ?? nowMs) >= SILENT_MS;
+  const isUnwatched = nowMs - lastTickMs > FASTEST_MIGRATION_MS;
+  const changedAtMs = Math.max(
+    ...holders.map((each) => (each.isBackedUp ? 0 : (each.goneAtMs ?? each.emptySinceMs ?? 0))),
+  );
+  return (
+    (hasEnded || clusterHasQuorum(cluster)) &&
+    before.summary?.isOutOfSync !== true &&
+    !evictionsOf(before).some(isSame(holder)) &&
+    !wasSilent &&
+    !holders.some(isFailing) &&
+    (isUnwatched || nowMs - changedAtMs >= FASTEST_MIGRATION_MS)
+  );
+};
 
 /** The record of a holder that leaves at `nowMs`. */
 export const departed = (state: State, holder: Holder, holders: readonly Holder[], nowMs: number): Holder => {
   const group = activeGroupState(state);
-  // Hazelcast makes no new backups while a member is failing, so the risk starts with the failure. If the members have
-  // reported their backups as out of sync, it has lasted since the previous departure, however long ago that was.
-  const riskSinceMs =
-    state.summary?.isOutOfSync === true ? 0 : (group.nodes[holder.instanceId]?.failingSinceMs ?? nowMs);
   // A newcomer is counted only for its own departure: what it has received must not be relied on, but can be lost.
   const sharing = holders.filter(
     (each) => !isGone(each) && (each.emptySinceMs === undefined || holder.emptySinceMs !== undefined),
   );
-  return { ...holder, goneAtMs: nowMs, riskSinceMs, of: sharing.length + outsidersOf(group).length };
+  return { ...holder, goneAtMs: nowMs, of: sharing.length + outsidersOf(group).length };
 };
 
 /** Whether any member reported in this tick that backups are out of sync; `null` if none reported on its backups. */

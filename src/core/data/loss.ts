@@ -7,7 +7,7 @@ import { isSlotFilledFrom } from '../model/diagnosis.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
 import { activeGroupState, type State } from '../model/state.ts';
 import type { Holder } from '../model/stored/history.ts';
-import { type DataAccount, dataAccountOf, departed, isGone, NEW_BACKUPS_MS } from './account.ts';
+import { type DataAccount, dataAccountOf, departed, isGone } from './account.ts';
 
 export interface LostShare {
   /** Of the members that held the data (`of`), how many have left without new backups in between. */
@@ -16,13 +16,9 @@ export interface LostShare {
   readonly percent: number;
   /** Other members may have received some of the data in time, so less may be lost. */
   readonly isUpperBound: boolean;
+  /** When the first of those members left. */
+  readonly sinceMs?: number;
 }
-
-/**
- * Members that leave within this time of each other count as leaving together, because no new backups can have been
- * made in between. It is about the time between two ticks of a healthy fleet.
- */
-const TOGETHER_MS = 3_000;
 
 /** The share of the data partitions that have all their copies on `gone` of `of` members, in percent. */
 export const lostPercent = (gone: number, of: number, backups: number): number => {
@@ -34,16 +30,16 @@ export const lostPercent = (gone: number, of: number, backups: number): number =
 };
 
 /**
- * The loss that the departures so far have probably caused; `null`: none. Members that stopped one after another
- * without a sign of trouble are taken to have handed their data over.
+ * The most that the departures so far have lost; `null`: nothing. Members that left one after another in an orderly way
+ * are taken to have had their backups.
  */
 export const probableLossOf = (account: DataAccount): LostShare | null => {
-  const gone = lastDepartures(account.holders.filter(({ isUnseen, isBackedUp }) => !isUnseen && !isBackedUp));
+  const gone = account.holders
+    .filter((each) => isGone(each) && !each.isUnseen && !each.isBackedUp)
+    .toSorted((a, b) => (a.goneAtMs ?? 0) - (b.goneAtMs ?? 0));
   const share = shareOf(gone, account);
-  const { count } = account.backups;
-  const wereTogether = gone.some(({ goneAtMs = 0 }, at) => goneAtMs - (gone[at - count]?.goneAtMs ?? 0) <= TOGETHER_MS);
-  const isCertain = share.percent === 100 && !share.isUpperBound;
-  return share.percent > 0 && (isCertain || wereTogether || gone.some(({ isAbrupt }) => isAbrupt)) ? share : null;
+  const isAbrupt = gone.some((each, at) => each.isAbrupt || each.goneAtMs === gone[at - 1]?.goneAtMs);
+  return share.percent > 0 && (isAbrupt || (share.percent === 100 && !share.isUpperBound)) ? share : null;
 };
 
 /** The loss if the members that are not in `staying` never return; `null`: none. */
@@ -63,16 +59,8 @@ export const lossWithOnly = (state: State, staying: readonly InstanceId[]): Lost
   return probableLossOf({ holders: holders.map(without), backups });
 };
 
-/** The departures since the last pause that was long enough for new backups, oldest first. */
-const lastDepartures = (holders: readonly Holder[]): readonly Holder[] => {
-  const gone = holders.filter(isGone).toSorted((a, b) => (a.goneAtMs ?? 0) - (b.goneAtMs ?? 0));
-  const isApart = ({ riskSinceMs = 0 }: Holder, at: number): boolean =>
-    riskSinceMs - (gone[at - 1]?.goneAtMs ?? 0) > NEW_BACKUPS_MS;
-  return gone.slice(Math.max(0, gone.findLastIndex(isApart)));
-};
-
 const shareOf = (gone: readonly Holder[], { holders, backups }: DataAccount): LostShare => {
-  const among = (some: readonly Holder[]): Omit<LostShare, 'isUpperBound'> => {
+  const among = (some: readonly Holder[]): Pick<LostShare, 'gone' | 'of' | 'percent'> => {
     const of = Math.max(some.length, ...some.map((each) => each.of ?? 0));
     return { gone: some.length, of, percent: lostPercent(some.length, of, backups.count) };
   };
@@ -91,7 +79,7 @@ const shareOf = (gone: readonly Holder[], { holders, backups }: DataAccount): Lo
   const isUpperBound = holders.some(
     (each) => !isGone(each) && (worst.percent === 100 || (each.emptySinceMs ?? Infinity) < lastMs),
   );
-  return { ...worst, isUpperBound };
+  return { ...worst, isUpperBound, ...(gone[0]?.goneAtMs !== undefined && { sinceMs: gone[0].goneAtMs }) };
 };
 
 /** Whether the first member had joined before the second one left. */

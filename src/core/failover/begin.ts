@@ -32,6 +32,7 @@ import {
 } from '../model/state.ts';
 import type { Failover, FailoverChange } from '../model/stored/failover.ts';
 import { mayFormOwnCluster } from '../remediation/restart-begin.ts';
+import { ruleOf } from '../safety/names.ts';
 import { blocksFrozenGroup } from '../safety/operator-intent.ts';
 import { untagged } from '../safety/ownership.ts';
 import { failedRemedy } from '../safety/remedy.ts';
@@ -70,7 +71,7 @@ export const planQuorumLoss = (tick: PlanContext): PlanAndState | null => {
     ...blocksWhileRestarting(tick),
     ...(policy.failover === 'act' ? [] : [approvalRequiredBlock(way)]),
   ];
-  const isUnread = way.against.some(({ rail }) => rail === 'I2');
+  const isUnread = way.against.some((block) => ruleOf(block).isDoubt);
   const waits = isUnread && observation.nowMs < confirmedAtMs + STANDBY_READ_RETRY_MS;
   if (holds.length > 0 || waits) return blockedPlan(tick, state, [...holds, ...way.against]);
   return begin(tick, way, { begunBy: 'loss', isPlanned: false, orderId: null });
@@ -186,7 +187,7 @@ const awaitingConfirmationBlock = (
   { path, expected }: RecoveryPath,
   untilMs: number,
 ): SafetyBlock => {
-  const restarting = blocksWhileRestarting(tick).find(({ rail }) => rail === 'I15');
+  const restarting = blocksWhileRestarting(tick).find((block) => ruleOf(block).isGrace);
   if (restarting !== undefined) return blockedBy('I2', `quorum lost, but ${restarting.reason}`, null, untilMs);
   const reason = `quorum lost; a ${PATH_NAMES[path]} is needed unless it recovers (expected loss: ${expected})`;
   return blockedBy('I2', reason, null, untilMs);

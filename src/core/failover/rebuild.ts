@@ -24,6 +24,7 @@ import { activeGroupState } from '../model/state.ts';
 import type { Failover } from '../model/stored/failover.ts';
 import { withKilledMembers } from '../remediation/reversible/registrations.ts';
 import { FAILOVER_PROCESSES } from '../remediation/reversible/suspensions.ts';
+import { ruleOf } from '../safety/names.ts';
 import { dropUnreachableUndo } from './rollback.ts';
 import {
   beginUndo,
@@ -63,7 +64,9 @@ export const planRebuild = (tick: PlanContext, failover: Failover): PlanAndState
     // The rebuild waits for members with a temporary block. One in its restart grace (I15) either rejoins or is
     // replaced when the grace ends, and one with insufficient evidence (I2) is checked again within seconds. Members
     // that the safety gate protects for other reasons are left alone.
-    const restarting = judged.flatMap(({ blocks }) => blocks.filter(({ rail }) => rail === 'I15' || rail === 'I2'));
+    const restarting = judged.flatMap(({ blocks }) =>
+      blocks.filter((block) => ruleOf(block).isGrace || ruleOf(block).isDoubt),
+    );
     if (broken.length === 0)
       return restarting.length > 0 ? blockedPlan(tick, state, restarting) : nextPhase(tick, failover, 'form');
     const acts = broken.flatMap((node) => removalActions(tick, node, failover));

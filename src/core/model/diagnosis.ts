@@ -78,6 +78,9 @@ export interface ClusterDiagnosis {
   readonly isStalled?: true;
 }
 
+export const NO_QUORUM_CONDITIONS: readonly ClusterCondition[] = ['Down', 'QuorumLost', 'Split'];
+export const UNCERTAIN_CONDITIONS: readonly ClusterCondition[] = ['Blind', 'Unknown', 'Forming'];
+
 /** The cluster has quorum, so an unhealthy member can be evicted. */
 export const clusterHasQuorum = ({ condition }: Pick<ClusterDiagnosis, 'condition'>): boolean =>
   condition === 'Quorate' || condition === 'Degraded';

@@ -14,6 +14,7 @@ import { isRestarting, restartOf } from '../model/restarts.ts';
 import { activeGroupState, evictionsOf, hostOf } from '../model/state.ts';
 import type { DeregisteredMember } from '../model/stored/reversible-changes.ts';
 import { blocksDestruction } from '../safety/gate.ts';
+import { ruleOf } from '../safety/names.ts';
 import { blocksQuorumLoss } from '../safety/quorum.ts';
 import { blocksDeregistration } from '../safety/rules.ts';
 import { mayDrainEarly } from './early-drain.ts';
@@ -101,5 +102,5 @@ export const isInStartupGrace = (tick: PlanContext, node: Member): boolean => {
   const isUnclear = isStopUnclear(hostOf(tick.state, node.instanceId));
   if (block === undefined || tick.holds.length > 0 || isUnclear) return false;
   const isInGrace = tick.observation.nowMs < node.facts.graceEndMs;
-  return isInGrace && (block.rail === 'I15' || tick.facts.cluster.canServe);
+  return isInGrace && (ruleOf(block).isGrace === true || tick.facts.cluster.canServe);
 };

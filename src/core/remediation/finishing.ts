@@ -24,6 +24,7 @@ import { isSame } from '../model/observed/identity.ts';
 import type { State } from '../model/state.ts';
 import { type Eviction, evictionStepOf } from '../model/stored/eviction.ts';
 import { isBackingOff } from '../safety/back-off.ts';
+import { ruleOf } from '../safety/names.ts';
 import { blocksKept } from '../safety/operator-intent.ts';
 import { isInStartupGrace } from './deregistered.ts';
 import { planEviction } from './eviction.ts';
@@ -79,7 +80,7 @@ const isPermanentlyOut = ({ state, observation }: PlanContext, eviction: Evictio
  * victim having been detached from its group. These blocks can last indefinitely.
  */
 const protectsVictim = ({ rail, code }: SafetyBlock): boolean =>
-  rail === 'I13' || rail === 'I14' || rail === 'I15' || code === 'detached';
+  ruleOf({ rail }).protectsData !== undefined || ruleOf({ rail }).isGrace === true || code === 'detached';
 
 const isKillSent = (eviction: Eviction): boolean => (evictionStepOf(eviction, 'kill')?.commandId ?? null) !== null;
 

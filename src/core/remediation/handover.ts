@@ -28,6 +28,7 @@ import { isSame, targetOf } from '../model/observed/identity.ts';
 import { isDraining, isHeldByHook } from '../model/observed/lifecycle.ts';
 import { activeGroupState, type State, withGroupState } from '../model/state.ts';
 import type { Handover } from '../model/stored/departures.ts';
+import { ruleOf } from '../safety/names.ts';
 import { blocksFor } from '../safety/permit.ts';
 import { restartRecordOf } from './deregistered.ts';
 import { beginEvictionAfterStop } from './eviction.ts';
@@ -108,8 +109,7 @@ const problemOf = (
   if (leavers.length >= members) return 'nobodyStays';
   // Without a backup, a stop would only destroy the member's data earlier.
   if (dataAccountOf(tick.state).backups.count === 0) return 'noBackups';
-  const isBlocked = ({ node }: Leaver): boolean =>
-    stopRefusals(tick, node).some(({ rail }) => rail === 'I5' || rail === 'I11');
+  const isBlocked = ({ node }: Leaver): boolean => stopRefusals(tick, node).some((block) => ruleOf(block).isForbidden);
   if (leavers.filter(isBlocked).length > DEFAULT_BACKUPS) return 'blocked';
   if (isReadable !== true && nowMs - sinceMs >= ANSWER_MS) return 'unreadable';
   const turnMs = Math.max(TURN_MIN_MS, backupsOf(activeGroupState(tick.state)).resyncMs ?? 0);

@@ -21,6 +21,7 @@ import { isSame } from '../model/observed/identity.ts';
 import { isRestarting } from '../model/restarts.ts';
 import { activeGroupState } from '../model/state.ts';
 import { withWitnessedKills, witnessedKillsOf } from '../model/witnessed-kills.ts';
+import { ruleOf } from '../safety/names.ts';
 import { blocksFor } from '../safety/permit.ts';
 import { isHostFit } from './restart-begin.ts';
 import {
@@ -62,7 +63,7 @@ export const blocksMajorityRestart = (tick: PlanContext): readonly SafetyBlock[]
   const isOverdue = hung.every((node) => tick.observation.nowMs >= toleranceEndOf(node));
   return isOverdue
     ? blocksOfVictims(tick, hung)
-        .filter(({ rail }) => rail === 'I13')
+        .filter((block) => ruleOf(block).protectsData === 'lastCopy')
         .slice(0, 1)
     : [];
 };

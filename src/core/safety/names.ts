@@ -1,28 +1,50 @@
-/** The names of the safety rules. Messages show the name, and the number after it leads to docs/runbook.md. */
+/** The name of each safety rule, and what its block means. Code outside this folder asks here, and compares no numbers. */
 import type { SafetyBlock } from '../model/actions.ts';
 
-const NAMES: Readonly<Record<SafetyBlock['rail'], string>> = {
-  I1: 'one action at a time',
-  I2: 'insufficient evidence',
-  I3: 'quorum protection',
-  I4: 'backup sync',
-  I5: 'operator control',
-  I6: 'state store',
-  I9: 'rate limit',
-  I10: 'failover verification',
-  I11: 'opt-in tag',
-  I12: 'target identity',
-  I13: 'last copy',
-  I14: 'remedy check',
-  I15: 'restart grace',
-  I16: 'back-off',
+interface Rule {
+  readonly name: string;
+  /** Evidence is missing, and the next tick may have it. */
+  readonly isDoubt?: true;
+  /** The member may be restarting. That is routine. */
+  readonly isGrace?: true;
+  /** The action is in progress, and waits to repeat a step. */
+  readonly isRetry?: true;
+  /** The action would endanger data, so the decision is left to an operator. */
+  readonly protectsData?: 'lastCopy' | 'futile';
+  /** Only an operator can end the block, whether or not users are affected. */
+  readonly needsOperator?: true;
+  /** Operators have decided against the action (`choice`), or have not opted in to it (`tag`). */
+  readonly isForbidden?: 'choice' | 'tag';
+  /** The cluster has too few members for the action, or its backups are not ready. */
+  readonly lacks?: 'members' | 'backups';
+  /** Quorate cannot use its state table, so it can take no action at all. */
+  readonly isStoreDown?: true;
+}
+
+const RULES: Readonly<Record<SafetyBlock['rail'], Rule>> = {
+  I1: { name: 'one action at a time' },
+  I2: { name: 'insufficient evidence', isDoubt: true },
+  I3: { name: 'quorum protection', lacks: 'members' },
+  I4: { name: 'backup sync', lacks: 'backups' },
+  I5: { name: 'operator control', isForbidden: 'choice' },
+  I6: { name: 'state store', isStoreDown: true },
+  I9: { name: 'rate limit' },
+  I10: { name: 'failover verification', needsOperator: true },
+  I11: { name: 'opt-in tag', isForbidden: 'tag' },
+  I12: { name: 'target identity' },
+  I13: { name: 'last copy', protectsData: 'lastCopy', needsOperator: true, lacks: 'backups' },
+  I14: { name: 'remedy check', protectsData: 'futile', needsOperator: true },
+  I15: { name: 'restart grace', isGrace: true },
+  I16: { name: 'back-off', isRetry: true },
 };
 
-/** For example `rate limit (I9)`. A rule that a later version stored is shown by its number. */
-export const ruleName = (rail: string): string => {
-  const name = Object.entries(NAMES).find(([id]) => id === rail)?.[1];
-  return name === undefined ? rail : `${name} (${rail})`;
-};
+const BY_ID: ReadonlyMap<string, Rule> = new Map(Object.entries(RULES));
+
+/** A rule that a later version stored has its number as its name, and no further meaning. */
+export const ruleOf = ({ rail }: { readonly rail: string }): Rule => BY_ID.get(rail) ?? { name: rail };
+
+/** For example `rate limit (I9)`. */
+export const ruleName = (rail: string): string => (BY_ID.has(rail) ? `${ruleOf({ rail }).name} (${rail})` : rail);
 
 export const describeBlock = ({ rail, reason }: { rail: string; reason: string }): string =>
   `${ruleName(rail)}: ${reason}`;

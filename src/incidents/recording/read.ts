@@ -81,7 +81,7 @@ export async function* readRecording(
   }
   if (!hasHeader) {
     throw new RecordingRefused(
-      'this is not a Quorate recording: npx --no-install quorate report --format recording writes one',
+      'this is not a Quorate recording. To write one: npx --no-install quorate report --format recording',
     );
   }
 }

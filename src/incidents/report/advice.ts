@@ -2,17 +2,27 @@
  * What to change after an incident: the fix for each cause, then anything that blocked Quorate's actions or limited its
  * visibility.
  */
+import { quorateCommand } from '../../core/shell.ts';
 import { isRuleBlock } from './events.ts';
-import type { Cause, Timeline } from './model.ts';
+import type { Advice, Cause, Timeline } from './model.ts';
 
-const BY_CAUSE: Readonly<Record<Cause['kind'], readonly string[]>> = {
+const EXIT_ON_OOM =
+  'Start the JVM with -XX:+ExitOnOutOfMemoryError, so that it leaves the cluster instead of staying in it unresponsive.';
+
+const BY_CAUSE: Readonly<Record<Cause['kind'], readonly (Advice | string)[]>> = {
   metaspace: [
-    'Find what keeps loading classes (-Xlog:class+load, or jcmd PID VM.classloader_stats on a running member). Raising -XX:MaxMetaspaceSize only buys time.',
-    'Start the JVM with -XX:+ExitOnOutOfMemoryError, so that it leaves the cluster instead of staying in it unresponsive.',
+    {
+      text: 'A higher MaxMetaspaceSize only buys time. Find what keeps loading classes on a running member:',
+      commands: ['jcmd PID VM.classloader_stats'],
+    },
+    EXIT_ON_OOM,
   ],
   heap: [
-    'To see what fills the heap, first protect a running member with npx --no-install quorate keep, then run jcmd PID GC.heap_dump FILE. If it is cluster data, set an expiry on the maps, or add heap or members.',
-    'Start the JVM with -XX:+ExitOnOutOfMemoryError, so that it leaves the cluster instead of staying in it unresponsive.',
+    {
+      text: 'If cluster data fills the heap, set an expiry on the maps, or add heap or members. To find out, protect a running member from eviction, then dump its heap on its host:',
+      commands: [quorateCommand('keep INSTANCE'), 'jcmd PID GC.heap_dump FILE'],
+    },
+    EXIT_ON_OOM,
   ],
   'stuck-threads': [
     'Remove the blocking call from the code that runs on partition threads (entry processors, map stores, interceptors), or give it a timeout.',
@@ -30,13 +40,13 @@ const BY_CAUSE: Readonly<Record<Cause['kind'], readonly string[]>> = {
   ],
 };
 
-export const changesFor = (timeline: Timeline, causes: readonly Cause[]): readonly string[] => {
+export const adviceFor = (timeline: Timeline, causes: readonly Cause[]): readonly Advice[] => {
   const { incident, mode, events, members, gaps, replication } = timeline;
   if (incident === null) return [];
   const rules = new Set(events.filter(isRuleBlock).map(({ name }) => name));
   const isLeftUnhealthy = incident.members.some(({ fate }) => fate === 'sick');
   const failed = events.filter(({ outcome }) => outcome === 'failed').map(({ name }) => name);
-  const conditional: readonly (readonly [boolean, string])[] = [
+  const conditional: readonly (readonly [boolean, Advice | string])[] = [
     [
       causes.length === 0,
       'No member was found unhealthy. Check the last release, and what all members depend on: database, network, credentials.',
@@ -47,7 +57,10 @@ export const changesFor = (timeline: Timeline, causes: readonly Cause[]): readon
     ],
     [
       mode !== 'shadow' && isLeftUnhealthy && rules.size > 0,
-      `Review the block (${[...rules].join(', ')}) with npx --no-install quorate explain, and remediate manually if it does not clear.`,
+      {
+        text: `Remediate manually if the block (${[...rules].join(', ')}) does not clear. To review it:`,
+        commands: [quorateCommand('explain')],
+      },
     ],
     [
       failed.length > 0,
@@ -60,7 +73,9 @@ export const changesFor = (timeline: Timeline, causes: readonly Cause[]): readon
       'Raise backup-count on the session map, so that sessions survive the loss of more members at once.',
     ],
     [
-      members.length > 0 && members.every(({ memory }) => memory.length === 0),
+      causes.some(({ kind }) => ['metaspace', 'heap', 'unknown'].includes(kind)) &&
+        members.length > 0 &&
+        members.every(({ memory }) => memory.length === 0),
       'Set memory in the fleets file, so that the next report shows how memory filled.',
     ],
     [
@@ -73,5 +88,5 @@ export const changesFor = (timeline: Timeline, causes: readonly Cause[]): readon
       ...causes.flatMap(({ kind }) => BY_CAUSE[kind]),
       ...conditional.flatMap(([applies, advice]) => (applies ? [advice] : [])),
     ]),
-  ];
+  ].map((each) => (typeof each === 'string' ? { text: each, commands: [] } : each));
 };

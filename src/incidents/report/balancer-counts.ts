@@ -41,10 +41,11 @@ export const countSentences = (timeline: Timeline): readonly string[] => {
   }
   const { requests, errors, unknownMinutes } = totalsOf(timeline);
   const [slowest] = counts.toSorted((a, b) => (b.responseMs ?? -1) - (a.responseMs ?? -1));
+  const isLevel = counts.length > 1 && counts.every(({ responseMs }) => responseMs === slowest?.responseMs);
   const unknown = unknownMinutes > 0 ? `; unknown for ${unknownMinutes} more` : '';
   return [
     `The load balancer counted a 5xx for ${count(errors)} of ${plural(requests, 'request')} in ${plural(counts.length, 'minute')}${unknown}. That includes the application's own errors, but not requests whose client gave up first.`,
-    ...(slowest?.responseMs == null
+    ...(slowest?.responseMs == null || isLevel
       ? []
       : [
           `The mean response time peaked at ${count(slowest.responseMs)} ms, in the minute from ${clockTime(slowest.fromMs)}.`,

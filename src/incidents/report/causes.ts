@@ -30,7 +30,7 @@ const METRIC_EXHAUSTED = { metaspace: 80, heap: 90 } as const;
  * Memory metrics count as evidence of a failure's cause only if they were read within this time of the start of the
  * failure. Metrics are read once a minute.
  */
-const READING_AGE_MS = 70_000;
+export const READING_AGE_MS = 70_000;
 
 export const causesOf = (timeline: Timeline): readonly Cause[] => {
   const found = (timeline.incident?.members ?? []).map((affected) => {
@@ -210,7 +210,7 @@ const fullByMetrics = (facts: MemberFailureFacts): CauseFinding | null => {
     `${pool} was ${reading[kind]} % full in the member's last metrics`,
     `Not confirmed by host evidence: ${missing}`,
   ];
-  return { kind, title: `${pool} was nearly full`, evidence };
+  return { kind, title: `${pool} was nearly full`, evidence, isUnconfirmed: true };
 };
 
 const unknown = (facts: MemberFailureFacts): CauseFinding => {

@@ -130,7 +130,9 @@ const outcomeEvents = ({ atMs, plan, outcome }: RecordedTick): readonly Timeline
   const isConditional = [plan['acts']].flat().some((action) => v.is(ConditionalKill, action));
   return outcome.outcomes.map(({ kind, instanceId, startedAtMs, outcome: result, detail }) => {
     const name = kind === 'kill' && isConditional ? KILL_IF_SILENT : kind;
-    const text = sentence(`${ACTIONS.get(name) ?? name}: ${result}${detail === '' ? '' : ` (${detail})`}`);
+    const text = sentence(
+      `${ACTIONS.get(name) ?? name}: ${result}${detail === '' || detail === result ? '' : ` (${detail})`}`,
+    );
     return {
       atMs: Math.max(atMs, startedAtMs),
       type: 'action',

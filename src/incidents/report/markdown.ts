@@ -3,8 +3,9 @@
  * that it cannot become markup or a link.
  */
 import { printable } from '../../text/printable.ts';
+import { failureTimes, failureTitle } from './failure-texts.ts';
 import { hostFacts, stackTitle } from './host-facts.ts';
-import type { Cause, IncidentReport } from './model.ts';
+import type { Advice, Cause, Failure, IncidentReport } from './model.ts';
 import { clockTime, dateTime, offset } from './units.ts';
 
 const text = (value: string): string =>
@@ -18,13 +19,24 @@ const text = (value: string): string =>
  */
 const code = (lines: readonly string[]): string => lines.map((line) => `    ${printable(line)}`).join('\n');
 
-const list = (items: readonly string[], bullet = '-'): string =>
-  items.map((item) => `${bullet} ${text(item)}`).join('\n');
+const list = (items: readonly string[]): string => items.map((item) => `- ${text(item)}`).join('\n');
 
 const table = (head: readonly string[], rows: readonly (readonly string[])[]): string =>
   [head, head.map(() => '---'), ...rows.map((row) => row.map(text))]
     .map((cells) => `| ${cells.join(' | ')} |`)
     .join('\n');
+
+/** The commands are indented by two more columns, which makes them a code block inside the list item. */
+const task = ({ text: what, commands }: Advice): string =>
+  `- [ ] ${text(what)}${commands.length === 0 ? '' : `\n\n${code(commands.map((command) => `  ${command}`))}\n`}`;
+
+const failureTable = (failures: readonly Failure[]): readonly string[] =>
+  failures.slice(0, 1).map((first) =>
+    table(
+      ['Failure', ...failureTimes(first).map(([label]) => label)],
+      failures.map((each) => [failureTitle(each), ...failureTimes(each).map(([, ...value]) => value.join(', '))]),
+    ),
+  );
 
 const causeBlocks = ({ title, instanceIds, evidence, frame }: Cause): readonly string[] => [
   `**${text(title)}** (${text(instanceIds.join(', '))})`,
@@ -45,7 +57,7 @@ const evidenceBlocks = (record: IncidentReport['evidence'][number]): readonly st
 
 export const renderMarkdown = (report: IncidentReport): string => {
   const { summary, fleet, origin, account, region, events, evidence } = report;
-  const { title, status, startedAtMs, figures, causes, changes, caveats } = summary;
+  const { title, status, startedAtMs, figures, causes, advice, caveats } = summary;
   const facts = [
     ['Fleet', fleet],
     ['Account', account],
@@ -64,12 +76,13 @@ export const renderMarkdown = (report: IncidentReport): string => {
     ...[...(origin === null ? [] : [origin]), ...caveats].map((note) => `> ${text(note)}`),
     '## What happened',
     list(summary.happened),
+    ...failureTable(summary.failures),
     '## Impact on users',
     list(summary.impact),
     '## Probable cause',
     ...(causes.length === 0 ? ['Unknown.'] : causes.flatMap(causeBlocks)),
     '## What to change',
-    changes.length === 0 ? 'The recording suggests no change.' : list(changes, '- [ ]'),
+    advice.length === 0 ? 'The recording suggests no change.' : advice.map(task).join('\n'),
     '## Timeline',
     table(
       ['Time (UTC)', 'Offset', 'Instance', 'Event'],

@@ -14,6 +14,10 @@ export interface Moment extends Period {
   /** Members that receive traffic, and how many of them fail their application check. */
   readonly members: number;
   readonly failingChecks: number;
+  /** The share of the requests that failed (0 to 1). It is an estimate from the probes, not a count. */
+  readonly failingShare: number;
+  /** The kinds of impact that the tick saw. */
+  readonly impacts: readonly string[];
   readonly blocks: readonly RecordedBlock[];
   readonly failoverPhase: string | null;
 }
@@ -87,6 +91,30 @@ export interface Timeline extends Period {
   readonly counts: Readonly<Counts['minutes']>;
 }
 
+/** One failure of an incident. A time is `null` if that step did not happen, has not happened yet, or is not recorded. */
+export interface Failure {
+  /** The members that failed together; empty if no member was to blame. */
+  readonly instanceIds: readonly string[];
+  /** The members' condition. Without members, the cluster's condition or the kind of impact. */
+  readonly condition: string;
+  readonly because: string;
+  /** `sick`, `recovered`, `evicted` or `taken`, as in the incident's `members`. */
+  readonly fate: string;
+  /** How a restart on the same host ended: `rejoined` or `failed`. */
+  readonly restart: string | null;
+  /** The first failed probe. */
+  readonly beganAtMs: number;
+  readonly detectedAtMs: number | null;
+  /** With the fate `taken`, when something else removed the members. */
+  readonly evictedAtMs: number | null;
+  /** When the probes no longer showed failing requests. */
+  readonly servedAtMs: number | null;
+  /** When the members, or their replacements, were healthy in a cluster with quorum. */
+  readonly recoveredAtMs: number | null;
+  /** When the probes showed failing requests; `null` if the recording does not say. */
+  readonly outages: readonly Period[] | null;
+}
+
 export interface Cause {
   readonly kind: 'metaspace' | 'heap' | 'stuck-threads' | 'process-stopped' | 'instance' | 'operator' | 'unknown';
   readonly instanceIds: readonly string[];
@@ -95,6 +123,14 @@ export interface Cause {
   readonly evidence: readonly string[];
   /** The stack frame in which the partition threads are stuck. */
   readonly frame?: string;
+  /** The cause is inferred from the member's metrics alone, without host evidence. */
+  readonly isUnconfirmed?: true;
+}
+
+export interface Advice {
+  readonly text: string;
+  /** The commands that the text introduces. Each is shown on a line of its own. */
+  readonly commands: readonly string[];
 }
 
 export interface Figure {
@@ -111,13 +147,17 @@ export interface IncidentSummary {
    */
   readonly status: 'recovered' | 'mitigated' | 'unresolved' | 'no incident';
   readonly startedAtMs: number;
-  /** `null` when the recording ends before the fleet has recovered. */
+  /** From the start to the recovery from the last failure; `null` when the recording ends before the fleet has recovered. */
   readonly durationMs: number | null;
   readonly figures: readonly Figure[];
+  /** In the order in which they began. */
+  readonly failures: readonly Failure[];
   readonly happened: readonly string[];
   readonly impact: readonly string[];
   readonly causes: readonly Cause[];
+  /** Each entry of `advice` as one text. */
   readonly changes: readonly string[];
+  readonly advice: readonly Advice[];
   /** What the recording lacks. */
   readonly caveats: readonly string[];
 }

@@ -3,7 +3,7 @@
  * omitted.
  */
 import * as v from 'valibot';
-import type { MemoryUse, ProberView, Timeline } from './model.ts';
+import type { MemoryUse, Moment, ProberView, Timeline } from './model.ts';
 
 const orNull = <Schema extends v.GenericSchema>(schema: Schema) => v.fallback(v.nullable(schema), null);
 const orEmpty = <Schema extends v.GenericSchema>(item: Schema) => v.fallback(v.array(item), []);
@@ -70,7 +70,11 @@ export interface Observed {
   readonly replication: Timeline['replication'];
 }
 
-const OUT_OF_ROTATION: readonly string[] = ['initial', 'draining', 'unused'];
+const OUT_OF_ROTATION: readonly string[] = ['initial', 'draining', 'unused', 'unregistered'];
+
+/** AWS reports nothing for a target that has finished draining, and for every instance of a fleet without target health. */
+const isOutOfRotation = (target: string, instances: readonly v.InferOutput<typeof Instance>[]): boolean =>
+  OUT_OF_ROTATION.includes(target) || (target === 'unknown' && instances.some((each) => each.target !== 'unknown'));
 
 export const observedIn = (recorded: object): Observed => {
   const observation = v.parse(Observation, recorded);
@@ -85,12 +89,29 @@ export const observedIn = (recorded: object): Observed => {
         aws: instance
           ? `${instance.ec2State}, ${instance.lifecycle}, target ${instance.target}`
           : 'not in the inventory',
-        isOutOfRotation: OUT_OF_ROTATION.includes(instance?.target ?? ''),
+        isOutOfRotation: isOutOfRotation(instance?.target ?? '', inventory?.value.instances ?? []),
         impairments: instance?.impairments.map(({ kind, code }) => `${kind}: ${code}`) ?? [],
         probers: rounds.map((round) => viewOf(round, instanceId)),
         memory: pools ? { metaspace: percentOf(pools.metaspace), heap: percentOf(pools.heapAfterGc) } : null,
       };
     },
+  };
+};
+
+const RecordedSummary = orNull(
+  v.object({
+    atMs: v.number(),
+    outage: orNull(v.object({ failing: v.object({ atMs: v.number(), share: v.number() }) })),
+    impacts: orEmpty(v.object({ kind: v.string(), seenAtMs: v.optional(v.number()) })),
+  }),
+);
+
+/** What a recorded state says about the tick that wrote it, which is the tick before the one that recorded it. */
+export const impactIn = (state: Readonly<Record<string, unknown>>): Pick<Moment, 'failingShare' | 'impacts'> => {
+  const { atMs, outage, impacts = [] } = v.parse(RecordedSummary, state['summary']) ?? {};
+  return {
+    failingShare: outage && outage.failing.atMs === atMs ? outage.failing.share : 0,
+    impacts: [...new Set(impacts.filter(({ seenAtMs = atMs }) => seenAtMs === atMs).map(({ kind }) => kind))],
   };
 };
 

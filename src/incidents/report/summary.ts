@@ -1,31 +1,42 @@
 /** The first screen of a report: what happened, for how long, what users lost, the probable cause, and what to change. */
 import { isRehearsal } from '../../core/alerting/incident.ts';
-import type { Affected, Incident } from '../../core/model/stored/history.ts';
-import { conditionOf, isOnlyRestarted } from '../../text/affected-members.ts';
-import { describeData, describeImpact } from '../../text/impact.ts';
+import type { Incident } from '../../core/model/stored/history.ts';
+import { isOnlyRestarted } from '../../text/affected-members.ts';
+import { describeData } from '../../text/claims.ts';
+import { describeImpact } from '../../text/impact.ts';
 import type { RecordingEntry } from '../recording/read.ts';
-import { changesFor } from './advice.ts';
+import type { Period } from '../recording/segments.ts';
+import { adviceFor } from './advice.ts';
 import { countFigure, countSentences } from './balancer-counts.ts';
 import { causesOf } from './causes.ts';
 import { isRuleBlock, KILL_IF_SILENT } from './events.ts';
-import type { Cause, Figure, IncidentReport, IncidentSummary, Timeline, TimelineEvent } from './model.ts';
-import { endOf, timelineOf } from './timeline.ts';
-import { clockTime, count, duration, names, offset, plural, sentence } from './units.ts';
+import { memberSentence, timeOf } from './failure-texts.ts';
+import { CLUSTER_FAILURES, failuresOf, recoveryOf } from './failures.ts';
+import type { Cause, Failure, Figure, IncidentReport, IncidentSummary, Timeline, TimelineEvent } from './model.ts';
+import { joined, lengthOf, overlaps } from './periods.ts';
+import { endOf, timelineOf, withRecovery } from './timeline.ts';
+import { count, duration, plural, sentence } from './units.ts';
 
 /** @throws RecordingRefused */
 export const reportOf = async (entries: AsyncIterable<RecordingEntry>): Promise<IncidentReport> => {
   const timeline = await timelineOf(entries);
-  return { summary: summaryOf(timeline), ...timeline };
+  const storedEndMs = timeline.incident && endOf(timeline.incident);
+  const failures = failuresOf(timeline, storedEndMs);
+  const endedAtMs = recoveryOf(timeline, failures, storedEndMs);
+  return { summary: summaryOf(timeline, failures, endedAtMs), ...withRecovery(timeline, endedAtMs) };
 };
 
-const summaryOf = (timeline: Timeline): IncidentSummary => {
+const summaryOf = (timeline: Timeline, failures: readonly Failure[], endedAtMs: number | null): IncidentSummary => {
   const { incident, moments } = timeline;
   const causes = causesOf(timeline);
+  const advice = adviceFor(timeline, causes);
   const shared = {
-    figures: figuresOf(timeline),
-    impact: impactOf(timeline),
+    figures: figuresOf(timeline, failures, endedAtMs),
+    failures,
+    impact: impactOf(timeline, failures),
     causes,
-    changes: changesFor(timeline, causes),
+    changes: advice.map(({ text, commands }) => `${text} ${commands.join('; ')}`.trim()),
+    advice,
     caveats: caveatsOf(timeline),
   };
   if (incident === null) {
@@ -43,13 +54,12 @@ const summaryOf = (timeline: Timeline): IncidentSummary => {
       ...shared,
     };
   }
-  const endedAtMs = endOf(incident);
   return {
     title: titleOf(timeline, incident, causes),
     status: endedAtMs === null ? openStatusOf(timeline, incident) : 'recovered',
     startedAtMs: incident.sinceMs,
     durationMs: endedAtMs === null ? null : endedAtMs - incident.sinceMs,
-    happened: happenedIn(timeline, incident),
+    happened: happenedIn(timeline, incident, failures),
     ...shared,
   };
 };
@@ -60,12 +70,6 @@ const openStatusOf = ({ moments }: Timeline, { members }: Incident): IncidentSum
   const isEveryoneOut = members.length > 0 && members.every(({ fate }) => fate !== 'sick');
   return isServing && isEveryoneOut ? 'mitigated' : 'unresolved';
 };
-
-const CLUSTER_FAILURES = new Map([
-  ['Down', 'The whole cluster was down'],
-  ['QuorumLost', 'The cluster lost its quorum'],
-  ['Split', 'The cluster split'],
-]);
 
 /**
  * Returns the cluster failure (`Down`, `QuorumLost` or `Split`) that was seen in the most ticks. The condition stored
@@ -87,9 +91,11 @@ const FAILURES: Readonly<Record<Cause['kind'], string>> = {
   unknown: 'became unhealthy',
 };
 
+const memberCountOf = ({ members, otherMembers = [] }: Incident): number => members.length + otherMembers.length;
+
 const titleOf = (timeline: Timeline, incident: Incident, causes: readonly Cause[]): string => {
   const { members, failover } = incident;
-  const subject = members.length === 1 ? 'A member' : `${members.length} members`;
+  const subject = members.length === 1 ? 'A member' : `${memberCountOf(incident)} members`;
   const [cause, ...others] = causes;
   const isRequested =
     members.length > 0 && members.every((each) => isOnlyRestarted(each) && each.askedBy !== undefined);
@@ -97,13 +103,14 @@ const titleOf = (timeline: Timeline, incident: Incident, causes: readonly Cause[
     CLUSTER_FAILURES.get(clusterFailureOf(timeline, incident) ?? '') ??
     (isRequested ? `An operator requested the restart of ${subject.toLowerCase()}` : undefined) ??
     (isRehearsal(incident) ? `${subject} hung in a rehearsal` : undefined) ??
-    (cause && `${subject} ${FAILURES[others.length === 0 ? cause.kind : 'unknown']}`) ??
+    (cause &&
+      `${subject} ${cause.isUnconfirmed && others.length === 0 ? 'probably ' : ''}${FAILURES[others.length === 0 ? cause.kind : 'unknown']}`) ??
     (failover ? 'A switchover was requested' : sentence(impactsOf(incident)).slice(0, -1));
   const response = responseOf(timeline, incident);
   return response === null ? failure : `${failure}; ${response}`;
 };
 
-const responseOf = ({ events, mode }: Timeline, { members, failover }: Incident): string | null => {
+const responseOf = ({ events, mode }: Timeline, { members, failover, cluster }: Incident): string | null => {
   const them = members.length === 1 ? 'it' : 'them';
   const allHave = (fate: string): boolean => members.length > 0 && members.every((each) => each.fate === fate);
   if (failover?.end === 'under way') return 'a failover is under way';
@@ -113,17 +120,17 @@ const responseOf = ({ events, mode }: Timeline, { members, failover }: Incident)
   if (failover !== undefined) return 'the failover was rolled back';
   if (members.length > 0 && members.every(({ restart }) => restart === 'rejoined')) return `Quorate restarted ${them}`;
   if (allHave('evicted')) return `Quorate evicted ${them}`;
-  if (allHave('recovered')) return `${members.length === 1 ? 'it' : 'they'} recovered`;
+  if (allHave('recovered')) return `${members.length === 1 || CLUSTER_FAILURES.has(cluster) ? 'it' : 'they'} recovered`;
   if (mode === 'shadow') return 'no action in shadow mode';
   return events.some(isRuleBlock) ? 'remediation was blocked' : null;
 };
 
-const happenedIn = (timeline: Timeline, incident: Incident): readonly string[] => {
+const happenedIn = (timeline: Timeline, incident: Incident, failures: readonly Failure[]): readonly string[] => {
   const { events, mode } = timeline;
   const { members, failover, sinceMs } = incident;
   const during = events.filter(({ atMs }) => atMs >= sinceMs);
   const failure = clusterFailureOf(timeline, incident);
-  const groups = Map.groupBy(members, ({ condition, fate, restart }) => `${condition} ${fate} ${restart}`);
+  const ofMembers = failures.filter(({ instanceIds }) => instanceIds.length > 0);
   // Blocks by safety rules are not mentioned if there was a failover. A failover starts because evictions are blocked,
   // so the blocks would add nothing.
   const blocks = failover === undefined ? during.filter(isRuleBlock) : [];
@@ -132,7 +139,7 @@ const happenedIn = (timeline: Timeline, incident: Incident): readonly string[] =
     during.find(({ type, name }) => type === 'cluster' && name === failure)?.text ??
     sentence(`Cluster is ${incident.cluster}: ${incident.because}`);
   return [
-    ...[...groups.values()].map((group) => memberSentence(group, during, sinceMs)),
+    ...ofMembers.map((each) => memberSentence(each, timeline)),
     ...(failure === undefined ? [] : [clusterSentence]),
     ...(failover === undefined ? [] : [failoverSentence(failover, during, sinceMs)]),
     ...firstOfEachRule.slice(0, 2).map(({ text }) => text),
@@ -145,52 +152,6 @@ const happenedIn = (timeline: Timeline, incident: Incident): readonly string[] =
 
 const impactsOf = ({ impacts = [] }: Incident): string =>
   impacts.length === 0 ? 'requests were failing' : impacts.map(describeImpact).join(', and ');
-
-/** A time as the table of events shows it: in UTC, and as an offset from the start of the incident. */
-const timeOf = (atMs: number, startMs: number): string => `${clockTime(atMs)} (${offset(atMs, startMs)})`;
-
-const memberSentence = (group: readonly Affected[], events: readonly TimelineEvent[], startMs: number): string => {
-  const [first] = group;
-  if (first === undefined) return '';
-  const { because, sinceMs, fateAtMs, dueAtMs, askedBy, restart } = first;
-  const it = group.length === 1 ? 'it' : 'them';
-  const own = events.filter(({ instanceId }) => instanceId === first.instanceId);
-  const kill = own.find(({ name }) => name === 'kill');
-  const endMs = first.fate === 'evicted' ? (kill?.atMs ?? fateAtMs) : fateAtMs;
-  const at = `at ${timeOf(endMs, startMs)}`;
-  const requested = askedBy ? `, as requested by ${askedBy}` : '';
-  const outcomeTexts = new Map([
-    ['evicted', `Quorate evicted ${it} ${at}${requested}.`],
-    ['recovered', `Recovered ${restart === undefined ? 'without action ' : ''}${at}.`],
-    ['taken', `Auto Scaling, an operator or another program removed ${it} ${at}.`],
-  ]);
-  const due =
-    dueAtMs === undefined ? '' : ` In act mode Quorate would have evicted ${it} at ${timeOf(dueAtMs, startMs)}.`;
-  const who = names(group.map(({ instanceId }) => instanceId));
-  const fate = outcomeTexts.get(first.fate) ?? 'Still unhealthy when the recording ends.';
-  const condition = conditionOf(first);
-  // Finds the event in which the member's condition changed. That is later than `sinceMs`, the time of its first failed
-  // probe, because the condition changes only once the member has failed for longer than the policy tolerates.
-  const change = events.find(
-    ({ type, name, instanceId, atMs }) =>
-      type === 'member' &&
-      name === condition &&
-      atMs >= sinceMs &&
-      (instanceId ?? first.instanceId) === first.instanceId,
-  );
-  const state =
-    condition === 'Healthy'
-      ? `was Healthy at ${timeOf(sinceMs, startMs)}`
-      : change === undefined
-        ? `failed from ${timeOf(sinceMs, startMs)} and became ${condition}`
-        : `became ${condition} at ${timeOf(change.atMs, startMs)}`;
-  const began = `${who} ${state}: ${because}.`;
-  if (isOnlyRestarted(first))
-    return `${began} Quorate restarted ${it} on the same host${requested}, which took until ${timeOf(fateAtMs, startMs)}.`;
-  const restarted =
-    restart === undefined ? '' : ` The restart on the same host ${restart === 'rejoined' ? 'succeeded' : 'failed'}.`;
-  return `${began} ${fate}${restarted}${due}`;
-};
 
 const failoverSentence = (
   { path, to, end }: NonNullable<Incident['failover']>,
@@ -219,6 +180,28 @@ const requestTotals = ({ requests }: Timeline): { total: number; failed: number 
  */
 const USER_IMPACT_MIN_MS = 500;
 
+const outagesOf = (failures: readonly Failure[]): readonly Period[] =>
+  joined(failures.flatMap(({ outages }) => outages ?? []));
+
+/**
+ * Estimates for how long requests failed. The stored total includes missed probes. It is used only where the ticks say
+ * less: if they are missing, or if an outage came in waves, the onset of which no tick shows.
+ */
+const affectedMsOf = ({ feltMs }: Incident, failures: readonly Failure[]): number =>
+  (failures.every(({ outages }) => outages !== null && outages.length < 2) && lengthOf(outagesOf(failures))) || feltMs;
+
+const estimateSentence = ({ moments }: Timeline, incident: Incident, failures: readonly Failure[]): string => {
+  const affectedMs = affectedMsOf(incident, failures);
+  if (affectedMs < USER_IMPACT_MIN_MS) return 'The probes saw no effect on requests.';
+  const outages = outagesOf(failures);
+  const during = moments.filter((moment) => outages.some((outage) => overlaps(outage, moment)));
+  const peak = during.reduce((most, { failingShare }) => Math.max(most, failingShare), 0);
+  // The share is rounded to steps of 5 %, because the estimate is no more precise than that.
+  const share = peak === 0 ? '' : `up to ${Math.min(100, Math.max(5, 5 * Math.round(peak * 20)))} % of `;
+  const total = outages.length > 1 ? ' in total' : '';
+  return `Estimate from the probes: ${share}requests failed or waited, for ${duration(affectedMs)}${total}.`;
+};
+
 /**
  * Returns a clause with the time of the first failed request, if that was before the incident's start. This can happen
  * because an incident starts only with the first failed probe.
@@ -230,16 +213,14 @@ const earlyFailures = ({ requests, incident }: Timeline): string => {
     : `, the first at ${timeOf(first.atMs, incident.sinceMs)}`;
 };
 
-const impactOf = (timeline: Timeline): readonly string[] => {
+const impactOf = (timeline: Timeline, failures: readonly Failure[]): readonly string[] => {
   const { incident, moments, requests, replication } = timeline;
   const totals = requestTotals(timeline);
   const worst = moments.toSorted((a, b) => b.failingChecks - a.failingChecks)[0];
   const lines: string[] = [];
   if (totals !== null) {
     lines.push(`${count(totals.failed)} of ${plural(totals.total, 'request')} failed${earlyFailures(timeline)}.`);
-  } else if (incident !== null && incident.feltMs >= USER_IMPACT_MIN_MS) {
-    lines.push(`Requests failed or waited for up to ${duration(incident.feltMs)}.`);
-  } else if (incident !== null) lines.push('The probes saw no effect on requests.');
+  } else if (incident !== null) lines.push(estimateSentence(timeline, incident, failures));
   if (totals === null) lines.push(...countSentences(timeline));
   if (worst !== undefined && worst.failingChecks > 0) {
     const { failingChecks, members } = worst;
@@ -270,17 +251,30 @@ const PREPARATORY: readonly string[] = ['suspend', 'unsuspend', 'markHealthy', '
 
 const isRemediation = ({ type, name }: TimelineEvent): boolean => type === 'action' && !PREPARATORY.includes(name);
 
-const usersAffected = ({ requests }: Timeline, { feltMs }: Incident): Figure => {
-  const label = 'Users affected';
+const usersAffected = ({ requests }: Timeline, affectedMs: number): Figure => {
   if (requests === null) {
-    const value = feltMs < USER_IMPACT_MIN_MS ? 'No' : duration(feltMs);
-    return { label, value, note: 'as the probers saw it' };
+    const value = affectedMs < USER_IMPACT_MIN_MS ? 'No' : duration(affectedMs);
+    return { label: 'Users affected (estimate)', value, note: 'from the probes' };
   }
   const seconds = requests.seconds.filter(({ failed }) => failed > 0).length;
-  return { label, value: `${count(seconds)} s`, note: 'with failed requests' };
+  return { label: 'Users affected', value: `${count(seconds)} s`, note: 'with failed requests' };
 };
 
-const figuresOf = (timeline: Timeline): readonly Figure[] => {
+/** The duration of the longest failure. An incident without a failure, such as a switchover, has its own duration. */
+const durationFigure = (
+  { incident, toMs }: Timeline,
+  failures: readonly Failure[],
+  endedAtMs: number | null,
+): Figure => {
+  const label = failures.length > 1 ? `Longest of ${failures.length} failures` : 'Duration';
+  const all = failures.length > 0 ? failures : [{ beganAtMs: incident?.sinceMs ?? 0, recoveredAtMs: endedAtMs }];
+  const value = duration(Math.max(...all.map(({ beganAtMs, recoveredAtMs }) => (recoveredAtMs ?? toMs) - beganAtMs)));
+  return all.some(({ recoveredAtMs }) => recoveredAtMs === null)
+    ? { label, value: `> ${value}`, note: 'not yet recovered' }
+    : { label, value, note: 'until recovery' };
+};
+
+const figuresOf = (timeline: Timeline, failures: readonly Failure[], endedAtMs: number | null): readonly Figure[] => {
   const { incident, events, fromMs, toMs } = timeline;
   const totals = requestTotals(timeline);
   const failed = totals
@@ -290,18 +284,15 @@ const figuresOf = (timeline: Timeline): readonly Figure[] => {
     const period = { label: 'Period', value: duration(toMs - fromMs), note: 'in this report' };
     return failed ? [period, failed] : [period];
   }
-  const { sinceMs, members } = incident;
-  const endedAtMs = endOf(incident);
+  const { sinceMs } = incident;
   const first = events.find((event) => event.atMs >= sinceMs && isRemediation(event));
   return [
-    usersAffected(timeline, incident),
-    failed ?? { label: 'Members affected', value: count(members.length), note: 'past tolerance' },
+    usersAffected(timeline, affectedMsOf(incident, failures)),
+    failed ?? { label: 'Members affected', value: count(memberCountOf(incident)), note: 'past tolerance' },
     first
       ? { label: 'First action', value: duration(first.atMs - sinceMs), note: 'after the start' }
       : { label: 'First action', value: 'None', note: 'in the recording' },
-    endedAtMs === null
-      ? { label: 'Duration', value: `> ${duration(toMs - sinceMs)}`, note: 'not yet recovered' }
-      : { label: 'Duration', value: duration(endedAtMs - sinceMs), note: 'until full recovery' },
+    durationFigure(timeline, failures, endedAtMs),
   ];
 };
 

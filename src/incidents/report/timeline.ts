@@ -7,7 +7,7 @@ import type { Period } from '../recording/segments.ts';
 import { countsIn, countsWithin } from './balancer-counts.ts';
 import { eventsOf } from './events.ts';
 import type { Moment, Timeline, TimelineEvent, TimelineMember } from './model.ts';
-import { observedIn } from './observed.ts';
+import { impactIn, observedIn } from './observed.ts';
 import { duration } from './units.ts';
 
 interface MemberLane extends TimelineMember {
@@ -76,14 +76,7 @@ export const timelineOf = async (entries: AsyncIterable<RecordingEntry>): Promis
     incident,
     moments: draft.moments,
     members: [...draft.lanes.values()],
-    events: [
-      ...startEvents(incident),
-      ...draft.events,
-      ...recoveryEvents(incident, draft.moments),
-      ...gaps.map(gapEvent),
-    ]
-      .filter(({ atMs }) => atMs >= period.fromMs && atMs <= period.toMs)
-      .toSorted((a, b) => a.atMs - b.atMs),
+    events: eventsWithin([...startEvents(incident), ...draft.events, ...gaps.map(gapEvent)], period),
     gaps: gaps.toSorted((a, b) => a.fromMs - b.fromMs),
     damagedLines,
     evidence: [...evidence.values()],
@@ -92,6 +85,9 @@ export const timelineOf = async (entries: AsyncIterable<RecordingEntry>): Promis
     counts: countsWithin(counts.flat(), period),
   };
 };
+
+const eventsWithin = (events: readonly TimelineEvent[], { fromMs, toMs }: Period): readonly TimelineEvent[] =>
+  events.filter(({ atMs }) => atMs >= fromMs && atMs <= toMs).toSorted((a, b) => a.atMs - b.atMs);
 
 const addTick = (draft: TimelineDraft, tick: RecordedTick, next: RecordedTick | null): void => {
   const { verdict } = tick;
@@ -121,6 +117,7 @@ const addTick = (draft: TimelineDraft, tick: RecordedTick, next: RecordedTick | 
     sentence: verdict.sentence,
     members: serving.length,
     failingChecks: serving.filter((id) => verdict.failingChecks.includes(id)).length,
+    ...impactIn((next === null || gap ? tick : next).state),
     blocks: verdict.blocks,
     failoverPhase,
   });
@@ -168,8 +165,8 @@ const edgeGaps = (moments: readonly Moment[], { fromMs, toMs }: Period): readonl
 };
 
 /**
- * Returns when the incident ended for users, or `null` if it is ongoing. After recovery an incident stays open for five
- * more minutes, in case a member fails again. Those minutes are not counted.
+ * Returns the end that an incident stores, or `null` if it is ongoing. The five minutes for which an incident stays open
+ * after that are not counted. Its last failure may have been over much earlier (failures.ts).
  */
 export const endOf = ({ endedMs, quietSinceMs }: Incident): number | null => endedMs ?? quietSinceMs;
 
@@ -184,14 +181,14 @@ const incidentEvent = (atMs: number, name: string, text: string): TimelineEvent 
 const startEvents = (incident: Incident | null): readonly TimelineEvent[] =>
   incident === null ? [] : [incidentEvent(incident.sinceMs, 'start', 'The incident starts.')];
 
-const recoveryEvents = (incident: Incident | null, moments: readonly Moment[]): readonly TimelineEvent[] => {
-  const atMs = incident && endOf(incident);
-  if (atMs === null) return [];
+/** Adds the event that ends the incident. */
+export const withRecovery = (timeline: Timeline, atMs: number | null): Timeline => {
+  if (atMs === null) return timeline;
   const text =
-    moments.findLast(({ fromMs }) => fromMs <= atMs)?.cluster === 'Degraded'
-      ? 'Recovered. The cluster stays Degraded until the old instance has left the group.'
+    timeline.moments.findLast(({ fromMs }) => fromMs <= atMs)?.cluster === 'Degraded'
+      ? 'Recovered. The cluster stays Degraded until backups are in sync and the old instance has left the group.'
       : 'Recovered.';
-  return [incidentEvent(atMs, 'recovered', text)];
+  return { ...timeline, events: eventsWithin([...timeline.events, incidentEvent(atMs, 'recovered', text)], timeline) };
 };
 
 const gapEvent = ({ fromMs, toMs, reason }: Gap): TimelineEvent => ({

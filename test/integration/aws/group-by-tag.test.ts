@@ -57,7 +57,7 @@ describe.skipIf(skipWithoutMoto)('a fleet that follows its tag', { timeout: 300_
 
     const [, hung = ''] = idsIn(GROUP);
     fleet.hosts.signal(hung, 'SIGSTOP');
-    await until(async () => /blocked by .*receive traffic/.test(await statusText()));
+    await until(async () => /blocked.*receive\s+traffic/s.test(await statusText()));
     expect(await statusText()).toContain(`group ${GROUP}, selected by tag; ${AMBIGUOUS}`);
     expect(await untilChecked('group')).toMatchObject({
       status: 'failed',

@@ -39,21 +39,22 @@ describe.skipIf(skipWithoutMoto)('operators', () => {
       Detail: JSON.stringify(each.detail),
     }));
     await aws.events.send(new PutEventsCommand({ Entries }));
-    await until(async () => await Promise.resolve(bench.mails.length >= 3));
+    await until(async () => await Promise.resolve(bench.mails.length >= 4));
 
     expect(bench.mails.map(({ subject }) => subject)).toEqual([
-      'api: would evict unhealthy member i-3 (shadow mode)',
-      'api needs you: i-3 is unhealthy and still affects requests (shadow mode)',
+      'api: requests are failing: i-3 has not answered (shadow mode)',
+      'api: would evict i-3 (shadow mode)',
+      'api needs you: requests are failing: i-3 has not answered (shadow mode)',
       'api: recovered (shadow mode)',
     ]);
     expect(bench.mails[0]?.text.split('\n')[0]).toMatch(/^Users: /);
     expect(bench.mails[0]?.text).toMatch(/\nDeployment: account 123456789012, region eu-central-1, stage test$/);
-    // Slack receives all three notifications. PagerDuty receives only the page and its resolution.
+    // Slack receives all four notifications. PagerDuty receives only the page and its resolution.
     const hosts = bench.posted.map(({ url }) => new URL(url).hostname);
-    expect(hosts.filter((host) => host === 'hooks.slack.com')).toHaveLength(3);
+    expect(hosts.filter((host) => host === 'hooks.slack.com')).toHaveLength(4);
     expect(hosts.filter((host) => host === 'events.pagerduty.com')).toHaveLength(2);
     expect(JSON.parse(bench.posted[0]?.body ?? '')).toEqual({
-      text: expect.stringMatching(/^\*api: would evict unhealthy member i-3/),
+      text: expect.stringMatching(/^\*api: requests are failing: i-3/),
     });
   });
 

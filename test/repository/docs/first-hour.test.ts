@@ -45,10 +45,10 @@ describe('An incident', () => {
     const decision = step(policy, stateOf(tick), observation);
     const { told: _, ...settled } = stateOf(nextOf(tick));
     const { told } = stateOf(tick);
-    const { message, state } = tellPeople({ policy, decision, observation }, { ...settled, ...(told && { told }) });
+    const { summary, incident } = decision.state;
+    const { message } = tellPeople({ ...settled, ...(told && { told }), summary: summary!, incident: incident! }, null);
     expect(message).toMatchObject(tick.verdict.notification!);
-    const input = { ...decision, fleet: 'api', atMs: tick.atMs, mode: policy.mode, incident: state.incident! };
-    const { subject, text } = writeMessage(input, message!, FLAGS);
+    const { subject, text } = writeMessage({ fleet: 'api' }, message!, FLAGS);
     return `${subject}\n\n${text}`;
   };
 

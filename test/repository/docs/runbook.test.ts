@@ -1,7 +1,7 @@
 /** An operator can look up every name that Quorate prints: alert subjects, rules, conditions, steps and findings. */
 
 import { describe, expect, it } from 'vitest';
-import { KNOWN_FAILURES } from '../../../lab/user-judge/known-failures.ts';
+import { LIMITS } from '../../../lab/user-judge/limits.ts';
 import { FAILOVER_PHASES } from '../../../src/core/model/stored/failover.ts';
 import { CLUSTER_CONDITIONS, NODE_CONDITIONS, namesOf } from '../../../src/core/model/stored/group.ts';
 import { ruleName } from '../../../src/core/safety/names.ts';
@@ -10,6 +10,7 @@ import { LOW_RATE_LIMIT } from '../../../src/doctor/audit/rate-limit.ts';
 import { STEP_NAMES } from '../../../src/doctor/audit/set-up.ts';
 import { SHORT_TOLERANCE } from '../../../src/doctor/audit/tolerance.ts';
 
+import { SECTIONS } from '../../../src/views/briefing/sections.ts';
 import { TRADE_OFFS } from '../../simulation/search/trade-offs.ts';
 import { rebuildCommands } from '../../support/runbook.ts';
 import { headingsOf, read, rowNamesIn, sectionOf } from './manual.ts';
@@ -29,9 +30,9 @@ describe('the manual', () => {
     expect(rowNamesIn(section).toSorted()).toEqual([...names].toSorted());
   });
 
-  it("states each of the judge's known failures as a limit, and no other", () => {
+  it("states each of the judge's limits, and no other", () => {
     const stated = [...read('docs/notifications.md').matchAll(/<!--limit:([\w-]+)-->/g)];
-    expect(new Set(stated.map(([, id]) => id))).toEqual(new Set(KNOWN_FAILURES.map(({ id }) => id)));
+    expect(new Set(stated.map(([, id]) => id))).toEqual(new Set(Object.keys(LIMITS)));
   });
 
   it('states each trade-off of the random search, and no other', () => {
@@ -56,7 +57,8 @@ describe('the manual', () => {
   });
 
   it('indexes every alert whose subject is a fixed text', () => {
-    const subjects = [...read('src/views/message-texts.ts').matchAll(/title: '([^']+)'/g)];
+    const rows = ['outage', 'member', 'change'].map((name) => read(`src/views/briefing/${name}-rows.ts`)).join('');
+    const subjects = [...rows.matchAll(/title: '([^']+)'/g)];
     const indexed = [...sectionOf(RUNBOOK, 'Find your alert').matchAll(/`([^`]+)`/g)];
     const missing = subjects
       .map(([, subject = '']) => subject)
@@ -64,6 +66,11 @@ describe('the manual', () => {
 
     expect(subjects.length).toBeGreaterThan(5);
     expect(missing).toEqual([]);
+  });
+
+  it('has the section of every problem', () => {
+    const anchors = headingsOf(RUNBOOK).map((heading) => heading.toLowerCase().replaceAll(' ', '-'));
+    expect(anchors).toEqual(expect.arrayContaining(Object.keys(SECTIONS)));
   });
 
   it('lists no alert after a shorter text that also matches it', () => {

@@ -10,7 +10,7 @@ const NOT_FORWARDED = 'api needs you: no listener forwards to the active group';
 it('a planned switchover pages nobody and reports no loss', async () => {
   const { messages } = await play(3, {}, [switchover(0)]);
   expect(messages.map(({ kind }) => kind)).toEqual(['notice', 'closing']);
-  expect(messages[1]?.text).toContain('Data: no session loss expected');
+  expect(messages[1]?.text).toContain('Sessions: no session loss expected');
 });
 
 it('a failover that fails verification pages, and the closing message says so', async () => {
@@ -19,7 +19,7 @@ it('a failover that fails verification pages, and the closing message says so', 
     'api needs you: the failover failed',
     'api: recovered, but a failover failed',
   ]);
-  expect(messages[2]?.text).toContain('You: npx --no-install quorate failover --fleet api --dry-run');
+  expect(messages[2]?.text).toMatch(/^You: .*\nnpx --no-install quorate failover --fleet api --dry-run$/m);
 });
 
 it('an automatic rebuild pages, and the closing message says that every session is gone', async () => {

@@ -66,7 +66,9 @@ describe('a failover after a loss of quorum', () => {
     expect(played.truth.groups.blue.desired).toBe(3);
     expect(announced(played)).toMatchObject(UNCERTAIN);
     expect(played.state?.incident?.loss).toMatchObject({ extent: 'unknown' });
-    const pages = played.reports.filter(({ message }) => message?.topic === 'sessions' && message.moment === 'person');
+    const pages = played.messages.filter(
+      ({ kind, briefing }) => kind === 'page' && briefing.problem?.section === 'unverified-copy',
+    );
     expect(pages).toHaveLength(1);
   });
 

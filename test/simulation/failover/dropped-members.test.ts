@@ -11,7 +11,7 @@ it.each(['hang', 'host-gone'] as const)('after a %s, Quorate pages, waits, and r
   const played = await play(8, SOON_DROPPED, [FAULTS[fault](2), FAULTS[fault](3)]);
 
   const page = played.messages.find(({ kind }) => kind === 'page');
-  expect(page?.text).toMatch(/First step: check the dropped members' hosts.*quorate explain.*#dropped-members/s);
+  expect(page?.text).toMatch(/You: check the missing members' hosts.*quorate explain.*#dropped-members/s);
   expect(secondOf(played, 'kill')).toBeGreaterThan(STARTUP_GRACE_S);
   expect(actionsOf(played, 'scale')).toEqual([]);
   expect(endingOf(played)).toEqual(ON_BLUE);

@@ -71,7 +71,7 @@ describe('a total loss of a fleet with snapshots', () => {
   it('pages that all sessions were lost once nobody has restored the snapshot in time', async () => {
     const policy = { vault: { ...vault, maxAgeMs: 2 * MINUTE_MS }, failover: 'tell' } as const;
     const { messages } = await play(3, { policy }, ALL_CRASH);
-    const page = messages.find(({ subject }) => subject.endsWith('needs you: all sessions were lost'));
+    const page = messages.find(({ subject }) => subject.endsWith('needs you: quorum lost; all sessions were lost'));
     expect(page?.atMs).toBeGreaterThan(at(60));
   });
 

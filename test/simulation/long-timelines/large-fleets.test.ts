@@ -46,7 +46,7 @@ describe('a zone vanishes', () => {
     expect(actionsOf(played, 'replace').length).toBe(count);
     expect(earlyLifts(played)).toEqual([]);
     expect(played.truth.fenced()).toEqual([]);
-    expect(pages(played)).toEqual(['api needs you: some sessions were probably lost']);
+    expect(pages(played)).toEqual([expect.stringMatching(/up to \d+ % of the sessions were lost$/)]);
     expect(played.messages.at(-1)!.text.split('\n').length).toBeLessThanOrEqual(12);
     expect(played.state!.incident!.members.length + (played.state!.incident!.otherMembers?.length ?? 0)).toBe(count);
   });
@@ -237,7 +237,7 @@ describe('at any size', () => {
     const played = await play(2, { ...FLEET, nodes }, inZone(FAULTS.crash, 2, 6));
 
     expect(played.users.lostShare).toBeGreaterThan(0);
-    expect(pages(played)).toEqual(['api needs you: some sessions were probably lost']);
+    expect(pages(played)).toEqual([expect.stringMatching(/up to \d+ % of the sessions were lost$/)]);
   });
 
   it.each([7, 50])('one of %i members that is cut off from its peers is found and evicted', async (nodes) => {

@@ -34,8 +34,8 @@ const watch = (sights: ResponsesOverTime, untilMs: number, policy: Policy = POLI
       state,
       policy,
     })[0]!;
-    const observation = w.observationAt(T0 + ms, { sights: sights(ms) });
-    const { state: notifiedState, message } = tellPeople({ policy, decision, observation }, decision.state);
+
+    const { state: notifiedState, message } = tellPeople(decision.state, null);
     state = notifiedState;
     if (message !== null) messages.push(`${message.moment} ${message.topic}`);
     for (const { instanceId, to, because } of decision.changes) {

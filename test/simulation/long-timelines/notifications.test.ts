@@ -121,19 +121,19 @@ describe('operators are notified', () => {
 describe('in shadow mode, operators are notified', () => {
   const SHADOW = { ...TELL, policy: { ...SLOW_TICKS, mode: 'shadow' } } as const;
 
-  it('of the member that would have been evicted, with one page if it stays unhealthy', async () => {
+  it('of the member that would have been evicted, with a page and its reminder if it stays unhealthy', async () => {
     const played = await play(22, SHADOW, [hangsFor(1_200)(3)]);
 
-    expect(kindsOf(played)).toEqual(['notice', 'page', 'closing']);
+    expect(kindsOf(played)).toEqual(['notice', 'notice', 'page', 'reminder', 'closing']);
     await expectTranscript(played, 'shadow-hang');
   });
 
   it('without mention of a pause, which blocks nothing that the mode allows', async () => {
-    expect(kindsOf(await play(4, SHADOW, [hang(3), paused(40, 600)]))).toEqual(['notice', 'page']);
+    expect(kindsOf(await play(4, SHADOW, [hang(3), paused(40, 600)]))).toEqual(['notice', 'notice', 'page']);
   });
 
-  it('of a quorum loss once', async () => {
-    expect(kindsOf(await play(20, SHADOW, [hang(2), hang(3)]))).toEqual(['notice', 'page']);
+  it('of a quorum loss, and reminded of it', async () => {
+    expect(kindsOf(await play(20, SHADOW, [hang(2), hang(3)]))).toEqual(['notice', 'page', 'reminder']);
   });
 });
 

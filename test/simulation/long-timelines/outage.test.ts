@@ -3,7 +3,7 @@
  * from membership changes.
  */
 import { describe, expect, it } from 'vitest';
-import { describeData } from '../../../src/text/impact.ts';
+import { describeData } from '../../../src/text/claims.ts';
 import type { Round } from '../../support/members/evaluated.ts';
 import { event, FAULTS, processFault, terminating, threadFault } from '../stories/faults.ts';
 import { actionsOf, play } from '../stories/play.ts';
@@ -88,7 +88,7 @@ describe('the outage clock', () => {
   });
 });
 
-it('a terminated member that stays listed for seconds is fenced without a message, if its departure was announced', async () => {
+it('a terminated member that stays listed for seconds is fenced without a message about that, if its departure was announced', async () => {
   const unserved = { share: 0.33, cause: 'outsideOwner', names: ['10.0.0.3'] } as const;
   const adapt = probersFind((round, { truth }) =>
     truth.nowMs > at(300) && truth.isListed(truth.find('i-3')!) ? { ...round, unserved } : round,
@@ -98,7 +98,7 @@ it('a terminated member that stays listed for seconds is fenced without a messag
   expect(played.reports.some(({ inFlight }) => inFlight?.condition === 'Ghost')).toBe(true);
   expect(actionsOf(played, 'fence')).toContain('fence i-3');
   expect(played.reports.map(({ sentence }) => sentence).join()).not.toContain('outside the group');
-  expect(played.messages).toEqual([]);
+  expect(played.reports.flatMap(({ message }) => message?.topic ?? [])).not.toContain('eviction');
 });
 
 it('data without an owner is no total loss while other data is served', async () => {

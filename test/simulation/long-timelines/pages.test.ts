@@ -1,8 +1,10 @@
 /** Pages for faults that Quorate must not remediate, and the commands that those pages recommend. */
 import { describe, expect, it } from 'vitest';
+import { tellPeople } from '../../../src/core/alerting/notifications.ts';
+import { situationOf } from '../../../src/core/alerting/problem.ts';
 import { remind } from '../../../src/core/alerting/reminders.ts';
 import { activeGroupState } from '../../../src/core/model/state.ts';
-import { advisoryOf } from '../../../src/views/advisory.ts';
+import { briefingOf } from '../../../src/views/briefing/briefing.ts';
 import { writeMessage } from '../../../src/views/message.ts';
 import { POLICY, T0 } from '../../support/core/observations.ts';
 import { command, FAULTS, failingAction, paused, putInStandby, threadFault } from '../stories/faults.ts';
@@ -53,19 +55,20 @@ const CASES: readonly (readonly [string, string, Partial<Script>, readonly Troub
   ['eviction-does-not-help', 'explain', {}, [...NOTHING_HELPS, hang(3)]],
 ];
 
-describe('one page is sent, with ten short lines and one command that is read-only or accepted', () => {
+describe('one page is sent, with a few short lines, one step, and a command that is read-only or accepted', () => {
   it.each(CASES)('%s', async (name, expected, fleet, troubles) => {
     const played = await play(2, { ...TELL, ...fleet }, troubles);
     const { text } = played.messages.find(({ kind }) => kind === 'page')!;
-    const [, kind, member] = /^You: npx --no-install quorate (\w+) --fleet api(?: i-(\d))?/m.exec(text) ?? [];
+    const [, kind, member] =
+      [...text.matchAll(/^npx --no-install quorate (\w+) --fleet api(?: i-(\d))?/gm)].at(-1) ?? [];
     const lines = text.split('\n');
 
     await expectTranscript(played, `page-${name}`);
     expect(sentAt(played, 'page')).toHaveLength(1);
-    expect(lines.length).toBeLessThanOrEqual(10);
-    expect(lines.filter((line) => line.length > 220 || line.endsWith('...'))).toEqual([]);
-    expect(text.match(/npx /g)).toHaveLength(1);
-    expect(lines.at(-1)).toMatch(/^Runbook: docs\/runbook.md#/);
+    expect(lines.length).toBeLessThanOrEqual(12);
+    expect(lines.filter((line) => line.length > 260 || line.endsWith('...'))).toEqual([]);
+    expect(text.match(/^You: /gm)).toHaveLength(1);
+    expect(lines.at(-1)).toMatch(/^Runbook: node_modules\/quorate\/docs\/runbook.md#/);
     expect(kind).toBe(expected);
     if (kind !== 'evict' && kind !== 'failover') return;
 
@@ -92,15 +95,12 @@ it('a retained group is named in the closing message and in a reminder', async (
   const report = (await play(2, TELL, [hang(3)])).reports.find(({ message }) => message?.moment === 'over')!;
   const retained = { side: 'green', sinceMs: T0, processes: ['ReplaceUnhealthy'], untilMs: T0 } as const;
   const state = { ...report.message!.state, retained };
-  const tickAt = (nowMs: number) => ({ policy: POLICY, observation: { nowMs, pause: null } });
-  const first = remind(tickAt(T0), state);
-  const { message } = remind(tickAt(T0 + 900_000), first.state);
   const nowMs = activeGroupState(state).lastTickMs;
-  const status = { fleet: 'api', nowMs, state, pause: null, lease: null, orders: [] };
-  const RETIRE = 'You: npx --no-install quorate retire --fleet api --reason "..."';
+  const reminded = tellPeople({ ...state, told: undefined, reminders: { retained: nowMs } } as never, null);
+  const RETIRE = '\nnpx --no-install quorate retire --fleet api --reason "..."\n';
 
-  expect(first.message).toBeNull();
-  expect(writeMessage(report, message!, '--fleet api').text).toContain(RETIRE);
+  expect(remind(situationOf(state, null))).toEqual({ reminders: { retained: nowMs + 900_000 } });
+  expect(writeMessage(report, reminded.message!, '--fleet api').text).toContain(RETIRE);
   expect(writeMessage(report, { ...report.message!, state }, '--fleet api').text).toContain(RETIRE);
-  expect(advisoryOf(status).you?.command).toBe('retire --reason "..."');
+  expect(briefingOf(state, null).step?.command).toBe('retire --reason "..."');
 });

@@ -1,15 +1,15 @@
 /** Gives each finding its class, which decides whether it fails the search. */
+import { isRoutine } from '../world/unobservable.ts';
 import type { Finding, Judged, Rule } from './findings.ts';
-import { OPEN_CLASSES } from './open-classes.ts';
 import { TRADE_OFFS } from './trade-offs.ts';
 
 /**
  * - `new`: fails the search.
- * - `open`: a failure that is known, and is yet to be fixed (open-classes.ts).
  * - `trade-off`: Quorate is worse than doing nothing, as the manual says (trade-offs.ts).
- * - `counted`: a message that is late, missing, needless or false.
+ * - `budget`: a page that is needless or repeated. A few are allowed (tally.ts), but none in a routine deployment.
+ * - `counted`: a statement that was not true when it was made.
  */
-export type Standing = 'new' | 'open' | 'trade-off' | 'counted';
+export type Standing = 'new' | 'trade-off' | 'budget' | 'counted';
 
 export interface ClassedFinding {
   readonly name: string;
@@ -17,23 +17,15 @@ export interface ClassedFinding {
   readonly detail: string;
 }
 
-const COUNTED: readonly Rule[] = [
-  'no-message',
-  'no-page',
-  'loss-not-paged',
-  'outage-not-stated',
-  'repeated-page',
-  'false-alarm',
-];
+const BUDGETED: readonly Rule[] = ['repeated-page', 'needless-page'];
 
-const classOf = (judged: Judged, finding: Finding): Omit<ClassedFinding, 'detail'> => {
-  const { rule } = finding;
-  // A fault that is to be fixed comes first, so that no trade-off hides it.
-  const open = OPEN_CLASSES.find((each) => each.rule === rule && each.holds(judged, finding));
-  if (open !== undefined) return { name: `${rule}: ${open.story.name}`, standing: 'open' };
+const classOf = (judged: Judged, { rule }: Finding): Omit<ClassedFinding, 'detail'> => {
   const tradeOff = rule === 'worse' ? TRADE_OFFS.find(({ holds }) => holds(judged)) : undefined;
   if (tradeOff !== undefined) return { name: `${rule}: ${tradeOff.story.name}`, standing: 'trade-off' };
-  return { name: rule, standing: COUNTED.includes(rule) ? 'counted' : 'new' };
+  if (!BUDGETED.includes(rule)) return { name: rule, standing: rule === 'false-alarm' ? 'counted' : 'new' };
+  return isRoutine(judged.script)
+    ? { name: `${rule} in a routine deployment`, standing: 'new' }
+    : { name: rule, standing: 'budget' };
 };
 
 /** The first finding of each class in the story. */

@@ -1,5 +1,5 @@
 /** Plays one story, and lists what is wrong in it by the rules of the judges. */
-import { knownFailureOf } from '../../../lab/user-judge/known-failures.ts';
+
 import type { Breach } from '../../../lab/user-judge/view.ts';
 import { T0 } from '../../support/core/observations.ts';
 import { drive, type Played, type Script } from '../world/drive.ts';
@@ -24,14 +24,6 @@ export interface Judged {
   readonly findings: readonly Finding[];
 }
 
-/** The name by which lab/user-judge/known-failures.ts recognizes the story's known limits. */
-const nameOf = ({ troubles, ticksRarely }: Script): string =>
-  [
-    troubles.some(({ what }) => what === 'die') ? 'the controller dies' : 'random',
-    ...(troubles.some(({ what }) => what === 'link' || what === 'cut') ? ['network cut'] : []),
-    ...(ticksRarely ? ['rare ticks'] : []),
-  ].join(', ');
-
 export const judge = async (script: Script): Promise<Judged> => {
   const played = await drive(script);
   const { harms, breaches, truth } = played;
@@ -48,9 +40,11 @@ export const judge = async (script: Script): Promise<Judged> => {
     ...atEnd('worse', comparison?.verdict === 'worse' ? [comparison.detail] : []),
     ...atEnd('not-recovered', unrecovered),
     ...atEnd('left-over', isRepaired && unrecovered.length === 0 ? leftOversIn(played, script) : []),
-    ...breaches
-      .filter((each) => !knownFailureOf(nameOf(script), each))
-      .map(({ rule, atS, detail }) => ({ rule: rule as Rule, atMs: T0 + atS * 1_000, detail: `${atS} s: ${detail}` })),
+    ...breaches.map(({ rule, atS, detail }) => ({
+      rule: rule as Rule,
+      atMs: T0 + atS * 1_000,
+      detail: `${atS} s: ${detail}`,
+    })),
   ];
   return { script, played, comparison, findings };
 };

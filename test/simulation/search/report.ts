@@ -1,7 +1,7 @@
 /** The text that a search prints. */
 import type { Outcome } from './play.ts';
 import { printStory } from './print.ts';
-import type { FoundClass, Tally } from './tally.ts';
+import { type FoundClass, PAGE_BUDGET, type Tally } from './tally.ts';
 import { TRADE_OFF_BUDGET } from './trade-offs.ts';
 
 const NUMBERS_SHOWN = 4;
@@ -38,5 +38,6 @@ export const summaryLines = (tally: Tally, seconds: number): readonly string[] =
     `${stories} stories and ${ticks} ticks in ${Math.round(seconds)} s: ${(stories / seconds).toFixed(1)} stories a second.`,
     `${ordinary} ordinary stories, compared with doing nothing: ${shares.join(', ')}.`,
     `Trade-offs excuse ${percent(excused, ordinary)} of them; the budget is ${100 * TRADE_OFF_BUDGET} %.`,
+    `${percent(tally.overpaged, ordinary)} have a needless or repeated page; the budget is ${100 * PAGE_BUDGET} %.`,
   ];
 };

@@ -51,8 +51,13 @@ describe('a search', () => {
     expect(failuresWith('new', 1, 1_000)).toEqual(['a finding of the rule worse is in no known class']);
   });
 
-  it.each(['open', 'counted'] as const)('passes with findings that are %s', (standing) => {
-    expect(failuresWith(standing, 100, 1_000)).toEqual([]);
+  it('passes with findings that are only counted', () => {
+    expect(failuresWith('counted', 100, 1_000)).toEqual([]);
+  });
+
+  it('fails if over 1 % of the ordinary stories have a needless or repeated page', () => {
+    expect(failuresWith('budget', 10, 1_000)).toEqual([]);
+    expect(failuresWith('budget', 11, 1_000)).toHaveLength(1);
   });
 
   it('fails if trade-offs excuse over 2 % of the ordinary stories', () => {

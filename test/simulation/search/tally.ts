@@ -12,13 +12,17 @@ export interface FoundClass extends Pick<ClassedFinding, 'name' | 'standing'> {
   example: Outcome;
 }
 
-const WORST_FIRST: readonly Standing[] = ['new', 'open', 'trade-off', 'counted'];
+const WORST_FIRST: readonly Standing[] = ['new', 'trade-off', 'budget', 'counted'];
 /** In fewer ordinary stories, a few trade-offs exceed their budget by chance. */
 const BUDGET_FROM_STORIES = 500;
+/** The share of the ordinary stories that may have a needless or repeated page. */
+export const PAGE_BUDGET = 0.01;
 
 export class Tally {
   stories = 0;
   ticks = 0;
+  /** The ordinary stories with a needless or repeated page. */
+  overpaged = 0;
   readonly verdicts = { better: 0, equal: 0, worse: 0, incomparable: 0 };
   readonly #classes = new Map<string, FoundClass>();
 
@@ -26,6 +30,7 @@ export class Tally {
     this.stories += 1;
     this.ticks += outcome.ticks;
     if (outcome.verdict !== null) this.verdicts[outcome.verdict] += 1;
+    if (outcome.verdict !== null && outcome.findings.some(({ standing }) => standing === 'budget')) this.overpaged += 1;
     for (const { name, standing } of outcome.findings) {
       const found = this.#classes.get(name) ?? { name, standing, stories: [], ordinary: 0, example: outcome };
       found.stories.push(number);
@@ -59,6 +64,9 @@ export class Tally {
     return [
       ...this.newClasses.map(({ name }) => `a finding of the rule ${name} is in no known class`),
       ...(isOverBudget ? [`trade-offs excuse over ${100 * TRADE_OFF_BUDGET} % of the ordinary stories`] : []),
+      ...(this.ordinary >= BUDGET_FROM_STORIES && this.overpaged > PAGE_BUDGET * this.ordinary
+        ? [`over ${100 * PAGE_BUDGET} % of the ordinary stories have a needless or repeated page`]
+        : []),
     ];
   }
 }

@@ -44,16 +44,16 @@ describe('members that leave together', () => {
   });
 
   it.each([
-    ['spot-three', 'every session'],
-    ['a scale-in by two with a long drain, no backup reports', 'about 10 %'],
-    ['a scale-in by two with a long drain, shadow mode', 'about 10 %'],
+    ['spot-three', 'all'],
+    ['a scale-in by two with a long drain, no backup reports', 'up to 10 %'],
+    ['a scale-in by two with a long drain, shadow mode', 'up to 10 %'],
   ])('%s: none is stopped, and a page gives the expected loss', async (name, loss) => {
     const played = await play(name);
     const [page] = played.messages;
     expect(kinds(played)).not.toContain('stop');
     expect(page).toMatchObject({
       kind: 'page',
-      text: expect.stringContaining(`expected loss: ${loss}`),
+      text: expect.stringContaining(`Sessions: ${loss} of the sessions go with them`),
     });
     expect(page!.atMs - T0).toBeLessThan(30_000);
   });
@@ -81,7 +81,7 @@ describe('an instance refresh', () => {
     const page = played.messages.find(({ kind }) => kind === 'page');
     expect(played.users.lostShare).toBe(0);
     expect(page?.text).toContain(
-      'You: aws autoscaling cancel-instance-refresh --auto-scaling-group-name api-blue --region eu-west-1',
+      '\naws autoscaling cancel-instance-refresh --auto-scaling-group-name api-blue --region eu-west-1',
     );
     expect(page?.text.split('\n').length).toBeLessThanOrEqual(10);
   });

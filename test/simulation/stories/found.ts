@@ -7,10 +7,10 @@ import { T0 } from '../../support/core/observations.ts';
 import { ordinaryStory, wideStory } from '../search/stories.ts';
 import type { Trouble } from '../world/faults.ts';
 import { at } from '../world/faults.ts';
-import { FASTEST_CHECK, type Fleet, HEALTHY_FLEET } from '../world/fleet.ts';
+import { DEFAULT_CHECK, FASTEST_CHECK, type Fleet, HEALTHY_FLEET } from '../world/fleet.ts';
 import { NEVER } from '../world/node.ts';
 import { temptedScript } from '../world/random-stories.ts';
-import { FAULTS, inZone, processFault } from './faults.ts';
+import { FAULTS, inZone, processFault, serviceFault } from './faults.ts';
 import type { Story } from './story.ts';
 
 const STRAIN = { what: 'strain', node: 1, isPartial: false, staggerMs: 0, lastsMs: NEVER } as const;
@@ -401,6 +401,21 @@ export const FOUND: readonly Story[] = [
   wideStory('a link-cut among 30 members waits for its turn', { nodes: 30 }, [
     { at: at(20), what: 'link', nodes: [1, 17], lastsMs: 60_000 },
   ]),
+  wideStory(
+    'three of five reboot together',
+    { nodes: 5, resyncMs: 2_000 },
+    [2, 3, 5].map((member) => serviceFault('reboot', 10_000, 100_000)(member, 20)),
+  ),
+  wideStory('only a member outside the group survives', { backupCount: 2, outsider: 'peer' }, [
+    FAULTS.crash(4, 20),
+    FAULTS.crash(1, 21),
+    FAULTS.crash(2, 22),
+  ]),
+  wideStory(
+    'Auto Scaling terminates three hung members',
+    { nodes: 5, hasElbChecks: true, backupCount: 2, healthCheck: DEFAULT_CHECK },
+    [FAULTS.hang(3, 20), FAULTS.hang(4, 21), FAULTS.hang(5, 22)],
+  ),
   wideStory('lost sessions are paged among 17 members', { nodes: 17, bootMs: 5_000 }, [
     FAULTS.crash(4, 20),
     FAULTS.crash(5, 20),

@@ -1,5 +1,4 @@
 /** Formats the result of a story as one line of a golden file. */
-import { knownFailureOf } from '../../../lab/user-judge/known-failures.ts';
 import { type Action, blocksOf } from '../../../src/core/model/actions.ts';
 import { T0 } from '../../support/core/observations.ts';
 import { failuresOf, type Played } from '../world/drive.ts';
@@ -64,8 +63,6 @@ export const lineOf = (name: string, played: Played): string => {
     ...(rules.size > 0 ? [`blocked by ${[...rules].join(' ')}`] : []),
     ...(state?.orders ?? []).map(({ id, status }) => `${id.split('-')[0]} ${status}`),
     `ends ${ending.join(', ')}`,
-    ...failuresOf(played).map(
-      (each) => `FAILS ${each.rule} at ${each.atS} s [${knownFailureOf(name, each)?.id ?? '?'}]`,
-    ),
+    ...failuresOf(played).map((each) => `FAILS ${each.rule} at ${each.atS} s`),
   ].join(' | ');
 };

@@ -85,7 +85,7 @@ describe('two of five are cut off for 30 s', () => {
   it('prefer: mitigation evicts both, and pages with the loss', async () => {
     const played = await play('two of five are cut off for 30 s, standby');
     expect(destroyed(played)).toEqual(['i-2', 'i-5']);
-    expect(pages(played)).toContain('sessions were probably lost');
+    expect(pages(played)).toContain('sessions were lost');
   });
 });
 

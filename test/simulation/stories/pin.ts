@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { knownFailureOf } from '../../../lab/user-judge/known-failures.ts';
 import { describeBreach } from '../../../lab/user-judge/view.ts';
 import { classify } from '../search/classes.ts';
 import { judge, type Rule } from '../search/findings.ts';
@@ -26,13 +25,13 @@ export const pin = (file: string, stories: readonly Story[]): void => {
         const isExcused = classify(judged).some(({ standing }) => standing === 'trade-off');
         const whole = judged.findings.filter(({ rule }) => ABOUT_WHOLE_STORY.includes(rule) && !isExcused);
         unknown.push(...whole.map(({ rule, detail }) => `${name}: ${rule}: ${detail}`));
-        const failures = failuresOf(result).filter((each) => !knownFailureOf(name, each));
+        const failures = failuresOf(result);
         unknown.push(...failures.map((each) => `${name}: ${describeBreach(each)}`));
       }
       await expect(`${[...lines.values()].join('\n')}\n`).toMatchFileSnapshot(`pinned/${file}.txt`);
     });
 
-    it('have only the failures listed in lab/user-judge/known-failures.ts, and the trade-offs of the manual', () => {
+    it('have no failure but the trade-offs of the manual', () => {
       expect(unknown).toEqual([]);
     });
   });

@@ -1,6 +1,5 @@
 /** Plays a story for a test that makes assertions of its own, and summarizes the result. */
 import { expect } from 'vitest';
-import { knownFailureOf } from '../../../lab/user-judge/known-failures.ts';
 import { describeBreach } from '../../../lab/user-judge/view.ts';
 import { type Action, blocksOf } from '../../../src/core/model/actions.ts';
 import { activeGroupState } from '../../../src/core/model/state.ts';
@@ -12,13 +11,12 @@ import { nameOf } from './line.ts';
 import { story } from './story.ts';
 
 /**
- * Plays a story (see `story`), and fails the running test on a harmful action or a breach of the users' judge. A known
- * failure is matched against the test's name.
+ * Plays a story (see `story`), and fails the running test on a harmful action or a breach of the users' judge.
  */
 export const play = async (minutes: number, fleet: Partial<Script>, troubles: readonly Trouble[]): Promise<Played> => {
   const name = expect.getState().currentTestName ?? '';
   const played = await drive(story(name, minutes, fleet, troubles).script);
-  const unknown = failuresOf(played).filter((each) => !knownFailureOf(name, each));
+  const unknown = failuresOf(played);
   expect(unknown.map(describeBreach)).toEqual([]);
   return played;
 };

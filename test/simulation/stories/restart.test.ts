@@ -17,9 +17,10 @@ const firstS = ({ acts }: Played, kind: string): number =>
   ((acts.find(({ act }) => act.kind === kind)?.atMs ?? Infinity) - T0) / 1_000;
 
 describe('the early drain', () => {
-  it('ends by itself without a message', async () => {
+  it('ends by itself, and a pause of 8 s only notifies', async () => {
     const played = await play('restart: gc');
-    expect([kinds(played), played.messages]).toEqual([['deregister', 'register'], []]);
+    expect(kinds(played)).toEqual(['deregister', 'register']);
+    expect(played.messages.map(({ kind }) => kind)).toEqual(['notice', 'closing']);
   });
 
   it('waits until ELB health checks are suspended', async () => {
@@ -50,7 +51,7 @@ describe('the early drain', () => {
 
   it('comes too late for an island that has served users, so its eviction pages', async () => {
     const { messages } = await play('a member wakes as an island before it is drained');
-    expect(messages.map(({ subject }) => subject)).toContain('api needs you: some sessions were probably lost');
+    expect(messages.map(({ subject }) => subject)).toContain('api needs you: some sessions were lost');
   });
 
   it('does not apply to two members that fail together', async () => {
@@ -142,7 +143,8 @@ describe('the profile fast', () => {
     '%s: the host refuses the kill, and no kill is counted',
     async (name) => {
       const played = await play(name);
-      expect([played.state?.kills, played.messages, played.state?.silences?.longest.length]).toEqual([[], [], 1]);
+      const pages = played.messages.filter(({ kind }) => kind === 'page');
+      expect([played.state?.kills, pages, played.state?.silences?.longest.length]).toEqual([[], [], 1]);
     },
   );
 

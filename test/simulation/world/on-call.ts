@@ -3,12 +3,13 @@ import { kindOfMoment, type SeenMessage, type SeenStatus } from '../../../lab/us
 import { statusLines } from '../../../src/cli/inspect/status-lines.ts';
 import { processTerminal } from '../../../src/cli/shared/terminal.ts';
 import type { Row, TickReport } from '../../../src/controller/ports.ts';
+import { statusBriefingOf } from '../../../src/views/briefing/briefing.ts';
 import { writeMessage } from '../../../src/views/message.ts';
 import { statusOf } from '../../../src/views/status.ts';
 
 const FLAGS = '--fleet api';
 const TERMINAL = { ...processTerminal, colours: false };
-/** How often `status` is read while requests fail, and otherwise. Each reading costs about as much CPU as a tick. */
+/** How often `status` is read while requests fail, and otherwise.  */
 const IN_OUTAGE_EVERY_MS = 2_000;
 const OTHERWISE_EVERY_MS = 15_000;
 
@@ -31,18 +32,29 @@ export class OnCall {
     const { message } = report;
     if (message === undefined) return;
     const kind = kindOfMoment(message.moment);
-    this.messages.push({ atMs, kind, ...writeMessage(report, message, FLAGS) });
-    this.#readStatus(atMs);
+    // A story may run an earlier version, whose messages name no problems.
+    const { subject, text, briefing } = writeMessage(report, { ...{ problems: [] }, ...message }, FLAGS);
+    this.messages.push({ atMs, kind, subject, text, briefing: briefing! });
+    // An operator may have paused Quorate during the tick, so the status is that of the pause which the tick has read.
+    this.#readStatus(atMs, { ...this.#row(), pause: message.pause }, { isAfterMessage: true });
   }
 
   /** Call this whenever time has passed. */
   watch(atMs: number, areRequestsFailing: boolean): void {
     const lastMs = this.statuses.at(-1)?.atMs ?? -Infinity;
-    if (atMs - lastMs >= (areRequestsFailing ? IN_OUTAGE_EVERY_MS : OTHERWISE_EVERY_MS)) this.#readStatus(atMs);
+    if (atMs - lastMs >= (areRequestsFailing ? IN_OUTAGE_EVERY_MS : OTHERWISE_EVERY_MS))
+      this.#readStatus(atMs, this.#row());
   }
 
-  #readStatus(atMs: number): void {
-    const lines = statusLines(statusOf('api', this.#row(), atMs), FLAGS, TERMINAL);
-    this.statuses.push({ atMs, text: lines.join('\n') });
+  #readStatus(atMs: number, row: Row, more: Pick<SeenStatus, 'isAfterMessage'> = {}): void {
+    const status = statusOf('api', row, atMs);
+    this.statuses.push({
+      ...more,
+      atMs,
+      briefing: statusBriefingOf(status),
+      get text() {
+        return statusLines(status, FLAGS, TERMINAL).join('\n');
+      },
+    });
   }
 }

@@ -78,7 +78,7 @@ export class Probes {
     if (via === undefined || this.#truth.groups[via.side].size.outsider === undefined) return {};
     const owners = this.#truth.groups[via.side].listOf(via, this.#truth.nowMs).filter(({ isLite }) => !isLite);
     if (owners.length === 0) return { unserved: { share: 1, cause: 'noOwner', names: [] } };
-    const silent = owners.filter((node) => node.lifecycle === OUTSIDE && node.process === 'hung');
+    const silent = owners.filter((node) => node.lifecycle === OUTSIDE && ['hung', 'zombie'].includes(node.process));
     const names = silent.map(({ address }) => address);
     const share = silent.length / owners.length;
     return share === 0 ? {} : { unserved: { share, cause: 'outsideOwner', names } };

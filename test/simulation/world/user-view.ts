@@ -1,17 +1,19 @@
 /** Builds what the users' judge gets of a story: what users and the on-call engineer saw, and what really happened. */
 import type { Period, UserView } from '../../../lab/user-judge/view.ts';
 import { instanceOf, T0 } from '../../support/core/observations.ts';
-import type { Fleet } from './fleet.ts';
+import type { Script } from './drive.ts';
 import { NEVER, type Node } from './node.ts';
 import type { Done, Stage } from './stage.ts';
+import { periodsOf, risksIn, unobservableIn } from './unobservable.ts';
 
-export const userViewOf = ({ truth, acts, users, onCall }: Stage, { startAtMs, ticksRarely }: Fleet): UserView => ({
+export const userViewOf = ({ truth, acts, users, onCall, reports }: Stage, script: Script): UserView => ({
   originMs: T0,
   requests: users.requests,
-  lossesAtMs: users.lossesAtMs.filter((atMs) => atMs >= startAtMs),
+  lossesAtMs: users.lossesAtMs.filter((atMs) => atMs >= script.startAtMs),
   messages: onCall.messages,
   statuses: onCall.statuses,
-  ...(ticksRarely && { rareTickMs: truth.policy.tickEveryMs }),
+  unobservable: unobservableIn(script, truth, reports, users),
+  ...(script.ticksRarely && { rareTickMs: truth.policy.tickEveryMs }),
   truth: {
     unhealthy: truth.nodes.flatMap((node) =>
       unhealthyPeriodsOf(node, acts).map((period) => ({ ...period, instanceId: node.instanceId })),
@@ -20,6 +22,15 @@ export const userViewOf = ({ truth, acts, users, onCall }: Stage, { startAtMs, t
     splits: users.splits,
     slowdowns: users.slowdowns,
     staleBlocks: users.staleBlocks,
+    // A story that wraps the controller's ports may change any prober's answers.
+    proberFaults:
+      script.adapt === undefined
+        ? periodsOf(script, ['lossy', 'blind', 'cut', 'leftOut', 'stale'])
+        : [{ fromMs: -NEVER, toMs: NEVER }],
+    cuts: periodsOf(script, ['cut']),
+    bypasses: periodsOf(script, ['listener', 'targetGroupDetached', 'deregistered', 'event'], 60_000),
+    failingChecks: periodsOf(script, ['application', 'symptoms']),
+    risks: risksIn(script, truth),
     actions: acts.map(({ atMs, act }) => ({ atMs, kind: act.kind, instanceId: instanceOf(act) })),
   },
 });

@@ -191,11 +191,12 @@ export class Users {
     const truth = this.#truth;
     const { nowMs, active } = truth;
     const blocks = truth.lastingOn(active, 'targetsBlocked');
-    const errors = truth.fleet.readsMetrics ? truth.lastingOn(active, 'application') : [];
+    const errors = truth.lastingOn(active, 'application');
+    const lagMs = truth.fleet.readsMetrics ? METRICS_LAG_MS : NEVER;
     return [
       ...(nowMs < (this.#noTarget?.fromMs ?? NEVER) + TARGET_HEALTH_EVERY_MS ? blocks : []),
       ...errors.filter(
-        ({ seenBy, at }) => seenBy === 'users' && nowMs < (Math.ceil(at / MINUTE_MS) + 1) * MINUTE_MS + METRICS_LAG_MS,
+        ({ seenBy, at }) => seenBy === 'users' && nowMs < (Math.ceil(at / MINUTE_MS) + 1) * MINUTE_MS + lagMs,
       ),
     ];
   }

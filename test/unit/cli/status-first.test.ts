@@ -67,6 +67,7 @@ it('shows the state, what Quorate is doing, and what the operator should do', as
 
   await expect(text).toMatchFileSnapshot('golden/status/first-lines.txt');
   expect(text.split('\n').filter((line) => line.length > 80)).toEqual([]);
-  // The suggested command must fit on the third line, but its explanation may wrap onto further lines.
-  for (const [, [, , you]] of cases) expect(you).toMatch(/^you +(nothing to do$|npx .*[^\\]$)/);
+  // A command stands alone on its line, so that it can be pasted.
+  expect(text.split('\n').filter((line) => /\S.* npx |#/.test(line) && !line.startsWith('#'))).toEqual([]);
+  for (const [, lines] of cases) expect(lines.findIndex((line) => line.startsWith('you '))).toBeLessThanOrEqual(6);
 });

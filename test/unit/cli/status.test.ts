@@ -183,7 +183,7 @@ describe('quorate status of several fleets', () => {
 
     expect([exit, out.split('\n')]).toEqual([
       1,
-      ['web  QuorumLost for 2h 00m, mode act: waiting for your decision', 'api  Healthy for 2h 00m: monitoring'],
+      ['web  QuorumLost for 2h 00m, mode act: quorum lost; monitoring', 'api  Healthy for 2h 00m: monitoring'],
     ]);
     expect([json.exit, JSON.parse(json.out)]).toMatchObject([
       1,

@@ -68,7 +68,7 @@ describe("the load balancer's counts", () => {
 
   it('notify of errors in two minutes running', async () => {
     const { told } = await played({ minutes: 4, errorsIn: (minute) => (minute > 0 ? 600 : 0) });
-    const subject = 'api: the load balancer reports errors, but the cluster is healthy';
+    const subject = 'api: the load balancer reports errors';
     expect(told).toMatchObject([{ moment: 'begun', subject }]);
     const once = await played({ minutes: 4, errorsIn: (minute) => (minute === 1 ? 100 : 0) });
     expect(once.told).toEqual([]);

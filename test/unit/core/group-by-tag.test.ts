@@ -4,6 +4,7 @@
 import { describe, expect, it } from 'vitest';
 import { refusalFor } from '../../../src/controller/preconditions.ts';
 import { rowOf, textOfState } from '../../../src/controller/state-row.ts';
+import { situationOf } from '../../../src/core/alerting/problem.ts';
 import { remind } from '../../../src/core/alerting/reminders.ts';
 import { followedIn } from '../../../src/core/group-by-tag.ts';
 import { blocksOf } from '../../../src/core/model/actions.ts';
@@ -95,14 +96,12 @@ describe('a fleet that follows its tag', () => {
 
   it('reminds of a deployment that stays ambiguous for 15 minutes', () => {
     const { state } = run(following(HEALTHY_THREE, BOTH), IN_OLD, 0)[0]!;
-    const at = (minutes: number) => ({
-      policy: POLICY,
-      observation: { nowMs: T0 + minutes * 60_000, pause: null },
-    });
-    const noted = remind(at(0), state).state;
+    const at = (minutes: number, reminders = {}) =>
+      remind({ ...situationOf({ ...state, reminders }, null), nowMs: T0 + minutes * 60_000 });
+    const { reminders } = at(0);
 
-    expect(remind(at(14), noted).message).toBeNull();
-    expect(remind(at(15), noted).message?.topic).toBe('deployment');
+    expect(at(14, reminders).due).toBeUndefined();
+    expect(at(15, reminders).due?.topic).toBe('deployment');
   });
 
   it('stays with its group during an eviction, and continues that', () => {

@@ -23,12 +23,12 @@ const incidentIn = (untilS: number, scenes: Scenes, policy = SHADOW): Incident |
 const HUNG = w.withVictim(w.hung);
 
 describe('an incident', () => {
-  it('does not begin before a tolerance is over', () => {
-    expect(incidentIn(10, [[1, HUNG]])).toBeUndefined();
+  it('does not begin before its first message is due', () => {
+    expect(incidentIn(5, [[1, HUNG]])).toBeUndefined();
     expect(
       incidentIn(9, [
         [1, HUNG],
-        [8, w.HEALTHY_THREE],
+        [5, w.HEALTHY_THREE],
       ]),
     ).toBeUndefined();
   });

@@ -54,6 +54,7 @@ describe('explain', () => {
       instanceId: 'i-1',
       address: '10.0.0.1',
       condition: 'Healthy',
+      isRemovalWanted: false,
       meaning: 'responds and is a cluster member',
       because: 'is a healthy cluster member',
       sinceMs: expect.any(Number),

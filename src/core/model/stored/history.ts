@@ -23,24 +23,19 @@ export type StoredBlock = DataOf<typeof StoredBlock>;
 const Holder = v.looseObject({
   instanceId: InstanceId,
   uuid: v.string(),
-  /** When the process joined. Present until it is known, or after a while assumed, to have received its share. */
+  /** When the process joined. Present until it is known to have received its share. */
   emptySinceMs: v.exactOptional(Ms),
   /** The process, but not its host, was out of contact while the cluster had no quorum, so a merge may give it a new uuid. */
   wasApart: v.exactOptional(v.literal(true)),
   goneAtMs: v.exactOptional(Ms),
-  /**
-   * `riskSinceMs` is the time from which no new backups could be made before this process left. `of` is the number of
-   * members that held data at that time.
-   */
-  riskSinceMs: v.exactOptional(Ms),
+  /** The number of members that held data when this process left. */
   of: v.exactOptional(v.number()),
   /** After the process left, all members have reported once that backups are in sync. Certainty takes two reports. */
   isBackedUp: v.exactOptional(v.literal(true)),
   /** The process left or restarted between two ticks that were far apart, so Quorate did not see how it ended. */
   isUnseen: v.exactOptional(v.literal(true)),
   /**
-   * The process left without a chance to hand its data over: it crashed, was killed, or stopped while backups were out
-   * of sync.
+   * Nothing shows that the process left in an orderly way, as in a deployment.
    */
   isAbrupt: v.exactOptional(v.literal(true)),
 });
@@ -59,26 +54,36 @@ const Departures = v.looseObject({
 });
 export type Departures = DataOf<typeof Departures>;
 
+/** An observation from which failing requests follow (alerting/signs.ts). */
+const Sign = v.looseObject({
+  /** A `SignKind`. A later version may write other kinds. */
+  kind: v.string(),
+  /** The first of the `count` members that show the sign, out of `of` members or targets. */
+  instanceIds: v.array(InstanceId),
+  count: v.number(),
+  of: v.number(),
+  sinceMs: Ms,
+  /** The only source that sees it, usually a prober. Absent: a second source confirms it, or the member itself has shown it. */
+  onlyBy: v.exactOptional(v.string()),
+  /** It has not yet lasted long enough to fail a request. */
+  isBrief: OptionalTrue,
+});
+export type Sign = DataOf<typeof Sign>;
+
 /** Tracks for how long users have been affected by an outage (alerting/outage.ts). */
 const Outage = v.looseObject({
   sinceMs: Ms,
-  /** The last tick in which users were affected. */
+  /** The last tick with a sign of failing requests, and its signs. */
   seenAtMs: Ms,
-  /** The last tick in which a member paused (alerting/brief-silences.ts). */
-  pausedAtMs: v.exactOptional(Ms),
-  /**
-   * The last tick in which requests failed, the estimated share of failing requests (0 to 1), and the highest share so
-   * far. The field is absent if no request has failed and only data is at risk.
-   */
+  signs: v.exactOptional(v.array(Sign)),
+  /** The last tick with a confirmed sign, its estimate of the share of failing requests (0 to 1), and the highest so far. */
   failing: v.exactOptional(v.looseObject({ atMs: Ms, share: v.number(), peak: v.number() })),
-  /** The time in which users were affected, in slices of 10 s. */
-  affected: v.array(v.looseObject({ fromMs: Ms, ms: v.number() })),
+  /** In slices of 10 s, the confirmed time in which users were affected (`ms`), and its upper bound (`mostMs`). */
+  affected: v.array(v.looseObject({ fromMs: Ms, ms: v.number(), mostMs: v.exactOptional(v.number()) })),
   /** When the notification and the page became due. Absent: not yet. */
   notifyAtMs: v.exactOptional(Ms),
   pageAtMs: v.exactOptional(Ms),
   isRecurring: v.exactOptional(v.literal(true)),
-  /** The outage is a few seconds old, and one of its faults was seen in two ticks running. */
-  hasLasted: v.exactOptional(v.literal(true)),
 });
 export type Outage = DataOf<typeof Outage>;
 
@@ -131,6 +136,18 @@ const CrashLoop = v.looseObject({
 });
 export type CrashLoop = DataOf<typeof CrashLoop>;
 
+/** An operation that gets a message (alerting/progress.ts). */
+const Progress = v.looseObject({
+  /** `eviction`, `restart`, `replacement` or `failover`. */
+  topic: v.string(),
+  instanceIds: v.array(InstanceId),
+  because: v.array(v.string()),
+  /** A failover's path and forecast. */
+  path: v.exactOptional(v.string()),
+  expected: v.exactOptional(v.string()),
+});
+export type Progress = DataOf<typeof Progress>;
+
 /** The result of the last tick, so that status is available without probing the cluster. */
 export const Summary = v.looseObject({
   /** The time of the tick. If it differs from `lastTickMs`, a version that writes no summary has run since. */
@@ -147,7 +164,9 @@ export const Summary = v.looseObject({
   /** Instances protected by the tag `quorate:keep-until`, healthy or not. Absent: none. */
   kept: v.exactOptional(v.array(StoredBlock)),
   /** Members forecast to run out of memory, earliest first. Absent: none. */
-  fills: v.exactOptional(v.array(v.looseObject({ instanceId: InstanceId, of: v.string(), atMs: Ms }))),
+  fills: v.exactOptional(
+    v.array(v.looseObject({ instanceId: InstanceId, of: v.string(), atMs: Ms, isShared: OptionalTrue })),
+  ),
   /** The commands that would be accepted now. Present only while something is blocked, slow or without quorum. */
   accepted: v.exactOptional(
     v.looseObject({
@@ -160,8 +179,19 @@ export const Summary = v.looseObject({
   impacts: v.exactOptional(v.array(Impact)),
   /** The current outage. The field is absent if users were not affected in the last three minutes. */
   outage: v.exactOptional(Outage),
-  /** What `outage` becomes if a brief silence goes on (alerting/brief-silences.ts). */
-  pendingOutage: v.exactOptional(Outage),
+  /** The signs of failing requests in this tick, brief ones included. Absent: none. */
+  signs: v.exactOptional(v.array(Sign)),
+  /** The diagnosis of the first few members that have a problem, failing ones first. */
+  members: v.exactOptional(v.array(v.looseObject({ instanceId: InstanceId, because: v.string() }))),
+  /** The members whose application check fails, and those that have formed a cluster of their own. Absent: none. */
+  symptoms: v.exactOptional(v.array(InstanceId)),
+  alone: v.exactOptional(v.array(InstanceId)),
+  /** Some member slot is not filled by a healthy member, or that is unknown. */
+  isIncomplete: OptionalTrue,
+  /** The cluster has fewer members than the group's desired capacity. */
+  isShort: OptionalTrue,
+  /** In shadow mode, what Quorate would have begun. */
+  would: v.exactOptional(Progress),
   /** Data that the cluster could not serve in this tick (`UnservedData`). */
   unserved: v.exactOptional(v.looseObject({ cause: v.string(), names: v.array(v.string()) })),
   /**
@@ -182,8 +212,7 @@ export const Summary = v.looseObject({
       terminationCause: v.exactOptional(v.string()),
     }),
   ),
-  /** No probed member is healthy, but AWS has left others out of the group's list, and those may be serving. */
-  hasUnprobed: v.exactOptional(v.literal(true)),
+
   /** Quorum is lost, but the remaining members serve, and new instances would restore it. */
   isRepairable: v.exactOptional(v.literal(true)),
   /**
@@ -193,7 +222,8 @@ export const Summary = v.looseObject({
   counts: v.exactOptional(v.array(BalancerCounts)),
   /** When the load balancer's counts were last read, and the error if that read failed. */
   countsRead: v.exactOptional(v.looseObject({ atMs: Ms, error: v.exactOptional(v.string()) })),
-  /** The last tick of the latest outage that the probers saw and reported, for as long as the counts can include it. */
+  /** The start and the last tick of the outages that were reported, for as long as the counts can include them. */
+  reportedOutageSinceMs: v.exactOptional(Ms),
   reportedOutageAtMs: v.exactOptional(Ms),
   /** When the probers last saw a fault in that group, for three minutes (alerting/unreached-targets.ts). */
   probedFault: v.exactOptional(v.looseObject({ side: v.string(), atMs: Ms })),
@@ -244,6 +274,9 @@ const DataLoss = v.looseObject({
   extent: v.string(),
   /** The estimated share of the sessions. Absent: there is no estimate. */
   percent: v.exactOptional(v.number()),
+  /** When the first of the members left whose departure `percent` is based on, and what the incident had lost before. */
+  sinceMs: v.exactOptional(Ms),
+  earlierPercent: v.exactOptional(v.number()),
   detail: v.string(),
   /**
    * Every member was replaced or restarted between two checks. Nothing else shows that this happened, so the loss is
@@ -258,8 +291,21 @@ const DataLoss = v.looseObject({
 });
 export type DataLoss = DataOf<typeof DataLoss>;
 
+/** A part of an incident: from the first sign of trouble, or of a new outage, until the fleet has recovered. */
+const Episode = v.looseObject({
+  sinceMs: Ms,
+  endedMs: v.exactOptional(Ms),
+  /** The incident's `feltMs` when the episode began. */
+  feltBeforeMs: v.number(),
+  /** The highest `Level` that a message has had. It only rises. Absent: no message was sent. */
+  level: v.exactOptional(v.string()),
+});
+export type Episode = DataOf<typeof Episode>;
+
 export const Incident = v.looseObject({
   sinceMs: Ms,
+  /** The latest episodes, oldest first. Absent in incidents of version 0.4 and older. */
+  episodes: v.exactOptional(v.array(Episode)),
   /** `null`: the incident is still open. */
   endedMs: v.nullable(Ms),
   /** Since when the fleet has been healthy again. */
@@ -299,7 +345,7 @@ export const Incident = v.looseObject({
 });
 export type Incident = DataOf<typeof Incident>;
 
-/** The notifications sent for the open incident, so that no invocation repeats them (alerting/notifications.ts). */
+/** The messages sent since the last closing one, so that no invocation repeats them (alerting/notifications.ts). */
 export const NotificationState = v.looseObject({
   /** When the problem began. */
   sinceMs: Ms,

@@ -3,10 +3,13 @@ import { scaleLinear, scaleUtc } from 'd3-scale';
 import { MINUTE_MS } from '../../../core/alerting/balancer-counts.ts';
 import { ruleName } from '../../../core/safety/names.ts';
 import type { Period } from '../../recording/segments.ts';
+import { periodOf } from '../failures.ts';
 import type { IncidentReport, MemoryUse, TimelineEvent, TimelineMember } from '../model.ts';
+import { joined } from '../periods.ts';
 import { extend } from '../timeline.ts';
 import { clockTime, count, duration } from '../units.ts';
 import { html, type Markup } from './markup.ts';
+import { type MemoryLine, memoryLinesOf } from './memory-lines.ts';
 import { laneLabelOf, type Tone, toneOf } from './tones.ts';
 
 /** A time as a percentage of the report's period. */
@@ -102,7 +105,7 @@ const countRows = ({ counts, fromMs, toMs }: IncidentReport, x: TimeToPercent): 
   const spans: Span[] = [];
   for (let atMs = fromMs - (fromMs % MINUTE_MS); atMs < toMs; atMs += MINUTE_MS) {
     const minute = known.get(atMs);
-    const label = minute ? `${count(minute.errors)} of ${count(minute.requests)}` : 'unknown';
+    const label = minute ? count(minute.errors) : 'unknown';
     const tone = minute === undefined ? 'neutral' : minute.errors > 0 ? 'warn' : 'good';
     spans.push({ fromMs: atMs, toMs: atMs + MINUTE_MS, label, tone });
   }
@@ -131,6 +134,11 @@ const userRows = ({ requests, moments }: IncidentReport, x: TimeToPercent): read
     const name = html`Failing app checks<small>members</small>`;
     const paths = [series('total', 'members'), series('failed', 'failingChecks')];
     rows.push(row('plot', name, plot('Members that fail their application check', countScale(max), paths)));
+  }
+  if (requests === null && moments.some(({ failingShare }) => failingShare > 0)) {
+    const shares = moments.map(({ fromMs, toMs, failingShare }) => ({ fromMs, toMs, value: 100 * failingShare }));
+    const chart = plot('Estimated share of failing requests', ['100 %', '0 %'], [columns('failed', shares, 100, x)]);
+    rows.push(row('plot', html`Failing requests<small>estimate from probes</small>`, chart));
   }
   return rows;
 };
@@ -189,15 +197,21 @@ const isEventful = ({ statuses }: TimelineMember): boolean =>
 const isAffected = ({ incident }: IncidentReport, { instanceId }: TimelineMember): boolean =>
   incident?.members.some((each) => each.instanceId === instanceId) ?? false;
 
-/** Draws the incident's row: a bar from its start until the recovery, and another for the time after it. */
+/** Draws the incident's row: a bar for each time in which something had failed, and another for the time after it. */
 const incidentRows = ({ incident, summary, toMs }: IncidentReport, x: TimeToPercent): readonly Markup[] => {
   if (incident === null) return [];
-  const { startedAtMs, durationMs } = summary;
+  const { startedAtMs, durationMs, failures } = summary;
   const endMs = durationMs === null ? toMs : startedAtMs + durationMs;
-  const spans: readonly Span[] = [
-    { fromMs: startedAtMs, toMs: endMs, label: 'Open', tone: 'warn' },
-    { fromMs: endMs, toMs, label: 'Recovered', tone: 'good' },
-  ];
+  const own = joined(failures.map((each) => periodOf(each, endMs)));
+  const periods = own.length === 0 ? [{ fromMs: startedAtMs, toMs: endMs }] : own;
+  const spans = periods.flatMap((period, index): readonly Span[] => {
+    const next = periods[index + 1];
+    const untilMs = next === undefined ? endMs : period.toMs;
+    return [
+      { fromMs: period.fromMs, toMs: untilMs, label: 'Open', tone: 'warn' },
+      { fromMs: untilMs, toMs: next?.fromMs ?? toMs, label: 'Recovered', tone: 'good' },
+    ];
+  });
   return [row('lane incident', 'incident', bars(spans, x))];
 };
 
@@ -241,33 +255,28 @@ const describeUse = ({ evidence }: IncidentReport, pool: keyof MemoryUse, sample
   return pool === 'metaspace' && atKill > sampled ? `${atKill} % at the kill` : `top sample ${sampled} %`;
 };
 
-const memoryRows = (report: IncidentReport, x: TimeToPercent): readonly Markup[] =>
-  POOLS.flatMap(([pool, title]) => {
-    const lines = report.members
-      .toSorted((a, b) => Number(isAffected(report, a)) - Number(isAffected(report, b)))
-      .flatMap((member) => {
-        const path = stepLine(member, pool, x);
-        const kind = isAffected(report, member) ? 'line affected' : 'line';
-        return path === '' ? [] : [html`<path class="${kind}" d="${path}"/>`];
-      });
-    const peak = maxOf(report.members.flatMap(({ memory }) => memory.map((use) => use[pool] ?? 0)));
+const memoryRows = (report: IncidentReport, x: TimeToPercent): readonly Markup[] => {
+  const all = memoryLinesOf(report);
+  return POOLS.flatMap(([pool, title]) => {
+    const lines = all
+      .filter((line) => line.pool === pool)
+      .toSorted((a, b) => Number(isAffected(report, a.member)) - Number(isAffected(report, b.member)));
+    if (lines.length === 0) return [];
+    const paths = lines.map(
+      ({ member, steps }) =>
+        html`<path class="${isAffected(report, member) ? 'line affected' : 'line'}" d="${stepLine(steps, x)}"/>`,
+    );
+    const peak = maxOf(lines.flatMap(({ steps }) => steps.map(({ percent }) => percent)));
     const name = html`${title}<small>${describeUse(report, pool, peak)}</small>`;
-    return lines.length === 0
-      ? []
-      : [row('plot memory', name, plot(`${title} by member`, ['100 %', '50 %', '0 %'], lines))];
+    return [row('plot memory', name, plot(`${title} by member`, ['100 %', '50 %', '0 %'], paths))];
   });
-
-/**
- * Builds the SVG path of one member's usage of a memory pool. The line has a gap wherever the member reported no value.
- */
-const stepLine = ({ memory }: TimelineMember, pool: keyof MemoryUse, x: TimeToPercent): string => {
-  let endMs: number | null = null;
-  let path = '';
-  for (const { fromMs, toMs, [pool]: percent } of memory) {
-    if (percent === null) continue;
-    const y = 100 - Math.min(100, Math.max(0, percent));
-    path += `${fromMs === endMs ? `V${y}` : `M${x(fromMs)} ${y}`}H${x(toMs)}`;
-    endMs = toMs;
-  }
-  return path;
 };
+
+/** Builds the SVG path of one member's usage of a memory pool. The line has a gap wherever its steps have one. */
+const stepLine = (steps: MemoryLine['steps'], x: TimeToPercent): string =>
+  steps
+    .map(({ fromMs, toMs, percent }, index) => {
+      const y = 100 - Math.min(100, Math.max(0, percent));
+      return `${fromMs === steps[index - 1]?.toMs ? `V${y}` : `M${x(fromMs)} ${y}`}H${x(toMs)}`;
+    })
+    .join('');

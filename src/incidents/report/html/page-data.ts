@@ -24,7 +24,7 @@ export const pageDataOf = (report: IncidentReport): Markup => {
       moment.toMs,
       id(label),
       id(toneOf(label)),
-      clausesOf(sentence).map(id),
+      clausesOf(sentence).map(withEstimateLabel).map(id),
       blocks.map((block) => id(`Blocked by ${describeBlock(block)}`)),
     ]),
     events: events.map(({ atMs, type, instanceId, text }) => [
@@ -60,6 +60,12 @@ export const pageDataOf = (report: IncidentReport): Markup => {
  */
 const clausesOf = (sentence: string): readonly string[] =>
   sentence.replace(/(: \w+ (done|failed|deferred|unknown|skipped)\b.*|\.)$/, '').split('; ');
+
+/** A recorded sentence may state the share of failing requests without saying that it is no count. */
+const withEstimateLabel = (clause: string): string =>
+  /(% of|^all) requests fail/.test(clause) && !/estimat/i.test(clause)
+    ? `${clause} (estimate from the probes)`
+    : clause;
 
 /**
  * The page opens on the first action against a member, or else on the first block, or else on the start of the incident.

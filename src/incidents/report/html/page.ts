@@ -1,10 +1,12 @@
 /** The report as one self-contained HTML page. Its content security policy allows no request and no script but its own. */
 import { createHash } from 'node:crypto';
+import { failureTimes, failureTitle } from '../failure-texts.ts';
 import { hostFacts, stackTitle } from '../host-facts.ts';
-import type { Cause, IncidentReport, IncidentSummary } from '../model.ts';
+import type { Advice, Cause, IncidentReport, IncidentSummary } from '../model.ts';
 import { clockTime, dateTime, names, offset, plural } from '../units.ts';
 import { chartOf } from './chart.ts';
 import { html, Markup } from './markup.ts';
+import { memoryLinesOf } from './memory-lines.ts';
 import { pageDataOf } from './page-data.ts';
 import type { Tone } from './tones.ts';
 
@@ -33,6 +35,7 @@ export const renderPage = (report: IncidentReport, { style, script }: PageAssets
 <main>
 ${header(report)}
 ${summaryCards(summary)}
+${failureList(summary)}
 ${timeline(report)}
 ${eventList(report)}
 ${hostEvidence(report)}
@@ -70,7 +73,10 @@ const items = (texts: readonly string[]): readonly Markup[] => texts.map((text) 
 const cause = ({ title, instanceIds, evidence, frame }: Cause): Markup =>
   html`<div class="finding"><p class="verdict">${title}</p><p class="who"><code>${names(instanceIds)}</code></p>${frame !== undefined && html`<pre>${frame}</pre>`}<ul>${items(evidence)}</ul></div>`;
 
-const summaryCards = ({ happened, impact, causes, changes, status }: IncidentSummary): Markup => {
+const change = ({ text, commands }: Advice): Markup =>
+  html`<li>${text}${commands.map((command) => html`<pre>${command}</pre>`)}</li>`;
+
+const summaryCards = ({ happened, impact, causes, advice, status }: IncidentSummary): Markup => {
   const cards = [
     card('What happened', html`<ul>${items(happened)}</ul>`),
     card('What users lost', html`<ul>${items(impact)}</ul>`),
@@ -80,13 +86,23 @@ const summaryCards = ({ happened, impact, causes, changes, status }: IncidentSum
     const none = html`<p>The recording suggests no change.</p>`;
     cards.push(
       card('Probable cause', causes.length === 0 ? unknown : html`${causes.map(cause)}`),
-      card('What to change', changes.length === 0 ? none : html`<ol>${items(changes)}</ol>`),
+      card('What to change', advice.length === 0 ? none : html`<ol>${advice.map(change)}</ol>`),
     );
   }
   return html`<div class="answers">${cards}</div>`;
 };
 
 const card = (title: string, body: Markup): Markup => html`<section class="card"><h2>${title}</h2>${body}</section>\n`;
+
+const facts = (values: readonly (readonly [label: string, value: string, note?: string])[]): Markup =>
+  html`<dl class="facts">${values.map(([label, value, note]) => html`<div><dt>${label}</dt><dd>${value}${note && html`<br><small>${note}</small>`}</dd></div>`)}</dl>`;
+
+const failureList = ({ failures }: IncidentSummary): Markup | false =>
+  failures.length > 0 &&
+  card(
+    failures.length === 1 ? 'Times of the failure' : `Times of the ${failures.length} failures`,
+    html`${failures.map((each) => html`<h3>${failureTitle(each)}</h3>${facts(failureTimes(each))}`)}`,
+  );
 
 const LEGEND: readonly (readonly [string, string])[] = [
   ['swatch good', 'healthy'],
@@ -97,6 +113,8 @@ const LEGEND: readonly (readonly [string, string])[] = [
   ['mark action', 'action'],
   ['mark missed', 'action not done'],
   ['mark block', 'block'],
+];
+const MEMORY_LEGEND: typeof LEGEND = [
   ['stroke', 'memory of an affected member'],
   ['stroke limit', 'memory limit'],
 ];
@@ -109,7 +127,7 @@ const timeline = (report: IncidentReport): Markup => html`<div class="explorer">
 <input type="range" id="slider" min="0" step="1" aria-label="Selected moment">
 </div>
 ${chartOf(report)}
-<ul class="legend">${LEGEND.map(([kind, label]) => html`<li><i class="${kind}"></i>${label}</li>`)}</ul>
+<ul class="legend">${[...LEGEND, ...(memoryLinesOf(report).length > 0 ? MEMORY_LEGEND : [])].map(([kind, label]) => html`<li><i class="${kind}"></i>${label}</li>`)}</ul>
 </section>
 <section class="card" id="inspector" aria-labelledby="selected" tabindex="0" hidden><h2 id="selected">Selected moment</h2><div id="moment"></div></section>
 </div>`;
@@ -128,7 +146,7 @@ const hostEvidence = ({ evidence: records }: IncidentReport): readonly Markup[] 
     const body =
       evidence === null
         ? html`<p>No evidence: ${missing}.</p>`
-        : html`<dl class="facts">${hostFacts(evidence).map(([label, value]) => html`<div><dt>${label}</dt><dd>${value}</dd></div>`)}</dl>${evidence.stacks.map(
+        : html`${facts(hostFacts(evidence))}${evidence.stacks.map(
             (stack) =>
               html`<h3>${stackTitle(stack)}</h3><pre>${stack.frames.map((frame) => html`at ${frame}\n`)}</pre>`,
           )}`;

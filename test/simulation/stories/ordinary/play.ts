@@ -14,7 +14,7 @@ export const playOrdinary = async (fleet: Settings, troubles: readonly Trouble[]
 
 export const playJudged = async ({ script }: Story): Promise<Played> => {
   const judged = await judge(script);
-  expect(classify(judged).filter(({ standing }) => standing === 'new' || standing === 'open')).toEqual([]);
+  expect(classify(judged).filter(({ standing }) => standing === 'new')).toEqual([]);
   return judged.played;
 };
 

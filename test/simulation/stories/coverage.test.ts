@@ -1,20 +1,11 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { KNOWN_FAILURES } from '../../../lab/user-judge/known-failures.ts';
 
 const FOLDER = join(import.meta.dirname, 'pinned');
 const pinned = readdirSync(FOLDER)
   .map((file) => readFileSync(join(FOLDER, file), 'utf8'))
   .join('');
-
-it('every known failure still happens in a pinned story', () => {
-  expect(
-    KNOWN_FAILURES.filter(({ isOnlyInLab }) => !isOnlyInLab)
-      .map(({ id }) => id)
-      .filter((id) => !pinned.includes(`[${id}]`)),
-  ).toEqual([]);
-});
 
 it('the stories reach every destructive action', () => {
   const kinds = ['kill', 'fence', 'stop', 'replace', 'terminate', 'dismiss', 'scale'];

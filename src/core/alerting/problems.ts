@@ -1,0 +1,269 @@
+/** The one list of what can be wrong with a fleet. Messages, `status`, `plan` and `explain` all rest on it. */
+
+import { dataAccountOf } from '../data/account.ts';
+import { isStopUnclear } from '../diagnosis/host-reports.ts';
+import { isPartlyServed, requestsFailingSince } from '../diagnosis/request-failures.ts';
+import { isForecast } from '../failover/forecast.ts';
+import { NO_QUORUM_CONDITIONS, UNCERTAIN_CONDITIONS } from '../model/diagnosis.ts';
+import { unfinishedRestarts } from '../model/restarts.ts';
+import { evictionsOf, hostOf } from '../model/state.ts';
+import type { NodeCondition } from '../model/stored/group.ts';
+import type { Impact, StoredBlock } from '../model/stored/history.ts';
+import { isHolding } from '../remediation/refresh-hold.ts';
+import { isLeftToAutoScaling } from '../remediation/reversible/protection.ts';
+import { ruleOf } from '../safety/names.ts';
+import { mainBlock } from './blocks.ts';
+import { impactOf, isOutage } from './impact.ts';
+import { failureOf } from './incident.ts';
+import { memberProblemsOf } from './member-problems.ts';
+import { type Problem, rankOf, type Section, type Situation } from './problem.ts';
+import { progressOf } from './progress.ts';
+import { remindersOf } from './reminders.ts';
+
+/** The problems, the most urgent first. */
+export const problemsOf = (situation: Situation): readonly Problem[] => {
+  const { summary } = situation;
+  // While Quorate cannot observe the fleet, the earlier impacts stay stored, but are not reported.
+  const blind = impactOf(summary, 'blind');
+  const impacts = blind === undefined ? (summary.impacts ?? []) : [blind];
+  const quorum = lostQuorum(situation, impacts);
+  const block = quorum === null ? blocked(situation) : null;
+  const progress = inProgress(situation);
+  // Without quorum, most other problems are only its symptoms.
+  const symptoms = [
+    block,
+    outage(situation, impacts),
+    ...applicationProblemsOf(situation),
+    ...impacts.filter(({ kind }) => kind !== 'unrouted').map((each) => ofImpact(situation, each)),
+    ...memberProblemsOf(situation, block !== null || progress !== null),
+  ];
+  return [
+    ...impacts.filter(({ kind }) => kind === 'unrouted').map((each) => ofImpact(situation, each)),
+    ...failoverProblemsOf(situation),
+    quorum,
+    ...departureProblemsOf(situation),
+    ...(quorum?.level === 'page' ? [] : symptoms),
+    quorum?.level === 'quiet' ? null : lostSessions(situation),
+    progress,
+    ...remindersOf(situation),
+  ]
+    .filter((each) => each !== null)
+    .toSorted((a, b) => rankOf(b.level) - rankOf(a.level));
+};
+
+export const keyOfBlock = ({ rail, instanceId }: StoredBlock): string => `${rail} ${instanceId ?? ''}`;
+
+/** Its keys make the loss news again when it becomes certain or needs a decision, because the operator's options change. */
+const lostQuorum = (situation: Situation, impacts: readonly Impact[]): Problem | null => {
+  const { state, group, summary, nowMs } = situation;
+  const { failover } = state;
+  const { isStalled = false, holds = [] } = summary;
+  const impact = impactOf({ impacts }, 'quorum');
+  const isCertain = NO_QUORUM_CONDITIONS.includes(group.cluster);
+  // The first versions stored no impacts.
+  if (impact === undefined && !(isCertain && summary.impacts === undefined)) return null;
+  const needsDecision =
+    summary.failover === 'tell' || holds.some(({ instanceId, untilMs }) => instanceId === null && untilMs === null);
+  const keys = [
+    'no quorum',
+    isCertain && 'lost',
+    (isStalled || (isCertain && needsDecision)) && 'decision',
+    isStalled && 'stalled',
+    failover !== null && 'failover',
+    ...holds.filter((each) => ruleOf(each).protectsData).map(({ rail }) => rail),
+  ].filter((key) => typeof key === 'string');
+  const isDue =
+    nowMs >= (impact?.notifyAtMs ?? 0) || failover?.begunBy === 'loss' || situation.told.topics.includes('no quorum');
+  const level = isDue ? 'page' : 'quiet';
+  return { section: quorumSectionOf(situation), topic: 'lost', level, keys, isWorse: true, isRepeated: true };
+};
+
+const quorumSectionOf = ({ state, group, summary }: Situation): Section => {
+  if (summary.isStalled === true) return 'stalled-cluster';
+  if (group.cluster === 'Split') return 'split-brain';
+  const isOffered = summary.holds?.some(({ override }) => override?.name === 'failover') === true;
+  // A failover would not help members that serve, and only lack successors.
+  if (summary.isRepairable !== true || state.failover !== null || isOffered) return 'quorum-lost';
+  if (unfinishedRestarts(state).some(({ isOfMajority }) => isOfMajority)) return 'majority-is-restarted';
+  const isWaiting = evictionsOf(state).length === 0 && group.seats.every(({ instanceId }) => instanceId !== null);
+  return isWaiting ? 'dropped-members' : 'missing-members';
+};
+
+/** A page waits this long for a new eviction, whose kill should end the outage, so that nobody is woken needlessly. */
+const KILL_MS = 6_000;
+
+/** An outage gets one notification and one page, whatever forms it takes. Any other message serves as its notification. */
+const outage = ({ state, summary, told, nowMs }: Situation, impacts: readonly Impact[]): Problem | null => {
+  const forms = impacts.filter(isOutage);
+  const [first] = forms;
+  if (first === undefined) return null;
+  const { kind, sinceMs, seenAtMs, notifyAtMs, pageAtMs } = first;
+  const { suspects = [], holds = [] } = summary;
+  // While quorum is in doubt, no member is blamed, because it may be the one with the data. Nor does the outage page,
+  // because the page about quorum follows within seconds.
+  const lacksQuorum = impactOf(summary, 'quorum') !== undefined;
+  const blamed =
+    kind === 'member' && !lacksQuorum ? forms.flatMap((each) => (each.kind === kind ? each.instanceIds : [])) : [];
+  const about = {
+    ...(blamed.length > 0
+      ? ({ section: 'unhealthy-member', topic: 'member' } as const)
+      : kind === 'network'
+        ? ({ section: 'network-cut', topic: 'network' } as const)
+        : ({
+            section: summary.areTargetsUnreached ? 'targets-unreachable' : 'requests-are-failing',
+            topic: 'users',
+          } as const)),
+    victims: blamed.length > 0 ? blamed : suspects.map(({ instanceId }) => instanceId),
+    isRepeated: true,
+  } as const;
+  const isKilling = evictionsOf(state).some(({ startedAtMs }) => nowMs - startedAtMs < KILL_MS);
+  const isDue = seenAtMs === nowMs && nowMs >= (pageAtMs ?? Infinity) + (isKilling ? KILL_MS : 0) && !lacksQuorum;
+  const key = `page ${sinceMs}`;
+  if (told.topics.includes(key)) return { ...about, level: 'page', keys: [key] };
+  if (isDue) return { ...about, level: 'page', keys: (told.pagedAtMs ?? 0) >= sinceMs ? [] : [key, 'users'] };
+  if (nowMs < notifyAtMs) return { ...about, level: 'quiet', keys: [] };
+  // The message announces the eviction of a single suspect, so a routine eviction sends only it and the closing one.
+  const isAnnounced =
+    suspects.length === 1 && suspects[0]?.reprieve === undefined && summary.mode === 'act' && holds.length === 0;
+  const keys = [`outage ${sinceMs}`, 'requests', ...(isAnnounced && !lacksQuorum ? ['eviction'] : [])];
+  return { ...about, level: 'notice', keys: (told.atMs ?? 0) >= sinceMs ? [] : keys };
+};
+
+/** The sections for the impacts that are no outage. */
+const IMPACT_SECTIONS: Readonly<Record<string, Section>> = {
+  blind: 'blind',
+  unrouted: 'no-listener',
+  requests: 'requests-are-failing',
+  errors: 'load-balancer-errors',
+  backups: 'backups-not-in-sync',
+  launch: 'missing-members',
+  slow: 'slow-members',
+};
+
+const ofImpact = ({ nowMs }: Situation, impact: Impact): Problem | null => {
+  const { kind, cause, instanceIds, notifyAtMs, pageAtMs } = impact;
+  const section = cause === undefined ? IMPACT_SECTIONS[kind] : 'no-targets';
+  // New backups take seconds after every change of membership, which is no problem yet.
+  if (section === undefined || isOutage(impact) || (kind === 'backups' && nowMs < notifyAtMs)) return null;
+  const about = { section, topic: kind, victims: instanceIds, isRepeated: true } as const;
+  return nowMs >= (pageAtMs ?? Infinity)
+    ? { ...about, level: 'page', keys: [`${kind} page`, kind], ...(kind === 'unrouted' && { isWorse: true }) }
+    : { ...about, level: nowMs >= notifyAtMs ? 'notice' : 'quiet', keys: [kind] };
+};
+
+/** Blocks of a tick or two are normal, when an AWS call was throttled or a member missed a probe. */
+const HELD_MS = 10_000;
+/** A block that expires within this time is not reported. One that needs no operator is reported after this time. */
+const SOON_MS = 60_000;
+const HURTING: readonly NodeCondition[] = ['Zombie', 'Stuck', 'Island', 'Ghost'];
+
+/** The blocks that will not end by themselves. Failed launches have a message of their own. */
+export const lastingBlocksOf = ({ summary, nowMs }: Situation): readonly StoredBlock[] =>
+  (summary.holds ?? []).filter(
+    (block) =>
+      !ruleOf(block).isGrace &&
+      impactOf(summary, 'launch')?.instanceIds.includes(block.instanceId ?? '') !== true &&
+      (block.untilMs === null || block.untilMs - nowMs > SOON_MS),
+  );
+
+const blocked = (situation: Situation): Problem | null => {
+  const { state, group, summary, told, nowMs } = situation;
+  const blocks = lastingBlocksOf(situation);
+  const main = mainBlock(blocks, state);
+  if (main === undefined || summary.mode !== 'act' || UNCERTAIN_CONDITIONS.includes(group.cluster)) return null;
+  // A block needs an operator if users or data are affected, or if a member may have crashed and nobody else knows.
+  const needsOperator =
+    ruleOf(main).needsOperator === true ||
+    isStopUnclear(hostOf(state, main.instanceId ?? '')) ||
+    impactOf(summary, 'member') !== undefined ||
+    Object.values(group.nodes).some(({ condition }) => HURTING.includes(condition));
+  const isDue = nowMs - (told.heldSinceMs ?? nowMs) >= (needsOperator ? HELD_MS : SOON_MS);
+  return {
+    section: 'blocked-actions',
+    topic: 'held',
+    level: isDue ? (needsOperator ? 'page' : 'notice') : 'quiet',
+    keys: [keyOfBlock(main)],
+    victims: [...new Set(blocks.flatMap(({ instanceId }) => instanceId ?? []))],
+    isRepeated: true,
+  };
+};
+
+const applicationProblemsOf = ({ state, group, summary }: Situation): readonly (Problem | null)[] => {
+  const isLeft = state.still !== null && isLeftToAutoScaling(state.still);
+  const about = { section: 'requests-are-failing', level: 'page', victims: summary.symptoms ?? [] } as const;
+  return [
+    isLeft ? { ...about, section: 'health-checks-resumed', topic: 'left', keys: ['left'] } : null,
+    requestsFailingSince(group) === null ? null : { ...about, topic: 'users', keys: ['users'], isRepeated: true },
+    isPartlyServed(group) && !isLeft ? { ...about, topic: 'short', keys: ['partly served'] } : null,
+  ];
+};
+
+const failoverProblemsOf = ({ state: { failover, active } }: Situation): readonly (Problem | null)[] => {
+  const about = { level: 'page', isWorse: true } as const;
+  const isUnverified = failover?.copyProblem !== undefined && failover.to === active;
+  return [
+    failureOf(failover) === null
+      ? null
+      : { ...about, section: 'failover-failed', topic: 'rollback', keys: [`rollback ${failover?.fence}`] },
+    isUnverified
+      ? { ...about, section: 'unverified-copy', topic: 'sessions', keys: [`copy ${failover.fence}`, ...ALL_LOST] }
+      : null,
+  ];
+};
+
+/** AWS removes members that hold data, and no handover can make that safe; or Quorate has halted an instance refresh. */
+const departureProblemsOf = ({ state, summary }: Situation): readonly (Problem | null)[] => {
+  const { handover, refreshHold } = state;
+  const { percent = 0, isOutrun = false, members = 0, leavers = [] } = summary.departures ?? {};
+  const isAtRisk = percent > 0 && (handover === undefined || handover.problem !== undefined);
+  const lacksBackups = handover
+    ? handover.problem === 'noBackups'
+    : dataAccountOf(state).backups.count === 0 && members > 1;
+  const leaving = lacksBackups ? 'members-leave-without-a-backup' : 'members-are-leaving-together';
+  const section = isOutrun && summary.scaling !== undefined ? 'terminations-outrun-new-members' : leaving;
+  const failed = isHolding(refreshHold) ? refreshHold.failed : [];
+  return [
+    isAtRisk || isOutrun
+      ? { section, topic: 'departure', level: 'page', keys: ['departure'], victims: leavers, isWorse: true }
+      : null,
+    failed.length === 0
+      ? null
+      : {
+          section: 'instance-refresh-halted',
+          topic: 'refresh',
+          level: 'page',
+          keys: ['refresh', 'launch', 'short'],
+          victims: failed,
+          isRepeated: true,
+        },
+  ];
+};
+
+/** A total loss is news even after a partial one. */
+const ALL_LOST = ['all sessions', 'sessions'];
+
+const lostSessions = ({ state, told }: Situation): Problem | null => {
+  const { incident, failover } = state;
+  const loss = incident?.loss;
+  if (loss?.isPending !== true || (loss.extent === 'unknown' && !loss.isUnseen && !loss.isLikely)) return null;
+  const about = { section: 'sessions-lost', topic: 'sessions', isWorse: true } as const;
+  if (loss.extent === 'unknown' && !loss.isLikely) return { ...about, level: 'notice', keys: ['unseen loss'] };
+  // A failover to the standby group may still restore the sessions, so a growing estimate is no news until it has switched.
+  const isPreliminary = failover?.path === 'move' && isForecast(state, failover) && told.topics.includes('sessions');
+  return { ...about, level: 'loss', keys: loss.extent === 'all' && !isPreliminary ? ALL_LOST : ['sessions'] };
+};
+
+/** A restart has the key of an eviction, whose message has announced it. */
+const inProgress = ({ state, summary, told, nowMs }: Situation): Problem | null => {
+  // In shadow mode, a second tick that plans the same takes the place of the final check.
+  const progress = progressOf(state) ?? ((told.heldSinceMs ?? nowMs) < nowMs ? summary.would : undefined);
+  if (progress === undefined) return null;
+  const { topic, instanceIds: victims } = progress;
+  return {
+    section: 'progress-messages',
+    topic,
+    level: 'notice',
+    keys: [topic === 'restart' ? 'eviction' : topic],
+    victims,
+  };
+};

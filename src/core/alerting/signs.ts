@@ -1,0 +1,302 @@
+/**
+ * Lists the observations of one tick from which failing requests follow. A request needs the target that receives it,
+ * and the members that own its data. Messages state these signs, and outage.ts times them.
+ */
+
+import { unprobedMembers } from '../diagnosis/gone.ts';
+import { peerVerdict } from '../diagnosis/peers.ts';
+import { applicationsFailingUsers, PATIENCE_MS } from '../diagnosis/request-failures.ts';
+import { findingsOf, isRefusal, isSilent } from '../diagnosis/round.ts';
+import type { Assessment } from '../model/actions.ts';
+import type { Diagnosis } from '../model/diagnosis.ts';
+import { instanceIn } from '../model/observation.ts';
+import { type InstanceId, isSame } from '../model/observed/identity.ts';
+import type { Instance, Inventory } from '../model/observed/inventory.ts';
+import { isLeaving } from '../model/observed/lifecycle.ts';
+import { failingApplications, passedSelfTest, type UnservedData } from '../model/observed/probes.ts';
+import { getsTraffic, isDeregistered } from '../model/observed/traffic.ts';
+import { activeGroupState } from '../model/state.ts';
+import { hasRecentFailures } from '../model/stored/group.ts';
+import type { Sign } from '../model/stored/history.ts';
+import { lacksTargets } from './unrouted.ts';
+
+/** The signs at the members that own data. One request may need several owners, so each of these can fail them all. */
+const AT_OWNERS = ['silent', 'faulty', 'stalled', 'partlyStalled', 'late', 'cut', 'unserved'] as const;
+/** The signs at the load balancer's targets. Each fails only the requests that are sent there. */
+type TargetSign = 'noTarget' | 'unreached' | 'down' | 'apart' | 'application';
+export type SignKind = (typeof AT_OWNERS)[number] | TargetSign;
+
+export const isAtOwner = ({ kind }: Pick<Sign, 'kind'>): boolean => AT_OWNERS.some((each) => each === kind);
+
+/**
+ * An application may fail its check on purpose before it stops, and go on serving. So an error status on a single
+ * member counts only once it has lasted for this long, and then from its start.
+ */
+const REROUTE_MS = 15_000;
+/** A load balancer sends new requests to a deregistered target for about this long (lab/differences.md). */
+const DEREGISTRATION_LAG_MS = 5_000;
+
+/** A broken link is checked again in every round, so an older result is left over from a cut that has ended. */
+const LINK_FRESH_MS = 5_000;
+
+const SAMPLES_MISSED = 3.5;
+
+/** A sign on one member. It is brief until it has lasted for `briefMs`. */
+interface Finding extends Pick<Sign, 'onlyBy'> {
+  readonly kind: SignKind;
+  readonly instanceId?: InstanceId;
+  readonly sinceMs?: number;
+  readonly briefMs: number;
+}
+
+/** @returns the signs with all their members, the widest first */
+export const signsOf = (situation: Assessment, inventory: Inventory, areTargetsUnreached: boolean): readonly Sign[] => {
+  const { state, nodes, observation } = situation;
+  const { nowMs } = observation;
+  const { signs: before = [], outage, atMs = nowMs } = state.summary ?? {};
+  // Ticks that are far apart see a member that fails on and off only now and then, so no sign is brief soon after another.
+  const isContinued =
+    outage !== undefined && nowMs - atMs > REROUTE_MS && nowMs - outage.seenAtMs <= SAMPLES_MISSED * (nowMs - atMs);
+  const targets = routedTargets(situation, inventory);
+  const listed = listedBy(situation, targets);
+  const owners = nodes.filter(({ address }) => listed.has(address));
+  const isExpected = inventory.desired > 0 && hasServed(situation);
+  const unreached = { kind: 'unreached', briefMs: 0 } as const;
+  const findings = !isExpected
+    ? []
+    : areTargetsUnreached
+      ? [unreached]
+      : findingsAt(situation, inventory, targets, owners);
+  return [...Map.groupBy(findings, ({ kind }) => kind)]
+    .map(([kind, all]): Sign => {
+      // A sign that goes on keeps its start, because a gap between ticks restarts the diagnosis's timers.
+      const earlier = before.filter(
+        (each) =>
+          isAtOwner(each) === isAtOwner({ kind }) &&
+          all.some(({ instanceId }) =>
+            instanceId === undefined ? each.kind === kind : each.instanceIds.includes(instanceId),
+          ),
+      );
+      const confirmed = all.filter(({ onlyBy }) => onlyBy === undefined);
+      // A silence that both probers share for a moment may be chance, so it is timed from when they began to share it.
+      const starts =
+        kind === 'silent' && confirmed.length > 0
+          ? earlier.filter(({ onlyBy }) => onlyBy === undefined)
+          : [...earlier, ...all];
+      const sinceMs = Math.min(nowMs, ...starts.map((each) => each.sinceMs ?? nowMs));
+      const shown = confirmed.length > 0 ? confirmed : all;
+      const instanceIds = shown.flatMap(({ instanceId }) => instanceId ?? []);
+      const of = isAtOwner({ kind }) ? Math.max(listed.size, instanceIds.length) : targets.length;
+      const onlyBy = shown[0]?.onlyBy;
+      return {
+        kind,
+        instanceIds,
+        count: instanceIds.length,
+        of,
+        sinceMs,
+        ...(onlyBy !== undefined && { onlyBy }),
+        ...(!isContinued && all.every(({ briefMs }) => nowMs - sinceMs < briefMs) && { isBrief: true }),
+      };
+    })
+    .toSorted((a, b) => Number(a.onlyBy !== undefined) - Number(b.onlyBy !== undefined) || shareOf(b) - shareOf(a));
+};
+
+/** The share of the members or targets that show the sign. A sign without members concerns them all. */
+export const shareOf = ({ count, of }: Sign): number => (count === 0 ? 1 : count / of);
+
+/** Nobody misses a group that has never served. */
+const hasServed = ({ state, nodes }: Assessment): boolean => {
+  const { nodes: known, seats } = activeGroupState(state);
+  return (
+    seats.length > 0 ||
+    Object.values(known).some(({ hasWorked, unservedSinceMs }) => hasWorked || unservedSinceMs !== undefined) ||
+    nodes.some(({ suspicion }) => suspicion?.evidence === 'stuck')
+  );
+};
+
+const findingsAt = (
+  situation: Assessment,
+  inventory: Inventory,
+  targets: readonly Instance[],
+  owners: readonly Diagnosis[],
+): readonly Finding[] => {
+  const { nodes } = activeGroupState(situation.state);
+  // The members that AWS has left out of the group's list may be serving.
+  const isOmitted = unprobedMembers(nodes, inventory).length > 0;
+  if (targets.length === 0)
+    return [{ kind: 'noTarget', briefMs: 2 * PATIENCE_MS, ...(isOmitted && { onlyBy: 'AWS' }) }];
+  const ofMembers = owners.flatMap((owner) => atOwner(situation, owner) ?? []);
+  const atOwners = [
+    ...ofMembers,
+    ...cutLinks(situation, owners, ofMembers),
+    ...(unservedIn(situation) === undefined ? [] : [{ kind: 'unserved', briefMs: 0 } as const]),
+  ];
+  // One unresponsive owner can fail a deep application check on every member, so that check adds nothing then.
+  const applications =
+    atOwners.length > 0 ? [] : applicationsFailingUsers(situation.policy, nodes, situation.observation);
+  const atTargets = targets
+    .filter((target) => !ofMembers.some(({ instanceId }) => instanceId === target.instanceId))
+    .flatMap((target) => atTarget(situation, target, applications) ?? []);
+  return [...atOwners, ...atTargets];
+};
+
+/** Whether requests for the member's data wait. They do not if its process has ended, because its peers drop it at once. */
+const atOwner = (situation: Assessment, { instanceId, condition, suspicion }: Diagnosis): Finding | null => {
+  const { state, observation } = situation;
+  const findings = findingsOf(instanceId, observation.rounds);
+  const { late, failingSinceMs, hasWorked } = activeGroupState(state).nodes[instanceId] ?? {};
+  const about = { instanceId, sinceMs: failingSinceMs ?? observation.nowMs, briefMs: PATIENCE_MS };
+  if (condition === 'Ghost' || (findings.length === 0 && condition === 'Dead')) return { ...about, kind: 'silent' };
+  // A new instance has the address of a terminated member, for which the peers still wait.
+  if (hasWorked === false && findings.some(isRefusal)) return { ...about, kind: 'silent' };
+  // A member that Quorate stops gracefully fails its health check, but serves its data until it has handed it over.
+  if (findings.some(isRefusal) || (condition === 'Retiring' && suspicion === null)) return null;
+  const failures = findings.flatMap(({ judgement }) => (judgement.says === 'fails' ? [judgement] : []));
+  if (failures.some(({ evidence }) => evidence === 'fault')) return witnessed(situation, { ...about, kind: 'faulty' });
+  const stalls = failures.filter(({ evidence }) => evidence === 'stuck');
+  // A slow member looks stalled until each late reply arrives, so it is judged by how long its last reply took.
+  const tookMs = Math.max(
+    ...findings.map(({ latency }) => latency?.fastestMs ?? 0),
+    stalls[0] ? (late?.tookMs ?? 0) : 0,
+  );
+  if (tookMs > PATIENCE_MS) return { ...about, kind: 'late', briefMs: 0 };
+  if (stalls.length > 0 && (late === undefined || stalls.some(({ isPartial }) => isPartial)))
+    return { ...about, kind: stalls.every(({ isPartial }) => isPartial) ? 'partlyStalled' : 'stalled' };
+  return findings.some(isSilent) ? witnessed(situation, { ...about, kind: 'silent' }) : null;
+};
+
+/** A failed probe may be the fault of the prober's own path. A peer's read denies that, and a second source confirms it. */
+const witnessed = (
+  { state, cluster, observation }: Assessment,
+  finding: Finding & { readonly instanceId: InstanceId },
+): Finding | null => {
+  const { instanceId, kind } = finding;
+  const { streaks = {}, owed = {} } = activeGroupState(state).nodes[instanceId] ?? {};
+  const rounds = observation.rounds.filter(passedSelfTest).filter(({ findings }) => findings[instanceId] !== undefined);
+  const missedBy = rounds.filter(({ findings }) => findings[instanceId]?.judgement.says !== 'works');
+  // Lost packets can explain any silence, but no wrong answer, so a recent one of those is a witness too.
+  const recent = kind === 'faulty' ? Object.keys({ ...streaks, ...owed }) : [];
+  const witnesses = new Set([...missedBy.map(({ observer }) => observer), ...recent]);
+  const byPeers = peerVerdict(instanceId, rounds, cluster.core);
+  // A member that answers every prober wrongly now and then also answers its peers now and then.
+  if (byPeers === 'reached' && (kind === 'silent' || witnesses.size < 2)) return null;
+  if (witnesses.size > 1) return finding;
+  const [onlyBy = ''] = witnesses;
+  if (byPeers !== 'unreached' && instanceIn(observation, instanceId)?.target !== 'unhealthy')
+    return { ...finding, onlyBy };
+  return kind === 'silent' && missedBy.length < rounds.length ? { ...finding, kind: 'cut' } : finding;
+};
+
+/** A member that has failed its own probes, or has just left, misses peer checks too. That shows no cut. */
+const cutLinks = (
+  { state, observation }: Assessment,
+  owners: readonly Diagnosis[],
+  known: readonly Finding[],
+): readonly Finding[] => {
+  const { cuts, nodes } = activeGroupState(state);
+  const explained = new Set(known.filter(({ onlyBy }) => onlyBy === undefined).map(({ instanceId }) => instanceId));
+  const listed = new Set(owners.map(({ instanceId }) => instanceId));
+  const mayMissChecks = (id: InstanceId): boolean =>
+    !listed.has(id) ||
+    explained.has(id) ||
+    findingsOf(id, observation.rounds).every(isRefusal) ||
+    hasRecentFailures(nodes[id] ?? { owed: {} });
+  const ends = cuts
+    .filter(
+      ({ via, to, seenAtMs }) =>
+        observation.nowMs - seenAtMs < LINK_FRESH_MS && !mayMissChecks(via) && !mayMissChecks(to),
+    )
+    .flatMap(({ via, to, sinceMs }) => [to, via].map((instanceId) => [instanceId, sinceMs] as const));
+  return [...new Map(ends)].map(([instanceId, sinceMs]) => ({
+    kind: 'cut',
+    instanceId,
+    sinceMs,
+    briefMs: PATIENCE_MS,
+  }));
+};
+
+/** Whether the requests that the load balancer sends to the instance fail there. */
+const atTarget = (situation: Assessment, instance: Instance, applications: readonly InstanceId[]): Finding | null => {
+  const { state, nodes, observation } = situation;
+  const { instanceId, ec2State, target } = instance;
+  const group = activeGroupState(state);
+  const about = { instanceId, briefMs: 0 };
+  const findings = findingsOf(instanceId, observation.rounds);
+  if (ec2State !== 'running' || findings.some(isRefusal)) return { ...about, kind: 'down' };
+  const { lastView = null, coreUuid = null, unservedSinceMs } = group.nodes[instanceId] ?? {};
+  const listsCluster = group.core.some((id) => lastView?.includes(group.nodes[id]?.address ?? ''));
+  const isIsland = coreUuid !== null && lastView !== null && group.core.length > 0 && !listsCluster;
+  const node = nodes.find(isSame(instance));
+  if (isIsland || node?.isAlone === true) return { ...about, kind: 'apart' };
+  const waiting = node && atOwner(situation, node);
+  if (waiting?.kind === 'silent' || waiting?.kind === 'faulty') return { ...waiting, kind: 'down' };
+  // A check that has never passed may have a wrong path, so it counts only if the load balancer's check fails too.
+  const hasPassed = unservedSinceMs !== undefined || group.usersFail !== undefined;
+  if (!applications.includes(instanceId) || !(hasPassed || target === 'unhealthy')) return null;
+  const isStatus = findings.some(({ application }) => application.answer === 'wrong' && application.cause === 'status');
+  return { ...about, kind: 'application', briefMs: isStatus && unservedSinceMs != null ? REROUTE_MS : 0 };
+};
+
+/**
+ * The instances that receive requests. These are the healthy targets, or all registered ones if there is no healthy target, because the load balancer then fails open. Where target health is unknown, clients are assumed to avoid
+ * members that fail.
+ */
+const routedTargets = (situation: Assessment, inventory: Inventory): readonly Instance[] => {
+  const { state, observation } = situation;
+  const { aside, evictions, summary } = state;
+  // A member that was failing requests as a target goes on doing so until the load balancer has noticed the change.
+  const isLagging = (instance: Instance): boolean =>
+    summary?.signs?.some(({ kind }) => kind === 'down') === true &&
+    aside.some((each) => isSame(instance)(each) && observation.nowMs - (each.outAtMs ?? 0) < DEREGISTRATION_LAG_MS);
+  const isOut = (instance: Instance): boolean =>
+    aside.some((each) => isSame(instance)(each) && each.isOut) ||
+    evictions.some((each) => isSame(instance)(each) && each.confirmedAtMs !== null);
+  const present = inventory.instances.filter((each) => !isOut(each));
+  const routed = present.filter((each) => each.target !== 'unknown' && getsTraffic(each, present) === 'yes');
+  if (routed.some(({ target }) => target !== 'unhealthy'))
+    return [...routed, ...inventory.instances.filter((each) => isOut(each) && isLagging(each))];
+  if (routed.length > 0) return [...routed, ...present.filter(({ target }) => target === 'initial')];
+  // The lack of targets beside healthy members is an impact of its own (unrouted.ts), and does not page as an outage too.
+  const registered = lacksTargets(situation, inventory) ? present : present.filter((each) => !isDeregistered(each));
+  const staying = registered.filter((each) => !isLeaving(each));
+  const failing = failingApplications(observation.rounds);
+  const serving = staying.filter(
+    (each) => !failing.includes(each.instanceId) && atTarget(situation, each, []) === null,
+  );
+  return serving.length > 0
+    ? serving
+    : staying.filter(({ instanceId }) => activeGroupState(state).nodes[instanceId]?.hasWorked);
+};
+
+/** The addresses of the members that the targets send requests to. If no target has answered, its last list counts. */
+const listedBy = ({ state }: Assessment, targets: readonly Instance[]): ReadonlySet<string> => {
+  const { nodes } = activeGroupState(state);
+  const listsOf = (field: 'lastView' | 'view'): readonly string[] =>
+    [...new Set(targets.map(({ instanceId }) => nodes[instanceId]?.[field] ?? []))].flat();
+  const served = Object.values(nodes).flatMap(({ unservedSinceMs, address }) =>
+    unservedSinceMs === undefined ? [] : address,
+  );
+  return new Set([listsOf('lastView'), listsOf('view'), served].find(({ length }) => length > 0));
+};
+
+/**
+ * The largest share of data that any prober found the cluster unable to serve. A finding that blames only addresses of
+ * known members is ignored: to a prober, a `Ghost` (a terminated member that is still listed) looks like a member
+ * outside the group.
+ */
+export const unservedIn = ({ observation, nodes }: Assessment): UnservedData | undefined =>
+  observation.rounds
+    .filter(passedSelfTest)
+    .flatMap(({ unserved }) => unserved ?? [])
+    .filter(
+      ({ cause, names }) =>
+        cause !== 'outsideOwner' || names.some((name) => nodes.every(({ address }) => address !== name)),
+    )
+    .toSorted((a, b) => b.share - a.share)[0];
+
+/**
+ * The cause to report. Only data that has no owner at all shows that no member stores any. A part of it has none if its
+ * owner left a frozen cluster, or left during a migration. The other members then still hold their data and backups.
+ */
+export const unservedCauseOf = ({ cause, share }: UnservedData): UnservedData['cause'] | 'ownerLeft' =>
+  cause === 'noOwner' && share < 1 ? 'ownerLeft' : cause;

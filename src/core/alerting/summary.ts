@@ -1,0 +1,104 @@
+/** The part of a tick's diagnosis and plan that is stored, so that messages and `status` need only the state. */
+
+import { acceptedCommands } from '../commands.ts';
+import { departuresOf } from '../data/departures.ts';
+import { type Assessment, blocksOf, type Plan, type PlanAndState } from '../model/actions.ts';
+import { isSlotFilledFrom, UNCERTAIN_CONDITIONS } from '../model/diagnosis.ts';
+import { failingApplications } from '../model/observed/probes.ts';
+import { activeGroupState } from '../model/state.ts';
+import type { Summary } from '../model/stored/history.ts';
+import { tickOf } from '../plan.ts';
+import { crashLoopsOf } from '../remediation/crash-loop.ts';
+import { endsInRestart } from '../remediation/restart-begin.ts';
+import { blocksKept } from '../safety/operator-intent.ts';
+import { membersLeftDown } from './left-down.ts';
+import { progressOf } from './progress.ts';
+import { suspectsOf } from './suspects.ts';
+
+/** The most members whose diagnosis is stored, and its length. `explain` has all of them. */
+const MEMBERS_MAX = 8;
+const TEXT_MAX = 200;
+
+/** @param unheld in shadow mode, what act mode would have planned */
+export const summaryOf = (situation: Assessment, plan: Plan, unheld: PlanAndState | null): Summary => {
+  const { policy, cluster, nodes, state, observation } = situation;
+  const holds = blocksOf(plan);
+  const mayNeedOperator =
+    holds.length > 0 || activeGroupState(state).loss !== null || nodes.some(({ slow }) => slow !== undefined);
+  const { nowMs, inventory } = observation;
+  const instances = inventory.ok ? inventory.value.instances : [];
+  const kept = instances.flatMap(({ instanceId }) => blocksKept(inventory, instanceId));
+  const fills = nodes
+    .flatMap(({ instanceId, shortage }) =>
+      shortage === undefined
+        ? []
+        : [
+            {
+              instanceId,
+              of: shortage.of,
+              atMs: Math.round(nowMs + shortage.inMs),
+              ...(shortage.isShared && { isShared: true as const }),
+            },
+          ],
+    )
+    .toSorted((a, b) => a.atMs - b.atMs);
+  const restarting = state.evictions
+    .filter((each) => endsInRestart(situation, each))
+    .map(({ instanceId }) => instanceId);
+  const departures = departuresOf(situation);
+  const crashLoops = crashLoopsOf(situation);
+  const leftDown = membersLeftDown(situation, holds);
+  const scaling = inventory.ok ? inventory.value.scaling : undefined;
+  const isRepairable = activeGroupState(state).loss !== null && situation.facts.cluster.isRepairable;
+  const would = unheld && progressOf(unheld.state, true);
+  return {
+    atMs: activeGroupState(state).lastTickMs,
+    ...membersOf(situation),
+    ...(would && { would }),
+    ...(departures && { departures }),
+    ...(crashLoops.length > 0 && { crashLoops }),
+    ...(leftDown.length > 0 && { leftDown }),
+    ...(scaling && { scaling }),
+    ...(isRepairable && { isRepairable }),
+    ...(restarting.length > 0 && { restarting }),
+    mode: policy.mode,
+    failover: policy.failover,
+    ...(policy.restartMajority && { restartMajority: true }),
+    because: cluster.because,
+    holds,
+    ...(mayNeedOperator && { accepted: acceptedCommands(tickOf(situation)) }),
+    ...(kept.length > 0 && { kept }),
+    ...(fills.length > 0 && { fills }),
+    suspects: suspectsOf(situation),
+  };
+};
+
+const membersOf = ({ nodes, cluster, state, observation: { inventory, rounds } }: Assessment): Partial<Summary> => {
+  const { seats } = activeGroupState(state);
+  const failing = new Set(nodes.flatMap(({ instanceId, suspicion }) => (suspicion === null ? [] : instanceId)));
+  const members = nodes
+    .filter(
+      ({ instanceId, condition, slow }) => failing.has(instanceId) || condition !== 'Healthy' || slow !== undefined,
+    )
+    .toSorted((a, b) => Number(failing.has(b.instanceId)) - Number(failing.has(a.instanceId)))
+    .slice(0, MEMBERS_MAX)
+    .map(({ instanceId, because, slow, suspicion }) => ({
+      instanceId,
+      because: slow && suspicion === null ? `took ${slow.tookMs} ms to answer a read` : because.slice(0, TEXT_MAX),
+    }));
+  const symptoms = failingApplications(rounds);
+  const alone = nodes.flatMap(({ instanceId, isAlone }) => (isAlone ? instanceId : []));
+  // A network cut between two members is no reason to replace either, but the fleet is not whole with it.
+  const isComplete =
+    !UNCERTAIN_CONDITIONS.includes(cluster.condition) &&
+    seats.length > 0 &&
+    seats.every((seat) => isSlotFilledFrom(cluster.core)(seat) && !failing.has(seat.instanceId ?? '')) &&
+    nodes.every(({ condition }) => condition !== 'Severed');
+  return {
+    ...(members.length > 0 && { members }),
+    ...(symptoms.length > 0 && { symptoms }),
+    ...(alone.length > 0 && { alone }),
+    ...(!isComplete && { isIncomplete: true }),
+    ...(inventory.ok && cluster.core.length < inventory.value.desired && { isShort: true }),
+  };
+};

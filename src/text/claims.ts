@@ -1,0 +1,186 @@
+/**
+ * What Quorate claims about users and their sessions: as fields, which the tests judge against what really happened, and
+ * as the sentences that are made of those fields. No other text says that requests fail or that sessions are lost.
+ */
+
+import { MINUTE_MS } from '../core/alerting/balancer-counts.ts';
+import { impactOf, isOutage } from '../core/alerting/impact.ts';
+import { type SignKind, shareOf } from '../core/alerting/signs.ts';
+import type { DataLoss, Incident, Sign, Summary } from '../core/model/stored/history.ts';
+import { seconds } from '../core/seconds.ts';
+
+export interface UsersClaim {
+  /**
+   * `failing`: a confirmed sign or the load balancer's counts show it. `unconfirmed`: one prober sees a sign. `failed`:
+   * there were confirmed signs until `agoMs` ago. `bypassed`: no request reaches the group. `unknown`: Quorate is blind.
+   */
+  readonly state: 'failing' | 'unconfirmed' | 'failed' | 'bypassed' | 'unknown' | 'noFailureSeen';
+  readonly signs?: readonly (Sign & { readonly forMs: number })[];
+  readonly agoMs?: number;
+  readonly isRecurring?: true;
+  /** The load balancer's counts for a minute that ended `agoMs` ago. */
+  readonly counts?: { readonly errors: number; readonly requests: number; readonly agoMs: number };
+}
+
+export const usersClaimOf = (summary: Partial<Summary> = {}): UsersClaim => {
+  const { outage, impacts = [], atMs = 0 } = summary;
+  if (impactOf(summary, 'blind') !== undefined) return { state: 'unknown' };
+  const unrouted = impactOf(summary, 'unrouted');
+  if (unrouted !== undefined) return { state: 'bypassed' };
+  const latest = impactOf(summary, 'errors') && summary.counts?.at(-1);
+  const counted = latest && {
+    counts: { errors: latest.errors, requests: latest.requests, agoMs: atMs - latest.fromMs - MINUTE_MS },
+  };
+  const about = { ...counted, ...(outage?.isRecurring && { isRecurring: true as const }) };
+  const signs = (outage?.seenAtMs === atMs ? (outage.signs ?? []) : [])
+    .slice(0, 2)
+    .map((sign) => ({ ...sign, forMs: atMs - sign.sinceMs }));
+  const confirmed = signs.filter(({ onlyBy }) => onlyBy === undefined);
+  if (confirmed.length > 0) return { state: 'failing', signs: confirmed, ...about };
+  if (counted) return { state: 'failing', ...counted };
+  if (
+    outage?.failing !== undefined &&
+    impacts.some(isOutage) &&
+    (signs.length === 0 || atMs - outage.failing.atMs < RECENT_MS)
+  )
+    return { state: 'failed', agoMs: atMs - outage.failing.atMs, ...about };
+  return signs.length > 0 ? { state: 'unconfirmed', signs } : { state: 'noFailureSeen' };
+};
+
+/** A confirmed failure says more than an unconfirmed sign for this long. */
+const RECENT_MS = 10_000;
+
+const wholeSeconds = (ms: number): string => seconds(Math.max(1, Math.round(ms / 1_000)) * 1_000);
+
+/** Who shows the sign: `i-2`, `2 of 3 members` or `all 3 members`. */
+const whoOf = ({ instanceIds: [first], count, of }: Sign, noun: string): string => {
+  if (count === 1 && first !== undefined) return first;
+  return count >= of ? `all ${of} ${noun}` : `${count} of ${of} ${noun}`;
+};
+
+const FRACTIONS: Readonly<Record<number, string>> = {
+  100: 'all',
+  67: 'about two thirds',
+  50: 'about half',
+  33: 'about a third',
+  25: 'about a quarter',
+};
+const partOf = (sign: Sign): string => {
+  const percent = Math.max(1, Math.round(100 * shareOf(sign)));
+  return FRACTIONS[percent] ?? `about ${percent} %`;
+};
+
+/** By kind, the observation for one member and for several. `@` stands for them. */
+const OBSERVATIONS: Readonly<Record<string, readonly [string, string?]>> = {
+  silent: ['@ has not answered', '@ have not answered'],
+  faulty: ['@ has failed its probes', '@ have failed their probes'],
+  stalled: ['@ has been stalled', '@ have been stalled'],
+  partlyStalled: ['some partitions of @ have been stalled'],
+  late: ['@ has taken over 2 s for each answer', '@ have taken over 2 s for each answer'],
+  cut: ['@ has been cut off from other members', '@ have had a network link cut'],
+  unserved: ['the cluster has left some data unserved'],
+  noTarget: ['the load balancer has had no target'],
+  unreached: ["the load balancer's health checks have timed out on every target"],
+  down: ['@ has been down', '@ have been down'],
+  apart: ['@ has run apart from the cluster', '@ have run apart from the cluster'],
+  application: ['the application check has failed on @'],
+} satisfies Record<SignKind, readonly [string, string?]>;
+
+/** The observation alone, such as "i-2 has not answered". */
+export const describeObservation = (sign: Sign): string => {
+  const [one = '@ failed', several = one] = OBSERVATIONS[sign.kind] ?? [];
+  return (sign.count > 1 ? several : one).replace('@', whoOf(sign, 'members'));
+};
+
+export const describeSign = (sign: Sign & { readonly forMs: number }): string =>
+  `${describeObservation(sign)} for ${wholeSeconds(sign.forMs)}`;
+
+const consequenceOf = (sign: Sign): string => {
+  const { kind, count } = sign;
+  if (kind === 'cut') return 'Requests that cross the cut wait or fail';
+  if (count === 0) return kind === 'unserved' ? 'Requests that need it fail' : 'All requests fail';
+  const share = `${count > 1 ? 'They still get' : 'It still gets'} ${partOf(sign)} of the requests`;
+  if (kind === 'application') return `${share}; those that need what the check needs fail`;
+  if (kind === 'down') return `By the load balancer's last report, ${share.toLowerCase()}; those fail`;
+  if (kind === 'apart') return `${share}, which fail`;
+  const needed = kind === 'partlyStalled' ? 'the stalled part' : 'it';
+  return `${count > 1 ? 'They hold' : 'It holds'} ${partOf(sign)} of the data; requests that need ${needed} wait or fail`;
+};
+
+/** @returns `null` if no check shows a failure */
+export const describeUsers = ({ state, signs = [], agoMs = 0, isRecurring, counts }: UsersClaim): string | null => {
+  const [first, second] = signs;
+  const counted =
+    counts &&
+    `the load balancer counted ${counts.errors} errors (5xx) in ${counts.requests} requests, in a minute that ended ${Math.round(counts.agoMs / MINUTE_MS)} min ago`;
+  if (state === 'unknown') return 'unknown, because Quorate cannot see the cluster';
+  if (state === 'bypassed')
+    return 'no request reaches the members. All requests fail, unless other instances serve them';
+  if (state === 'failed')
+    return `checks failed ${isRecurring ? 'on and off, last' : 'until'} ${wholeSeconds(agoMs)} ago`;
+  if (first === undefined) return counted ?? null;
+  const seen = describeSign(first);
+  if (first.onlyBy !== undefined && first.count === 0)
+    return `${seen}, but only ${first.onlyBy} says so. If it is right, all requests fail`;
+  if (first.onlyBy !== undefined)
+    return `${seen}, but only the prober ${first.onlyBy} sees that. Its own path may be at fault. If not, ${partOf(first)} of the data is unavailable`;
+  const more = second === undefined ? '' : `. Also, ${describeObservation(second)}`;
+  return `${seen}${isRecurring ? ', and not for the first time' : ''}. ${consequenceOf(first)}${more}`;
+};
+
+export interface DataClaim {
+  /**
+   * `lost`: all sessions, or `upToPercent` of them at most, or an unknown part. `unknown`: they may be.
+   * `kept`: every session had a copy. `unchecked`: nothing shows that.
+   */
+  readonly state: 'allLost' | 'lost' | 'unknown' | 'kept' | 'unchecked' | 'unrecorded';
+  readonly upToPercent?: number;
+  /** The start of the incident, from which the loss is counted. */
+  readonly sinceMs?: number;
+  /** The observation on which the claim rests. */
+  readonly because?: string;
+}
+
+const lossClaimOf = ({ extent, percent, detail }: DataLoss): DataClaim => {
+  if (extent === 'all') return { state: 'allLost', because: detail };
+  if (extent !== 'some') return { state: 'unknown', because: detail };
+  // Earlier versions began the detail with the figure.
+  const because = detail.replace(/^(about|up to) \d+ %[,;]? /, '');
+  return { state: 'lost', because, ...(percent !== undefined && { upToPercent: percent }) };
+};
+
+/** It claims that no session was lost only if that was checked. */
+export const dataClaimOf = ({
+  loss,
+  data,
+  isBackupAssumed,
+  sinceMs,
+}: Partial<Pick<Incident, 'loss' | 'data' | 'isBackupAssumed' | 'sinceMs'>>): DataClaim => {
+  if (loss !== undefined) return { ...lossClaimOf(loss), ...(sinceMs !== undefined && { sinceMs }) };
+  if (data === 'kept') return { state: 'kept', ...(isBackupAssumed && { because: 'assuming one backup' }) };
+  return data === undefined
+    ? { state: 'unrecorded' }
+    : { state: 'unchecked', because: 'nothing shows that the members that left had backups' };
+};
+
+/** Traffic that goes to the other group finds none of the sessions. */
+export const BYPASSED_DATA: DataClaim = {
+  state: 'unknown',
+  because: 'the other group has served users without their sessions',
+};
+
+export const dataHeadline = ({ state, upToPercent }: DataClaim): string =>
+  ({
+    allLost: 'all sessions were lost',
+    lost: `${upToPercent === undefined ? 'some' : `up to ${upToPercent} % of the`} sessions were lost`,
+    unknown: 'session loss is unknown',
+    kept: 'no session loss expected',
+    unchecked: 'session loss was not checked',
+    unrecorded: 'whether any session was lost is not recorded',
+  })[state];
+
+export const describeDataClaim = (claim: DataClaim): string =>
+  [dataHeadline(claim), claim.because ?? []].flat().join(claim.state === 'kept' ? ', ' : ': ');
+
+export const describeData = (incident: Parameters<typeof dataClaimOf>[0]): string =>
+  describeDataClaim(dataClaimOf(incident));

@@ -1,0 +1,99 @@
+/**
+ * The one account of a fleet: its problem, what users and sessions suffer, what Quorate is doing, and the operator's
+ * next step. Messages, `status`, `plan` and `explain` render it, so they cannot disagree.
+ */
+
+import { impactOf } from '../../core/alerting/impact.ts';
+import { type Problem, type Situation, situationOf } from '../../core/alerting/problem.ts';
+import { problemsOf } from '../../core/alerting/problems.ts';
+import { isGone } from '../../core/data/account.ts';
+import type { Pause } from '../../core/model/observed/commands.ts';
+import type { State } from '../../core/model/state.ts';
+import { BYPASSED_DATA, type DataClaim, dataClaimOf, type UsersClaim, usersClaimOf } from '../../text/claims.ts';
+import { type FleetStatus, isStale } from '../status.ts';
+import { type Activity, activityOf } from './activity.ts';
+import type { Step } from './row.ts';
+import { SECTIONS } from './sections.ts';
+import { stepOf } from './steps.ts';
+
+export interface Briefing {
+  /** `null`: nothing is wrong, or nothing that has lasted. */
+  readonly problem: DescribedProblem | null;
+  readonly users: UsersClaim;
+  /** `null`: no session is known to be lost, and none is in doubt. */
+  readonly data: DataClaim | null;
+  readonly activity: Activity;
+  /** `null`: nothing to do. */
+  readonly step: Step | null;
+}
+
+export interface DescribedProblem extends Pick<Problem, 'section' | 'topic' | 'level'> {
+  readonly title: string;
+  readonly why: readonly string[];
+  /** The members that the title calls unhealthy. */
+  readonly unhealthy?: readonly string[];
+  /** What happens to the sessions if nobody acts. */
+  readonly risk?: string;
+}
+
+/** @param about the problem to lead with, if not the most urgent one */
+export const briefingOf = (state: State, pause: Pause | null, about?: Problem): Briefing => {
+  const situation = situationOf(state, pause);
+  const problem = about ?? leadOf(situation, problemsOf(situation));
+  const wording = problem && SECTIONS[problem.section](situation, problem);
+  const activity = activityOf(situation, wording?.idle);
+  const { loss } = state.incident ?? {};
+  const gone = (situation.summary.holders ?? []).filter(isGone).length;
+  const because = `${gone} members have left, and backups are not confirmed since`;
+  const unchecked = gone > 1 ? ({ state: 'unchecked', because } as const) : null;
+  return {
+    problem: problem === undefined ? null : describeProblem(situation, problem),
+    users: usersClaimOf(situation.summary),
+    data:
+      loss === undefined
+        ? impactOf(situation.summary, 'unrouted')?.routedTo
+          ? BYPASSED_DATA
+          : unchecked
+        : dataClaimOf(state.incident ?? {}),
+    activity,
+    step: stepOf(situation, problem, wording, activity),
+  };
+};
+
+export const describeProblem = (situation: Situation, problem: Problem): DescribedProblem => {
+  const { title, why = [], unhealthy, risk } = SECTIONS[problem.section](situation, problem);
+  const { section, topic, level } = problem;
+  return { section, topic, level, title, why, ...(unhealthy && { unhealthy }), ...(risk !== undefined && { risk }) };
+};
+
+/**
+ * Of the problems that need an operator, the one that was reported last leads, so that `status` continues the latest
+ * page. Lost sessions cannot be helped, so they lead only if nothing else needs an operator, and until there is other news.
+ */
+const leadOf = ({ told }: Situation, problems: readonly Problem[]): Problem | undefined => {
+  const toldAt = ({ keys }: Problem): number =>
+    Math.max(-1, ...keys.map((key) => (told.topics.includes(key) ? told.topics.indexOf(key) : Infinity)));
+  const paged = problems.filter(({ level }) => level === 'page');
+  const due =
+    problems[0]?.level === 'loss' ? problems.filter(({ level }) => level === 'loss' || level === 'notice') : [];
+  const candidates = paged.length > 0 ? paged : due;
+  const last = Math.max(...candidates.map(toldAt));
+  return candidates.find((each) => toldAt(each) === last) ?? problems[0];
+};
+
+/** The briefing for `status`. The last tick's is out of date if no controller runs. */
+export const statusBriefingOf = (status: FleetStatus): Briefing => {
+  const { state, pause } = status;
+  if (state !== null && !isStale(status)) return briefingOf(state, pause);
+  const [text, hint] =
+    state === null ? ['not watched yet', 'check that it is deployed'] : ['is not watched', 'probe it now'];
+  const activity = { kind: 'idle', text } as const;
+  return { problem: null, users: { state: 'unknown' }, data: null, activity, step: { text: hint, command: 'plan' } };
+};
+
+/** The problem and the activity in one phrase. An operation's title would only repeat the activity. */
+export const describeBriefing = ({ problem, activity }: Briefing): string =>
+  problem === null || !hasOwnTitle(problem) ? activity.text : `${problem.title}; ${activity.text}`;
+
+export const hasOwnTitle = ({ section, topic }: DescribedProblem): boolean =>
+  section !== 'progress-messages' && section !== 'blocked-actions' && topic !== 'paused';

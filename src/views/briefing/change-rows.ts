@@ -1,0 +1,161 @@
+/** The rows of the table (sections.ts) for what AWS, Quorate and operators change, and what that costs. */
+
+import { failureOf } from '../../core/alerting/incident.ts';
+import type { Situation } from '../../core/alerting/problem.ts';
+import { progressOf } from '../../core/alerting/progress.ts';
+import { dataAccountOf } from '../../core/data/account.ts';
+import { lostPercent } from '../../core/data/loss.ts';
+import { seconds } from '../../core/seconds.ts';
+import { awsCommand, shell } from '../../core/shell.ts';
+import { listMembers } from '../../text/affected-members.ts';
+import { dataClaimOf, dataHeadline } from '../../text/claims.ts';
+import { describeProblem, refreshCommands } from '../../text/operations.ts';
+import { describeProgress } from './activity.ts';
+import { diagnosesOf, launchFailureOf } from './reasons.ts';
+import type { Row, Wording } from './row.ts';
+import { check, type Step } from './row.ts';
+
+export const RETIRE: Step = {
+  text: 'when you no longer need its sessions, terminate the old group',
+  command: 'retire --reason "..."',
+};
+
+const riskOf = (percent: number): string =>
+  `${percent === 100 ? 'all' : `up to ${percent} %`} of the sessions go with them, unless they shut down gracefully`;
+
+/** A stack's rolling update terminates instances by API calls, which Auto Scaling records as a user's request. */
+const actorOf = ({ summary: { scaling } }: Situation): string => {
+  const { terminationCause, stack } = scaling ?? {};
+  if (terminationCause === undefined) return '';
+  const isByStack = stack !== undefined && terminationCause.includes('user request');
+  return ` in response to ${terminationCause}${isByStack ? `, as in a rolling update of the stack ${stack}` : ''}`;
+};
+
+const leaving = (situation: Situation, problem: string, step: Step): Wording => {
+  const { leavers = [], members = 0, percent = 0 } = situation.summary.departures ?? {};
+  return {
+    title: `AWS is taking ${leavers.length} of ${members} members away`,
+    why: [`${listMembers(leavers)} will be terminated${actorOf(situation)}`, describeProblem({ problem })],
+    risk: riskOf(percent),
+    idle: 'cannot hand their data over',
+    step,
+  };
+};
+
+const REMINDERS: Readonly<Record<string, (situation: Situation) => Wording>> = {
+  paused: ({ pause, nowMs }) => ({
+    title: 'Quorate is still paused',
+    why: [`it was paused ${seconds(nowMs - (pause?.atMs ?? nowMs))} ago, so the fleet is not protected`],
+    step: { text: 'resume Quorate when the maintenance is done', command: 'resume' },
+  }),
+  retained: ({ state: { retained }, nowMs }) => ({
+    title: `the old ${retained?.side} group is still running`,
+    why: [
+      `the failover ${seconds(nowMs - (retained?.sinceMs ?? nowMs))} ago could not verify a copy of its sessions`,
+      ...(retained?.processes.length ? [`${retained.processes.join(', ')} stay suspended there`] : []),
+    ],
+    step: RETIRE,
+  }),
+  suspended: () => ({
+    title: 'Auto Scaling health checks are still suspended',
+    why: ['Auto Scaling would terminate members that respond and may hold the only copy of data'],
+    step: check('fix or evict the members that Quorate protects'),
+  }),
+  deployment: ({ state: { following } }) => ({
+    title: 'Quorate cannot follow the deployment',
+    why: [`${following?.doubt}, so the fleet is not protected`],
+    step: { text: 'finish the deployment, or remove the old group', command: 'status' },
+  }),
+};
+
+export const CHANGES = {
+  'members-are-leaving-together': (situation) => {
+    const problem = situation.state.handover?.problem ?? 'nobodyStays';
+    const text =
+      problem === 'nobodyStays'
+        ? 'raise the desired capacity now, so that new members can take the data'
+        : 'stop the leaving members one at a time, each once backups are in sync';
+    return leaving(situation, problem, check(text));
+  },
+  'members-leave-without-a-backup': (situation) =>
+    leaving(situation, 'noBackups', {
+      text: 'if the fleet has a standby group, switch over now. Otherwise these users will have to log in again',
+      command: 'failover --planned --reason "..."',
+    }),
+  'terminations-outrun-new-members': (situation) => {
+    const { departures, scaling } = situation.summary;
+    const { leavers = [], members = 0, percent = 0 } = departures ?? {};
+    const where = shell`--auto-scaling-group-name ${scaling?.group ?? ''} --region ${scaling?.region ?? ''}`;
+    return {
+      title: 'instances are terminated faster than new members join',
+      why: [
+        `Auto Scaling is terminating ${listMembers(leavers)}${actorOf(situation)}`,
+        ...launchFailureOf(situation),
+        `${members - leavers.length} of ${members} members with data would stay`,
+      ],
+      risk: percent > 0 ? riskOf(percent) : 'if the terminations continue, no member with sessions is left',
+      idle: 'cannot stop the terminations',
+      step: {
+        ...check('stop the terminations, and resume them when the new members have joined'),
+        aws: awsCommand('autoscaling suspend-processes --scaling-processes Terminate', where),
+      },
+    };
+  },
+  'instance-refresh-halted': (situation, { victims = [] }) => {
+    const { refreshHold } = situation.state;
+    const [cancel, resume] = refreshHold ? refreshCommands(refreshHold) : [];
+    return {
+      title: 'the instance refresh is halted: its new members do not join',
+      why: diagnosesOf(situation, victims),
+      step: {
+        ...check("read the new instance's boot log, then cancel the refresh, which keeps the old members"),
+        ...(cancel &&
+          resume && { aws: cancel, option: { ...check('to let it go on, at the risk of the sessions'), aws: resume } }),
+      },
+    };
+  },
+  'failover-failed': ({ state: { failover }, summary }) => ({
+    title: `the ${failover?.path === 'rebuild' ? 'rebuild' : 'failover'} failed`,
+    why: [failureOf(failover) ?? '', `traffic stays on the ${failover?.from} group: ${summary.because}`],
+    step: { text: 'fix the cause, then preview another attempt', command: 'failover --dry-run' },
+  }),
+  'sessions-lost': ({ state }) => ({
+    title: dataHeadline(dataClaimOf(state.incident ?? {})),
+    step: {
+      text: 'watch for a login storm. Stop any deployment or scale-in that is still running',
+      command: 'history',
+    },
+    isManual: true,
+  }),
+  'unverified-copy': ({ state: { failover } }) => ({
+    title: 'traffic was switched without a verified copy of the sessions',
+    why: [failover?.copyProblem ?? ''],
+    step: {
+      text: `fix that cause, and keep the ${failover?.from} group until you no longer need its sessions`,
+      command: 'history',
+    },
+  }),
+  'progress-messages': (situation, { victims = [] }) => {
+    const { state, summary } = situation;
+    const progress = progressOf(state) ?? summary.would ?? { topic: '', instanceIds: [], because: [] };
+    const { holders, backups } = dataAccountOf(state);
+    // Hazelcast's default shutdown hook hands nothing over.
+    const isCostly = progress.topic === 'replacement' && backups.count === 0;
+    return {
+      title: describeProgress(progress, summary.mode === 'act'),
+      why: progress.because.length > 0 ? progress.because : diagnosesOf(situation, victims),
+      ...(isCostly && {
+        risk: `up to ${lostPercent(1, Math.max(1, holders.length), 0)} % of the sessions go with it, unless it shuts down gracefully`,
+      }),
+    };
+  },
+  reminders: (situation, { topic }) => ({
+    ...(REMINDERS[topic]?.(situation) ?? { title: topic }),
+    // A suspension and a deployment are normal until their reminder is due.
+    isManual: topic === 'paused' || topic === 'retained' || isOverdue(situation, topic),
+  }),
+} as const satisfies Record<string, Row>;
+
+/** The next reminder is over an hour away only once the first has been sent. */
+const isOverdue = ({ state, nowMs }: Situation, topic: string): boolean =>
+  (state.reminders?.[topic] ?? 0) - nowMs > 3_600_000;

@@ -1,0 +1,114 @@
+/** The message that closes an incident: what it has cost, and what became of the members. */
+
+import type { Message } from '../../core/alerting/message.ts';
+import { type Situation, situationOf } from '../../core/alerting/problem.ts';
+import { restartOf } from '../../core/model/restarts.ts';
+import { activeGroupState, type State } from '../../core/model/state.ts';
+import { seconds } from '../../core/seconds.ts';
+import { shell } from '../../core/shell.ts';
+import { isoSecond } from '../../incidents/report/units.ts';
+import { listMembers, NAMED_MEMBERS_MAX } from '../../text/affected-members.ts';
+import { dataClaimOf, dataHeadline, describeDataClaim } from '../../text/claims.ts';
+import { type Briefing, briefingOf } from './briefing.ts';
+import { RETIRE } from './change-rows.ts';
+import { READ_NAMES } from './member-rows.ts';
+import { diagnosesOf } from './reasons.ts';
+import { check, type Step } from './row.ts';
+
+interface Closing {
+  readonly title: string;
+  readonly lines: readonly string[];
+  /** The command that writes the incident's report. */
+  readonly report: string;
+  readonly briefing: Briefing;
+}
+
+export const closingOf = ({ state, pause, sinceMs }: Message): Closing => {
+  const situation = situationOf(state, pause);
+  const { summary, group, nowMs } = situation;
+  const { loss, failoverFailure: failure, episodes = [], feltMs = 0, quietSinceMs, ...incident } = state.incident ?? {};
+  // Earlier episodes have had their own closing message, and the wait for this one is not part of the fault.
+  const first = episodes.find(({ endedMs }) => endedMs === undefined) ?? { sinceMs, feltBeforeMs: 0 };
+  const [tookMs = 0, failedMs = 0] = [(quietSinceMs ?? nowMs) - first.sinceMs, feltMs - first.feltBeforeMs].map(
+    (ms) => Math.round(ms / 1_000) * 1_000,
+  );
+  const isLost = loss !== undefined && (loss.isPending === true || loss.atMs >= first.sinceMs);
+  const data = summary.isScaledToZero ? null : dataClaimOf({ ...incident, ...(isLost && { loss }) });
+  const unverified = summary.isScaledToZero ? undefined : summary.symptoms?.filter((id) => group.core.includes(id));
+  const isVerified = (unverified ?? []).length === 0;
+  const costs = [isLost && data !== null && dataHeadline(data), failure !== undefined && 'a failover failed'].filter(
+    Boolean,
+  );
+  const isUnconfirmed = group.resync !== null && data?.state === 'kept';
+  const lines = [
+    `${summary.isScaledToZero ? 'The group was scaled to 0' : summary.because}${tookMs > 0 ? `, ${seconds(tookMs)} after the fault` : ''}.`,
+    ...(failedMs > 0 ? [`Users: checks failed for ${seconds(failedMs)}.`] : []),
+    ...(isVerified
+      ? []
+      : [`Not verified: the application check has never passed on ${listMembers(unverified ?? [])}.`]),
+    `Sessions: ${data === null ? 'an empty group holds none' : describeDataClaim(data)}${isUnconfirmed ? '; the members have not confirmed that backups are in sync' : ''}.`,
+    ...(failure === undefined ? [] : [`Failover: failed and was rolled back: ${failure}.`]),
+    ...memberLines(situation, first.sinceMs),
+    ...(group.unreadSinceMs?.['targets'] === undefined ? [] : [`Not checked: ${READ_NAMES.targets}.`]),
+  ];
+  const users =
+    failedMs > 0 ? ({ state: 'failed', agoMs: nowMs - first.sinceMs } as const) : ({ state: 'noFailureSeen' } as const);
+  return {
+    title: `${isVerified ? 'recovered' : 'members are healthy; recovery not verified'}${costs.length === 0 ? '' : `, but ${costs.join(' and ')}`}`,
+    lines,
+    report: shell`report ${isoSecond(state.incident?.sinceMs ?? sinceMs)}`,
+    briefing: { ...briefingOf(state, pause), problem: null, users, data, step: stepOf(state, isVerified) },
+  };
+};
+
+const stepOf = ({ retained, incident }: State, isVerified: boolean): Step | null => {
+  if (!isVerified)
+    return {
+      ...check('call the application from outside, and check application.path in the fleets file'),
+      command: 'doctor',
+    };
+  if (retained !== undefined) return RETIRE;
+  return incident?.failoverFailure === undefined
+    ? null
+    : { text: 'preview the next failover, which may fail as well', command: 'failover --dry-run' };
+};
+
+/**
+ * A member that an operator removes may get no successor. One that Quorate evicted always has one, although its spare
+ * may have joined before the incident.
+ */
+const wasReplaced = (state: State, id: string, sinceMs: number): boolean =>
+  Object.values(activeGroupState(state).nodes).some(({ firstSeenMs }) => firstSeenMs >= sinceMs) ||
+  (state.incident?.members ?? []).some(({ instanceId, fate }) => instanceId === id && fate === 'evicted');
+
+const OUTCOMES = {
+  restarted: { one: 'was restarted', many: 'were restarted' },
+  recovered: { one: 'has recovered', many: 'have recovered' },
+  replaced: { one: 'was replaced by a new instance', many: 'were replaced by new instances' },
+  left: { one: 'has left the cluster', many: 'have left the cluster' },
+} as const;
+
+const memberLines = (situation: Situation, sinceMs: number): readonly string[] => {
+  const { state, group, summary, told } = situation;
+  // If a failover left the old group running, its members have not been replaced.
+  const isOldGroupRunning = state.retained !== undefined && state.retained.sinceMs >= sinceMs;
+  const outcomeOf = (id: string): (typeof OUTCOMES)[keyof typeof OUTCOMES] => {
+    if (group.nodes[id]?.condition !== 'Healthy')
+      return wasReplaced(state, id, sinceMs) ? OUTCOMES.replaced : OUTCOMES.left;
+    return (restartOf(state, id)?.startedAtMs ?? 0) >= sinceMs ? OUTCOMES.restarted : OUTCOMES.recovered;
+  };
+  // The status stays `Degraded` until these members are gone or have recovered, which may take minutes.
+  const left = Object.keys(group.nodes).filter((id) => group.nodes[id]?.condition !== 'Healthy');
+  return [
+    ...[...Map.groupBy(summary.isScaledToZero || isOldGroupRunning ? [] : told.victims, outcomeOf)].flatMap(
+      ([outcome, ids]) =>
+        ids.length > NAMED_MEMBERS_MAX
+          ? `${ids.length} members ${outcome.many}.`
+          : ids.map((id) => `${id} ${outcome.one}.`),
+    ),
+    ...diagnosesOf(situation, left.slice(0, NAMED_MEMBERS_MAX)).map((each) => `Still: ${each}.`),
+    ...(left.length > NAMED_MEMBERS_MAX
+      ? [`Still: ${left.length - NAMED_MEMBERS_MAX} more, which the status command lists.`]
+      : []),
+  ];
+};

@@ -1,0 +1,169 @@
+/** The rows of the table (sections.ts) for members that are missing, slow, idle or keep failing. */
+
+import { awaitedReads } from '../../core/alerting/member-problems.ts';
+import { repeatedlySilentMembers } from '../../core/alerting/repeated-silences.ts';
+import { idleMembers } from '../../core/diagnosis/no-traffic.ts';
+import type { OptionalRead } from '../../core/diagnosis/optional-reads.ts';
+import { isSame } from '../../core/model/observed/identity.ts';
+import type { CrashLoopObstacle } from '../../core/remediation/crash-loop.ts';
+import { seconds } from '../../core/seconds.ts';
+import { shell } from '../../core/shell.ts';
+import { listMembers } from '../../text/affected-members.ts';
+import { describeIdleMember } from './activity.ts';
+import { withoutQuorum } from './outage-rows.ts';
+import { diagnosesOf, launchFailureOf } from './reasons.ts';
+import type { Row } from './row.ts';
+import { check } from './row.ts';
+
+export const READ_NAMES: Readonly<Record<OptionalRead, string>> = {
+  targets: 'target health',
+  impairments: 'instance status and Spot notices',
+  counts: "the load balancer's metrics",
+};
+
+const CRASH_LOOP_OBSTACLES: Readonly<Record<string, string>> = {
+  unconfirmed: 'its host has not confirmed that nobody requested the restarts',
+  peer: 'another member has failed too, so the cause may be the release or the data',
+  deployment: 'a deployment may be running',
+  successor: 'replacing another instance for a crash loop has not helped',
+} satisfies Record<CrashLoopObstacle, string>;
+
+export const MEMBERS = {
+  'missing-members': (situation, { topic, victims = [], level }) => {
+    const step = {
+      text: "check the group's scaling activities, the last release and the launch template",
+      command: 'doctor',
+    };
+    if (topic === 'lost') return { ...withoutQuorum(situation), step };
+    const why =
+      topic === 'short'
+        ? [`${situation.summary.because}, and no new member has joined for 10 min`]
+        : [
+            `${victims.length === 0 ? 'no instance has joined' : `${listMembers(victims)} did not join`} within the startup grace`,
+          ];
+    const title =
+      topic === 'short'
+        ? 'a member is missing'
+        : level === 'quiet'
+          ? 'no member has started yet'
+          : 'new instances fail to start';
+    return { title, why: [...why, ...launchFailureOf(situation)], step, isManual: level !== 'quiet' };
+  },
+  'member-is-down': (situation, { victims = [] }) => ({
+    title: `${listMembers(victims)} ${victims.length === 1 ? 'is' : 'are'} still down`,
+    unhealthy: victims,
+    why: diagnosesOf(situation, victims),
+    idle: 'neither starts nor replaces it',
+    step: {
+      ...check("read the end of the service's log, then start the service"),
+      option: { text: 'if it is down on purpose', command: shell`keep ${victims[0] ?? ''} --for 2h --reason "..."` },
+    },
+  }),
+  'crash-loop': ({ summary }, { victims = [] }) => {
+    const obstacle = summary.crashLoops?.find(isSame({ instanceId: victims[0] ?? '' }))?.obstacle;
+    return {
+      title: `crash loop on ${listMembers(victims)}`,
+      why: [
+        `the process of ${listMembers(victims)} has ended at least 3 times in 10 min`,
+        `the instance is not replaced: ${CRASH_LOOP_OBSTACLES[obstacle ?? ''] ?? 'a graceful replacement is blocked or has failed'}`,
+      ],
+      step: check("read the service's log at the time of a crash, and check the last release"),
+      isManual: true,
+    };
+  },
+  'slow-starts': ({ state }) => ({
+    title: 'new instances are terminated before they have started',
+    why: [`${state.failedLaunches?.slowStarts} instances had not joined when their startup grace ended`],
+    idle: 'keeps replacing such instances, at growing intervals',
+    step: check("read an instance's boot log. If it only needs longer, raise policy.startupGrace"),
+  }),
+  'member-runs-alone': (situation, { victims = [] }) => {
+    const isOut = victims.every((instanceId) =>
+      situation.state.aside.some((each) => each.instanceId === instanceId && each.isOut),
+    );
+    return {
+      title: `${listMembers(victims)} did not find the cluster`,
+      why: diagnosesOf(situation, victims),
+      idle: `${isOut ? 'keeps it out of the load balancer until it joins' : 'has not taken it out of the load balancer'}, and replaces its instance if it is still alone after its startup grace`,
+      step: check(
+        "look for discovery errors in the member's log, and check its join settings, IAM role and security groups",
+      ),
+      isManual: true,
+    };
+  },
+  'member-gets-no-traffic': ({ state }, { victims = [] }) => ({
+    title: `not recovered: no traffic reaches ${listMembers(victims)}`,
+    why: idleMembers(state)
+      .filter(({ instanceId }) => victims.includes(instanceId))
+      .map(describeIdleMember),
+    step: check("complete the instance's launch lifecycle hook, or check its target's health"),
+    isManual: true,
+  }),
+  'reads-fail': (situation) => {
+    const reads = awaitedReads(situation);
+    return {
+      title: `cannot read ${reads.map(({ read }) => READ_NAMES[read]).join(' and ')}`,
+      why: reads.map(({ read, forMs }) => `every read of ${READ_NAMES[read]} has failed for ${seconds(forMs)}`),
+      idle: 'waits for a read until it has failed for 5 min, and then goes on without it',
+      step: {
+        text: "check what else calls these AWS APIs in the account, then Quorate's IAM permissions",
+        command: 'doctor',
+      },
+    };
+  },
+  'backups-not-in-sync': () => ({
+    title: 'backups are not in sync',
+    why: ['members have reported for over 4 min that some partitions lack a backup'],
+    risk: 'one more failure can lose sessions',
+    idle: 'cannot fix this',
+    step: check("look for failed migrations in the members' logs. Do not deploy, restart or scale in"),
+  }),
+  'running-out-of-memory': (situation, { topic, victims = [] }) => {
+    const { mode, fills = [] } = situation.summary;
+    const why = diagnosesOf(situation, victims);
+    if (topic === 'memory') {
+      const step = {
+        text: 'replace it before it runs out',
+        command: shell`replace ${victims[0] ?? ''} --reason "..."`,
+      };
+      const idle =
+        mode === 'act' ? 'will replace it gracefully before it runs out of memory' : 'only monitoring (shadow mode)';
+      return { title: `${listMembers(victims)} is running out of memory`, why, idle, step, isManual: mode !== 'act' };
+    }
+    // Heap growth on all members may also be data that users have stored in the cluster.
+    const isHeap = fills.some(({ of }) => of === 'heap');
+    return {
+      title: isHeap ? 'members are running out of heap' : 'members are running out of memory since the last release',
+      why,
+      ...(mode === 'act' && { idle: 'replaces them gracefully, one at a time, which only gains time' }),
+      step: check('roll the last release back, or add members if the cluster holds more data than before'),
+    };
+  },
+  'repeated-silences': ({ state, nowMs }) => ({
+    title: `repeated silences of ${listMembers(repeatedlySilentMembers(state, nowMs))}`,
+    why: [
+      'probes went unanswered several times in the last minute, as in long garbage collections. Requests wait meanwhile',
+    ],
+    idle: 'evicts only a member that outlasts its tolerance',
+    step: check('check the garbage collection log and the heap size, and then the CPU and the network'),
+    isManual: true,
+  }),
+  'slow-members': (situation, { victims = [] }) => {
+    const [only = '', ...others] = victims;
+    const replace = { text: 'if its host is the cause', command: shell`replace ${only} --reason "..."` };
+    const mayReplace = others.length === 0 && situation.summary.accepted?.replace.includes(only) === true;
+    return {
+      title:
+        others.length > 0 && victims.length >= situation.group.core.length
+          ? 'all members are slow'
+          : `slow responses from ${listMembers(victims)}`,
+      why: diagnosesOf(situation, victims),
+      idle: 'does not evict a member for being slow',
+      step: {
+        ...check(others.length === 0 ? 'look for a hot key or a busy host' : 'look for overload or a slow dependency'),
+        ...(mayReplace && { option: replace }),
+      },
+      isManual: true,
+    };
+  },
+} as const satisfies Record<string, Row>;

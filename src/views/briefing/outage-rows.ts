@@ -1,0 +1,254 @@
+/** The rows of the table (sections.ts) for lost quorum, failing requests and blocked actions. */
+
+import { mainBlock } from '../../core/alerting/blocks.ts';
+import { impactOf } from '../../core/alerting/impact.ts';
+import type { Situation } from '../../core/alerting/problem.ts';
+import { lastingBlocksOf } from '../../core/alerting/problems.ts';
+import { isAtOwner } from '../../core/alerting/signs.ts';
+import { lossWithOnly } from '../../core/data/loss.ts';
+import { overrideCommand } from '../../core/model/actions.ts';
+import { ruleOf } from '../../core/safety/names.ts';
+import { awsCommand, shell } from '../../core/shell.ts';
+import { listMembers } from '../../text/affected-members.ts';
+import { describeObservation, describeSign, usersClaimOf } from '../../text/claims.ts';
+import { describeUnserved } from '../../text/impact.ts';
+import { describeOutsiders } from '../../text/tick.ts';
+import { diagnosesOf, launchFailureOf, NO_USE_REPLACING } from './reasons.ts';
+import type { Row, Wording } from './row.ts';
+import { check, type Step } from './row.ts';
+
+const SEE_APPLICATION = check("check the application's log, its dependencies and its last release");
+
+export const withoutQuorum = (situation: Situation): Wording => {
+  const { state, group, summary } = situation;
+  const share = state.incident?.loss === undefined ? lossWithOnly(state, group.core) : undefined;
+  const risk = share
+    ? `up to ${share.percent} % of the sessions are held only by the missing members`
+    : 'one more failure can lose sessions';
+  return {
+    title: 'quorum lost',
+    why: [summary.because ?? '', ...launchFailureOf(situation), ...diagnosesOf(situation)],
+    ...(share !== undefined && { risk }),
+  };
+};
+
+const quorumStepOf = (situation: Situation): Step => {
+  const { state, group, summary } = situation;
+  const keep =
+    group.core.length > 0 && group.cluster !== 'Down'
+      ? '. Do not restart healthy members: they hold the remaining sessions'
+      : '';
+  if (state.failover !== null)
+    return {
+      text: `let the ${state.failover.path === 'move' ? 'failover' : 'rebuild'} finish, and follow it${keep}`,
+      command: 'status',
+    };
+  if (summary.signs?.some(({ onlyBy }) => onlyBy !== undefined) === true)
+    return { text: 'call the application from outside, then compare what each prober sees', command: 'probe' };
+  if (summary.signs?.some(({ kind }) => kind === 'cut') === true) return NETWORK_STEP;
+  const block = mainBlock(summary.holds ?? [], state);
+  if (block !== undefined && block.override?.name !== 'failover' && ruleOf(block).protectsData)
+    return blockStepOf(situation);
+  const first =
+    summary.signs?.some(isAtOwner) === true
+      ? 'decide whether to fail over'
+      : 'start the members if they were only stopped, or else fail over';
+  return {
+    text: `${first}. Preview that and its loss, then run it with --reason instead of --dry-run${keep}`,
+    command: 'failover --dry-run',
+  };
+};
+
+const NETWORK_STEP = check(
+  'check the availability zones, route tables, network ACLs and security groups. Do not restart members',
+);
+
+const blockStepOf = (situation: Situation): Step => {
+  const block = mainBlock(lastingBlocksOf(situation), situation.state);
+  const { override, instanceId = null, code } = block ?? {};
+  if (code === 'kept')
+    return {
+      text: 'if nobody needs the instance any more, let Quorate act on it',
+      command: shell`keep ${instanceId ?? ''} --end`,
+    };
+  if (block === undefined || override === undefined) return check('remove the cause that blocks Quorate');
+  const overriding = {
+    text: 'overrule Quorate. The command shows what that costs, and asks you first',
+    command: overrideCommand(override.name, instanceId),
+  };
+  if (!ruleOf(block).protectsData) return { ...overriding, text: `remove the cause, or ${overriding.text}` };
+  return {
+    ...check('find out what the member waits for, or what cuts it off. Do not restart it: that can lose data'),
+    option: overriding,
+  };
+};
+
+/** The title leads with the claim about requests only if it is confirmed. */
+const outageTitleOf = ({ summary }: Situation, otherwise: string): string => {
+  const { state, signs: [sign] = [] } = usersClaimOf(summary);
+  if (sign === undefined) return state === 'failed' ? 'checks failed recently' : otherwise;
+  if (state !== 'failing') return `${describeObservation(sign)}, according to one source`;
+  if (sign.kind === 'down') return describeSign(sign);
+  return `${sign.kind === 'application' ? '' : 'requests are failing: '}${describeObservation(sign)}`;
+};
+
+export const OUTAGES = {
+  'quorum-lost': (situation) => ({
+    ...withoutQuorum(situation),
+    step: quorumStepOf(situation),
+    isManual: situation.summary.failover === 'tell',
+  }),
+  'split-brain': (situation) => ({
+    ...withoutQuorum(situation),
+    title: 'split-brain: no side has quorum',
+    risk: 'each side serves its own copy of the data, so sessions differ between requests',
+    step: check('restore the network between the members. Do not restart members: that discards their data'),
+    isManual: true,
+  }),
+  'stalled-cluster': (situation) => ({
+    title: 'quorum lost: the cluster is stalled',
+    why: ['the members respond but are waiting, in a deadlock or for a shared dependency', ...diagnosesOf(situation)],
+    risk: 'the members still hold their data, which a restart would discard',
+    step: check('check what the members share, such as a database behind a MapStore. Do not restart members'),
+    isManual: true,
+  }),
+  'dropped-members': (situation) => ({
+    ...withoutQuorum(situation),
+    idle: 'waiting for the dropped members to rejoin',
+    step: check("check the missing members' hosts. Leave the healthy members alone, and watch their heap"),
+  }),
+  'majority-is-restarted': (situation) => ({
+    ...withoutQuorum(situation),
+    step: {
+      text: 'leave the healthy members alone: they hold the only copy until the others have rejoined',
+      command: 'status',
+    },
+  }),
+  'unhealthy-member': (situation, { victims = [] }) => ({
+    title: outageTitleOf(situation, `${listMembers(victims)} ${victims.length > 1 ? 'are' : 'is'} unhealthy`),
+    unhealthy: victims,
+    why: diagnosesOf(situation, victims),
+    step:
+      lastingBlocksOf(situation).length > 0 && situation.summary.mode === 'act'
+        ? blockStepOf(situation)
+        : {
+            text: "check the member's host and its SSM agent, then preview its eviction",
+            command: shell`evict ${victims[0] ?? ''} --dry-run`,
+          },
+  }),
+  'requests-are-failing': (situation, { victims = [], topic }) => {
+    const { state, summary } = situation;
+    const causes = [describeUnserved(summary) ?? [], diagnosesOf(situation)].flat();
+    const isApplication = topic !== 'users' || (causes.length === 0 && summary.isIncomplete !== true);
+    const title = outageTitleOf(
+      situation,
+      victims.length > 0 ? `the application fails on ${listMembers(victims)}` : 'checks have failed',
+    );
+    if (!isApplication) {
+      const isOnlyBy = usersClaimOf(summary).state === 'unconfirmed';
+      const step = isOnlyBy
+        ? { text: 'call the application from outside, then compare what each prober sees', command: 'probe' }
+        : check('check the members that fail, and whether a deployment is restarting them');
+      return { title, why: causes.length > 0 ? causes : [summary.because ?? ''], step };
+    }
+    const outsiders = describeOutsiders(state);
+    const step =
+      outsiders.length > 0 ? check('check the members outside the group, then the application') : SEE_APPLICATION;
+    const isManual = topic !== 'users' || summary.outage?.notifyAtMs !== undefined;
+    return {
+      title,
+      why: ['every member answers its probes now', ...outsiders],
+      idle: NO_USE_REPLACING,
+      step,
+      isManual,
+    };
+  },
+  'targets-unreachable': ({ summary }) => ({
+    title: 'the load balancer reaches no target',
+    why: [`the probers find ${summary.because}`],
+    idle: NO_USE_REPLACING,
+    step: check(
+      "undo the last change to the security groups or network ACLs between the load balancer and the application's port",
+    ),
+    isManual: true,
+  }),
+  'load-balancer-errors': ({ summary }) => ({
+    title: 'the load balancer reports errors',
+    why: [`${summary.because}, and no probe explains the errors`],
+    idle: NO_USE_REPLACING,
+    step: SEE_APPLICATION,
+    isManual: true,
+  }),
+  'health-checks-resumed': (situation) => {
+    const { scaling } = situation.summary;
+    const where = scaling && shell`--auto-scaling-group-name ${scaling.group} --region ${scaling.region}`;
+    return {
+      title: 'resumed Auto Scaling health checks',
+      why: ['checks have failed on several members for 5 min, and no eviction has helped', ...diagnosesOf(situation)],
+      risk: 'Auto Scaling will now replace every unhealthy target, with its sessions',
+      step: {
+        ...check('suspend ReplaceUnhealthy if these members hold data that you need'),
+        ...(where && { aws: awsCommand('autoscaling suspend-processes --scaling-processes ReplaceUnhealthy', where) }),
+      },
+    };
+  },
+  'network-cut': (situation) => ({
+    title: 'the network between members is cut',
+    why: diagnosesOf(situation),
+    idle: 'cannot fix this, because the members on both sides are healthy',
+    step: NETWORK_STEP,
+    isManual: true,
+  }),
+  'no-listener': ({ state, summary }) => {
+    const routedTo = impactOf(summary, 'unrouted')?.routedTo;
+    return {
+      title: 'no listener forwards to the active group',
+      why: [
+        routedTo === undefined
+          ? 'the load balancer reports every target of the group as unused: a deployment or Terraform may have changed the listener'
+          : `the listener forwards to the ${routedTo} group, but ${state.active} is active: Terraform may have reverted a failover`,
+      ],
+      idle: 'does not change the listener',
+      step: check(`point the listener at the ${state.active} group, or name the group that serves in the fleets file`),
+      isManual: true,
+    };
+  },
+  'no-targets': ({ summary }) => ({
+    title: 'no member is registered in the load balancer',
+    why: [
+      impactOf(summary, 'unrouted')?.cause === 'detached'
+        ? 'the Auto Scaling group no longer has a target group: Terraform or a deployment may have detached it'
+        : 'every instance was deregistered: Terraform or a deployment may be detaching the target group',
+    ],
+    idle: 'registers only the members that it has deregistered itself',
+    step: check(
+      'attach the target group to the Auto Scaling group again, or register its instances. Do not replace members',
+    ),
+    isManual: true,
+  }),
+  'blocked-actions': (situation, { victims = [], level }) => {
+    const failing =
+      victims.length > 0 ? victims : (situation.summary.members ?? []).map(({ instanceId }) => instanceId);
+    const block = mainBlock(lastingBlocksOf(situation), situation.state);
+    const cause =
+      situation.pause === null
+        ? `: ${block?.code === 'kept' ? 'it is kept' : ruleOf(block ?? { rail: '' }).name}`
+        : ' by a pause';
+    return {
+      title: `${failing.length === 0 ? 'action' : `action on ${listMembers(failing)}`} blocked${cause}`,
+      why: diagnosesOf(situation, failing),
+      step: blockStepOf(situation),
+      isManual: level !== 'quiet' || block?.override !== undefined || block?.code !== undefined,
+    };
+  },
+  blind: ({ summary }) => ({
+    title: 'Quorate cannot see the cluster',
+    why: [summary.because ?? ''],
+    idle: 'takes no action until it can see the cluster again',
+    step: {
+      text: 'call the application from outside. Then check the probers: their subnets, security groups and logs',
+      command: 'probe',
+    },
+    isManual: true,
+  }),
+} as const satisfies Record<string, Row>;

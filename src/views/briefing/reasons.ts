@@ -1,0 +1,22 @@
+/** The reasons that several rows of the table (sections.ts) give. */
+
+import type { Situation } from '../../core/alerting/problem.ts';
+import { NODE_CONDITIONS } from '../../core/model/stored/group.ts';
+
+export const NO_USE_REPLACING = 'takes no action, because replacing a member would not help';
+
+/** @param instanceIds by default, the members that have a problem */
+export const diagnosesOf = (
+  { group, summary: { members = [] } }: Situation,
+  instanceIds: readonly string[] = members.map(({ instanceId }) => instanceId),
+): readonly string[] =>
+  instanceIds.map((id) => {
+    const member = group.nodes[id];
+    const because = members.find(({ instanceId }) => instanceId === id)?.because;
+    return member === undefined ? id : `${id} (${member.address}) ${because ?? NODE_CONDITIONS[member.condition]}`;
+  });
+
+export const launchFailureOf = ({ summary: { scaling } }: Pick<Situation, 'summary'>): readonly string[] =>
+  [scaling?.launchFailure ?? []]
+    .flat()
+    .map((reason) => `Auto Scaling cannot launch instances: ${reason.replace(/\.$/, '')}`);
