@@ -1,30 +1,33 @@
-/** Takes the manual's screenshot of an incident report. */
+/** `node tools/demo-picture.ts`: takes the manual's screenshot of an incident report, from the demo's stored recording. */
 import { readFile } from 'node:fs/promises';
-import { gunzipSync, gzipSync } from 'node:zlib';
+import { join } from 'node:path';
 import { chromium } from 'playwright-core';
 import { findBrowser } from '../lab/setup/tools.ts';
+import { DEMOS } from '../src/cli/incidents/commands.ts';
 import { renderHtmlReport } from '../src/cli/incidents/report.ts';
+import { HOME } from '../src/deploy/home.ts';
 import { readRecording } from '../src/incidents/recording/read.ts';
 import { reportOf } from '../src/incidents/report/summary.ts';
 
-const VIEWPORT = { width: 1200, height: 1300 };
+/** docs/an-incident.md prints its examples from the same recording, so its figures agree with the picture's. */
+const RECORDING = join(HOME, `assets/demo/${DEMOS[0]}.jsonl.gz`);
+const PICTURE = join(HOME, 'docs/images/incident-report.png');
+const VIEWPORT = { width: 1200, height: 1262 };
 
-/** Leaves out the users' requests, which only the lab records. @throws Error without Chromium */
-export const takePicture = async (recording: string, path: string): Promise<void> => {
+/** @throws Error without Chromium */
+export const takePicture = async (): Promise<void> => {
   const executablePath = findBrowser();
   if (executablePath === undefined) throw new Error('the picture needs Chromium on the PATH');
-  const lines = gunzipSync(await readFile(recording))
-    .toString()
-    .split('\n')
-    .filter((line) => !line.startsWith('{"type":"requests"'));
-  const html = await renderHtmlReport(await reportOf(readRecording([gzipSync(lines.join('\n'))])));
+  const html = await renderHtmlReport(await reportOf(readRecording([await readFile(RECORDING)])));
   const args = ['--disable-gpu', '--disable-quic', '--disable-background-networking'];
   const browser = await chromium.launch({ executablePath, args });
   try {
     const page = await browser.newPage({ viewport: VIEWPORT });
     await page.setContent(html);
-    await page.screenshot({ path });
+    await page.screenshot({ path: PICTURE });
   } finally {
     await browser.close();
   }
 };
+
+if (import.meta.main) await takePicture();

@@ -13,7 +13,6 @@ import { HOME } from '../src/deploy/home.ts';
 import { takePicture } from './demo-picture.ts';
 
 const FOLDER = join(HOME, 'assets/demo');
-const PICTURE = join(HOME, 'docs/images/incident-report.png');
 
 /** @returns whether the run went as its scenario expects. Only then does its recording replace the old one. */
 const record = async (scenario: string): Promise<boolean> => {
@@ -35,7 +34,7 @@ const record = async (scenario: string): Promise<boolean> => {
   if (problems.length > 0) return false;
   await mkdir(FOLDER, { recursive: true });
   await copyFile(recording, join(FOLDER, `${scenario}.jsonl.gz`));
-  if (scenario === DEMOS[0]) await takePicture(recording, PICTURE);
+  if (scenario === DEMOS[0]) await takePicture();
   console.log(`\nrecorded ${scenario}; its report: ${report}`);
   return true;
 };
