@@ -3,6 +3,14 @@
  * client that copies the same map with its expiry:
  * `node tools/bench-replication.ts [--entries N] [--members N] [--bytes N] [--backups N] [--no-baseline]`.
  * Real members of the newest release line run on loopback, and share the machine's cores with that process.
+ *
+ * The CPU time in src/views/copy-forecast.ts is fitted to these runs, on Node 24 and 2 cores of an Intel Xeon at 2.0 GHz.
+ * Both clusters had two members of Hazelcast 5.7 with one backup. The CPU time of the AWS SDK is not included.
+ *
+ *   entries           time     Java client    CPU per entry   peak memory
+ *    50,000 of 2 KB    8.5 s   10.1 s           112 µs        341 MiB
+ *   500,000 of 2 KB   66.2 s   58.6 s            77 µs        415 MiB
+ *   2,000 of 200 KB    7.6 s   not measured   2,513 µs        189 MiB
  */
 import { execFile, fork } from 'node:child_process';
 import { once } from 'node:events';

@@ -15,19 +15,14 @@ const PREFACE = [
 ];
 
 /** Version 0.1.0 cites the former headings as the sources of audit findings. */
-const MOVED_SECTIONS = [
-  '## Moved sections',
-  '',
-  '| name in earlier versions | now |',
-  '| --- | --- |',
-  '| At a glance | [With and without Quorate](#with-and-without-quorate) |',
-  '| One sick member | [With and without Quorate](#with-and-without-quorate) |',
-  '| Beside what teams have today | [With and without Quorate](#with-and-without-quorate) |',
+const FORMER_ANCHORS = [
+  '<a id="at-a-glance"></a><a id="one-sick-member"></a><a id="beside-what-teams-have-today"></a>',
 ];
 
 export const pageOf = (report: Report): string => {
   const sections = [
     PREFACE,
+    FORMER_ANCHORS,
     tableSection(report),
     METHOD,
     otherRunsSection(report),
@@ -35,7 +30,6 @@ export const pageOf = (report: Report): string => {
     startupSection(report),
     recorderSection(report),
     sizeSection(report),
-    MOVED_SECTIONS,
   ];
   return `${sections
     .filter((lines) => lines.length > 0)

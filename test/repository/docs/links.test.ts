@@ -8,15 +8,15 @@ const resolves = (link: string): boolean => {
   return existsSync(file) && (anchor === undefined || headingsOf(file).map(anchorOf).includes(anchor));
 };
 
-/**
- * Whether a reader can find `name` on the page: as a heading, or at the start of a table row, as under *Moved
- * sections*.
- */
+/** Whether a reader can find `name` on the page: as a heading, or at the start of a table row. */
 const isFound = (page: string, name: string | undefined): boolean =>
   existsSync(page) &&
   (name === undefined ||
     headingsOf(page).includes(name) ||
     [`\n| ${name} |`, `\n| \`${name}\` |`].some((row) => read(page).includes(row)));
+
+/** Whether the page still has the anchor of a section that was renamed or moved. */
+const keepsAnchor = (page: string, name: string): boolean => read(page).includes(`<a id="${anchorOf(name)}"></a>`);
 
 describe('links between pages', () => {
   it.each(PAGES)('resolve in %s', (page) => {
@@ -59,10 +59,15 @@ describe('links in messages, alarms and comments', () => {
     ['README.md', ['Stop it']],
     ['docs/runbook.md', ['silent', 'blind', 'quorum at risk', 'users fail', 'undelivered']],
     ['docs/runbook.md', ['prober', 'Alarms', 'Stuck', 'I5', 'I11']],
+  ])('of released versions still resolve in %s: %j', (page, names) => {
+    expect(names.filter((name) => !isFound(page, name))).toEqual([]);
+  });
+
+  it.each([
     ['docs/deploy.md', ['What it needs', 'What Quorate needs from your Hazelcast']],
     ['docs/deploy.md', ['Who is told', 'Who may do what', 'Cost']],
     ['docs/benchmarks.md', ['At a glance', 'One sick member', 'Beside what teams have today']],
-  ])('of released versions still resolve in %s: %j', (page, names) => {
-    expect(names.filter((name) => !isFound(page, name))).toEqual([]);
+  ])('of released versions keep their anchors in %s: %j', (page, names) => {
+    expect(names.filter((name) => !keepsAnchor(page, name))).toEqual([]);
   });
 });
