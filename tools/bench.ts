@@ -24,8 +24,9 @@ import {
 } from './bench/report.ts';
 import { estimateMs, playRuns } from './bench/runs.ts';
 import { measureSizes, measureSoak } from './bench/size/measure.ts';
-import { sizeGoals, sizeSection } from './bench/size/section.ts';
+import { sizeGoals, sizeGoalsTable, sizeSection } from './bench/size/section.ts';
 import { measureStartup } from './bench/startup.ts';
+import { startupSection } from './bench/startup-section.ts';
 import { WATCH_S } from './bench/table/layout.ts';
 import { unmet } from './bench/verdict.ts';
 
@@ -37,7 +38,7 @@ const measureRecorder = async (): Promise<NonNullable<Report['recorder']>> => ({
   reports: [...(await measureLargeReports())],
 });
 
-/** Handles `--recorder`. With `--publish`, only the recorder's figures on the page are replaced. */
+/** Handles `--recorder`. With `--publish`, only the recorder's stored figures are replaced. */
 const benchRecorder = async (options: Options, before: readonly Report[]): Promise<number> => {
   const recorder = await measureRecorder();
   console.log(recorderSection({ recorder }).join('\n'));
@@ -54,14 +55,14 @@ const SIZES = [
   { members: 200, memoryMb: 640 },
 ] as const;
 
-/** Handles `--size` and `--soak`. With `--publish`, only their figures on the page are replaced. */
+/** Handles `--size` and `--soak`. With `--publish`, only their stored figures are replaced. */
 const benchSize = async (options: Options, before: readonly Report[]): Promise<number> => {
   const machine = await describeMachine();
   const measured = {
     ...(options.size && { size: { machine, runs: await measureSizes(SIZES) } }),
     ...(options.soak && { soak: { machine, ...(await measureSoak(SIZES[0])) } }),
   };
-  console.log(sizeSection(measured).join('\n'));
+  console.log([...sizeSection(measured), '', ...sizeGoalsTable(measured)].join('\n'));
   const published = before.at(-1);
   if (options.publish && published) await publish(CHECKOUT, { ...published, ...measured });
   return sizeGoals(measured).every(({ isMet }) => isMet) ? 0 : 1;
@@ -154,6 +155,7 @@ const main = async (argv: readonly string[]): Promise<number> => {
   const report = await measureAll(options, before);
   if (options.publish || isTableComplete(report)) await publish(CHECKOUT, report);
   else console.log(pageOf(report));
+  console.log([...startupSection(report), '', ...recorderSection(report)].join('\n'));
   const missed = unmet(report);
   for (const what of missed) console.error(`goal not met: ${what}`);
   return missed.length === 0 ? 0 : 1;

@@ -1,9 +1,7 @@
-/** Renders docs/benchmarks.md from a report. Pure. */
+/** Renders docs/benchmarks.md from a report. The page is for users, so only `npm run bench` prints our own goals. Pure. */
 import { failureSection, otherRunsSection } from './other-runs.ts';
-import { recorderSection } from './recorder/section.ts';
 import type { Report } from './report.ts';
 import { sizeSection } from './size/section.ts';
-import { startupSection } from './startup-section.ts';
 import { METHOD, tableSection } from './table/section.ts';
 
 const PREFACE = [
@@ -27,8 +25,6 @@ export const pageOf = (report: Report): string => {
     METHOD,
     otherRunsSection(report),
     failureSection(report),
-    startupSection(report),
-    recorderSection(report),
     sizeSection(report),
   ];
   return `${sections

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ScenarioResult } from '../../../lab/measure/result.ts';
 import { pageOf } from '../../../tools/bench/page.ts';
+import { startupSection } from '../../../tools/bench/startup-section.ts';
 import { unmet } from '../../../tools/bench/verdict.ts';
 import { MACHINE, remediated, report, untouched } from './results.ts';
 
@@ -131,7 +132,7 @@ describe('scenarios without a goal', () => {
   });
 });
 
-describe('the rest of the page', () => {
+describe('the printed section on startup', () => {
   it('shows peak memory, import time, and commands that were timed', () => {
     const using = (peakMb: number) => ({
       ...remediated(13_000),
@@ -147,7 +148,7 @@ describe('the rest of the page', () => {
         { command: 'npm test', goalMs: 480_000, wallMs: 300_000, exitCode: 1 },
       ],
     });
-    const page = pageOf(heavy);
+    const page = startupSection(heavy).join('\n');
     expect(row(page, 'peak memory of `watcher`')).toMatchObject({
       measured: '160 MB',
       met: '**no**',

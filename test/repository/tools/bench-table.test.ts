@@ -173,13 +173,19 @@ describe('the table', () => {
     const measured = reportOf(pause('aws-only', without), pause('on', withQuorate));
     const expected = miss === null ? [] : [`Long pause, tuned with Quorate: ${miss}`];
     expect(unmet(measured)).toEqual(expected);
-    expect(pageOf(measured)).toContain(expected[0] ?? 'No measured cell misses a goal.');
+    expect(pageOf(measured)).toContain(expected[0] ?? 'Quorate loses in no measured cell.');
   });
 
   it('expects a hang with the profile fast to fail a third of the requests at most', () => {
     const missesAt = (failed: number) => unmet(reportOf(hang('aws-only', { failed: 320 }), hang('on', { failed })));
     expect(missesAt(106)).toEqual([]);
     expect(missesAt(107)).toEqual(['Hang, tuned with Quorate: 107 failed requests against a goal of 106']);
+  });
+
+  it('does not show a cell that only misses a goal as lost', () => {
+    const measured = reportOf(hang('aws-only', { failed: 320 }), hang('on', { failed: 107 }));
+    expect(pageOf(measured)).toContain('Quorate loses in no measured cell.');
+    expect(pageOf(measured)).not.toContain('goal');
   });
 
   it("expects a total loss to end within 12 s of the application's start time", () => {
@@ -194,6 +200,7 @@ describe('the table', () => {
     expect(unmet(reportOf({ ...run, result }))).toEqual([
       'Hang, tuned with Quorate: 36 sessions with a live copy were lost',
     ]);
+    expect(pageOf(reportOf({ ...run, result }))).toContain('36 sessions with a live copy were lost');
   });
 
   it('has no gap once every planned run has a result', () => {

@@ -1,4 +1,4 @@
-/** The section on large fleets and on the controller's memory over time, with their goals. Pure. */
+/** The page's section on large fleets, and the goals for them and for the controller's memory over time. Pure. */
 import { seconds, table, thousands } from '../figures.ts';
 import type { Report, SizeRun, Soak } from '../report.ts';
 
@@ -70,21 +70,21 @@ const cellsOf = (run: SizeRun): readonly string[] => [
   megabytes(run.tickBytes),
 ];
 
-export const sizeSection = (report: Pick<Report, 'size' | 'soak'>): readonly string[] => {
-  const { size, soak } = report;
-  const machine = size?.machine ?? soak?.machine;
-  if (machine === undefined) return [];
-  const { date, commit, cores, cpu } = machine;
+export const sizeSection = ({ size }: Pick<Report, 'size'>): readonly string[] => {
+  if (size === undefined) return [];
+  const { date, commit, cores, cpu } = size.machine;
   return [
     '## Large fleets',
     '',
-    `\`npm run bench -- --size --soak\`, ${date.slice(0, 10)} (commit ${commit ?? 'unknown'}), ${cores} cores (${cpu}). The built controller runs with the real AWS clients against stubs on loopback, without TLS.`,
+    `\`npm run bench -- --size\`, ${date.slice(0, 10)} (commit ${commit ?? 'unknown'}), ${cores} cores (${cpu}). The built controller runs with the real AWS clients against stubs on loopback, without TLS.`,
     "Its clock advances by its CPU time, divided by Lambda's share of a core at its memory. Each size is one run of six minutes, and a member hangs just after a probe. The state is compressed, and the recorded tick is not.",
     '',
-    ...(size === undefined ? [] : [...table(COLUMNS, size.runs.map(cellsOf)), '']),
-    ...table(
-      ['what', 'measured', 'goal', 'met'],
-      sizeGoals(report).map(({ what, measured, goal, isMet }) => [what, measured, goal, isMet ? 'yes' : '**no**']),
-    ),
+    ...table(COLUMNS, size.runs.map(cellsOf)),
   ];
 };
+
+export const sizeGoalsTable = (report: Pick<Report, 'size' | 'soak'>): readonly string[] =>
+  table(
+    ['what', 'measured', 'goal', 'met'],
+    sizeGoals(report).map(({ what, measured, goal, isMet }) => [what, measured, goal, isMet ? 'yes' : '**no**']),
+  );

@@ -11,7 +11,7 @@ export const TIE_PERCENT = 15;
 /** With the profile `fast`, a hang fails at most one in this many of the requests that fail without Quorate. */
 const FAST_HANG_FACTOR = 3;
 /** How much longer than the application's start a total loss may last. */
-export const TOTAL_LOSS_MARGIN_MS = 12_000;
+const TOTAL_LOSS_MARGIN_MS = 12_000;
 
 const failsMore = (own: Impact, without: Impact | undefined): readonly string[] =>
   without && own.failed * 100 > without.failed * (100 + TIE_PERCENT)
@@ -37,25 +37,38 @@ const harmIn = ({ wronglyKilled, sessions, railsBroken }: ScenarioResult): reado
   ...railsBroken.map((rule) => `safety rule ${rule} was violated`),
 ];
 
-const missesIn = (runs: readonly PlayedRun[], cell: Cell): readonly string[] => {
+/** Describes what is wrong with a cell's result, given the impact of the same settings without Quorate. */
+type Check = (cell: Cell, result: ScenarioResult, own: Impact, without: Impact | undefined) => readonly string[];
+
+const losses: Check = (_, result, own, without) => [
+  ...(own.outageMs === null ? ['not mitigated'] : []),
+  ...failsMore(own, without),
+  ...harmIn(result),
+];
+
+const misses: Check = (cell, result, own, without) => [
+  ...losses(cell, result, own, without),
+  ...slowHang(cell, own, without),
+  ...slowTotalLoss(cell, own),
+];
+
+const problemsIn = (runs: readonly PlayedRun[], cell: Cell, check: Check): readonly string[] => {
   const own = resultOf(runs, cell);
   if (own?.impact === undefined) return [];
   const baseline = COLUMNS.find(({ controller, settings }) => controller !== 'on' && settings === cell.settings);
-  const without = baseline && resultOf(runs, cellOf(cell.scenario, baseline))?.impact;
-  return [
-    ...(own.impact.outageMs === null ? ['not mitigated'] : []),
-    ...failsMore(own.impact, without),
-    ...slowHang(cell, own.impact, without),
-    ...slowTotalLoss(cell, own.impact),
-    ...harmIn(own),
-  ];
+  return check(cell, own, own.impact, baseline && resultOf(runs, cellOf(cell.scenario, baseline))?.impact);
 };
 
-/** @returns a sentence for each measured cell with Quorate that misses a goal */
-export const missesOf = (runs: readonly PlayedRun[]): readonly string[] =>
+const problemsOf = (runs: readonly PlayedRun[], check: Check): readonly string[] =>
   ROWS.flatMap(({ fault, scenario }) =>
     COLUMNS.filter(({ controller }) => controller === 'on').flatMap((column) => {
-      const misses = missesIn(runs, cellOf(scenario, column));
-      return misses.length === 0 ? [] : `${fault}, ${column.settings} with Quorate: ${misses.join('; ')}`;
+      const problems = problemsIn(runs, cellOf(scenario, column), check);
+      return problems.length === 0 ? [] : `${fault}, ${column.settings} with Quorate: ${problems.join('; ')}`;
     }),
   );
+
+/** @returns a sentence for each measured cell in which Quorate does harm, is worse than none, or does not end the outage */
+export const lossesOf = (runs: readonly PlayedRun[]): readonly string[] => problemsOf(runs, losses);
+
+/** @returns a sentence for each measured cell with Quorate that loses, or misses another goal */
+export const missesOf = (runs: readonly PlayedRun[]): readonly string[] => problemsOf(runs, misses);

@@ -6,7 +6,7 @@ import { PRODUCTION } from '../../../lab/run/conditions.ts';
 import { seconds, table, thousands } from '../figures.ts';
 import { type PlayedRun, type Report, runsOf, type Session } from '../report.ts';
 import { type Impact, resultOf } from './cells.ts';
-import { missesOf, TIE_PERCENT, TOTAL_LOSS_MARGIN_MS } from './goal.ts';
+import { lossesOf, TIE_PERCENT } from './goal.ts';
 import { CELLS, COLUMNS, cellsOf, DEFAULT_HEARTBEAT_S, ROWS, SETTLE_S, WATCH_S } from './layout.ts';
 
 /** Later outages are shown separately, so that a trickle of failures is not mistaken for a slow mitigation. */
@@ -28,19 +28,11 @@ const wordsOf = (result: ScenarioResult | undefined): string => {
 };
 
 const verdictOf = (runs: readonly PlayedRun[]): readonly string[] => {
-  const misses = missesOf(runs);
-  return [
-    'The goals for the cells with Quorate are:',
-    '',
-    `- No more requests fail than with the same settings alone. A difference of up to ${TIE_PERCENT} % is a tie.`,
-    '- No session that had a live copy is lost.',
-    '- With `fast`, a hang fails at most a third as many requests as with the tuned settings alone.',
-    `- A total loss lasts at most ${TOTAL_LOSS_MARGIN_MS / 1_000} s longer than the application needs to start.`,
-    '',
-    ...(misses.length === 0
-      ? ['No measured cell misses a goal.']
-      : ['**These cells miss a goal:**', '', ...misses.map((miss) => `- ${miss}.`)]),
-  ];
+  const losses = lossesOf(runs);
+  const tie = `Failed requests are compared with the same settings alone, and a difference of up to ${TIE_PERCENT} % is a tie.`;
+  return losses.length === 0
+    ? [`${tie} Quorate loses in no measured cell.`]
+    : [`${tie} **Quorate loses in these cells:**`, '', ...losses.map((loss) => `- ${loss}.`)];
 };
 
 const distinct = (texts: readonly string[]): string => [...new Set(texts)].join('; ');
