@@ -1,4 +1,4 @@
-# What may invoke the controller besides the schedule. These triggers only start a probe round: see
+# The triggers that may invoke the controller besides its schedule. A trigger only starts a probe round: see
 # docs/notifications.md, "Trigger Quorate from an alarm".
 Resources:
   # An alarm of this account and region may name the function as its action.
@@ -53,14 +53,16 @@ Resources:
       FunctionVersion: $LATEST
   NoticesInvokeConfig:
     Type: AWS::Lambda::EventInvokeConfig
-    # Lambda can reject an update of a function while another is in progress, so this one follows that of the alias `checks`.
+    # Lambda can reject an update of a function while another is in progress, so this invoke configuration is
+    # created after the configuration of the alias `checks`.
     DependsOn: [NoticesAlias, AlarmChecksInvokeConfig]
     Properties:
       FunctionName: !Ref AlarmLambdaFunction
       Qualifier: notices
       MaximumRetryAttempts: 0
       MaximumEventAgeInSeconds: 60
-  # EC2 is taking an instance away. Probing at once gains most of the two minutes that a Spot interruption notice gives.
+  # A Spot interruption warning comes two minutes before EC2 takes the instance. Starting the controller at once leaves it most
+  # of that time.
   NoticeRule:
     Type: AWS::Events::Rule
     Properties:
@@ -72,7 +74,7 @@ Resources:
   NoticeRuleMayNotify:
     Type: AWS::Lambda::Permission
     Properties: { <<: *mayWake, FunctionName: !Ref NoticesAlias, SourceArn: !GetAtt NoticeRule.Arn }
-  # The other states follow from these and add no information.
+  # This rule matches only `stopping` and `shutting-down`. The states `stopped` and `terminated` follow them, and add no information.
   StopRule:
     Type: AWS::Events::Rule
     Properties:
