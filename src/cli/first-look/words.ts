@@ -2,6 +2,7 @@
 import { describeCost } from '../../doctor/audit/audit.ts';
 import { UNKNOWN } from '../../doctor/audit/bounds.ts';
 import { describeDifference } from '../../doctor/audit/differences.ts';
+import { isRead } from '../../doctor/audit/host-settings.ts';
 import { type Columns, NEVER, type Outlook, TWO_FAIL } from '../../doctor/audit/outlook.ts';
 import { UNREAD_HOSTS } from '../../doctor/audit/settings.ts';
 import { FAULTS, type MemberOutcome } from '../../doctor/audit/worst-cases.ts';
@@ -17,12 +18,15 @@ export const sentence = (text: string): string =>
 
 const AND = new Intl.ListFormat('en-GB');
 
+/** A host whose output was cut short has answered, but no figure includes it. */
+const countRead = ({ hosts }: FirstLook['reading']): number => hosts.filter(isRead).length;
+
 export const subjectOf = ({ region, instances, zones, hazelcast, reading }: FirstLook): string =>
   [
     region,
     ...(instances === 0 ? [] : [`${counted(instances, 'instance')} in ${counted(zones, 'zone')}`]),
     ...(hazelcast === null ? [] : [`Hazelcast ${hazelcast}`]),
-    ...(reading.hosts.length === 0 ? [] : [`${counted(reading.hosts.length, 'host')} read`]),
+    ...(countRead(reading) === 0 ? [] : [`${counted(countRead(reading), 'host')} read`]),
   ].join(', ');
 
 /** The whole answer for a group that has no outlook. */
@@ -140,11 +144,15 @@ export const fitSentences = ({ verdict, helps, addsLittle, limits, shortHeartbea
 const HOSTS_ADD = 'the heartbeat timeout, the backups, the JVM flags and the restart policy';
 
 /** What the figures rest on, if that is not every host. */
-const readingNote = ({ reading: { status, problem, hosts }, instances }: FirstLook): readonly string[] => {
+const readingNote = ({ reading, instances }: FirstLook): readonly string[] => {
+  const { status, problem } = reading;
+  const read = countRead(reading);
   if (status === 'not asked') return [`Only AWS was read. The hosts would add ${HOSTS_ADD}`];
-  if (hosts.length === 0) return [`No host was read, so ${HOSTS_ADD} are unknown`, `Cause: ${problem}`];
+  if (read === 0) {
+    return [`No host was read, so ${HOSTS_ADD} are unknown`, ...(problem === null ? [] : [`Cause: ${problem}`])];
+  }
   return [
-    ...(hosts.length < instances ? [`The figures hold only for the ${counted(hosts.length, 'host')} read`] : []),
+    ...(read < instances ? [`The figures hold only for the ${counted(read, 'host')} read`] : []),
     ...(problem === null ? [] : [`The script stopped at an error on ${problem}`]),
   ];
 };

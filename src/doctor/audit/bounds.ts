@@ -47,10 +47,15 @@ const WORST_SETTINGS: Partial<RecoverySettings> = {
   pooled: UNLIMITED,
 };
 
-export const boundsOf = (read: Partial<RecoverySettings>): Bounds => ({
-  good: { ...ASSUMED_SETTINGS, ...read },
-  worst: { ...ASSUMED_SETTINGS, ...WORST_SETTINGS, ...read },
-});
+/** @param partlyRead the settings in `read` whose true value may be worse */
+export const boundsOf = (read: Partial<RecoverySettings>, partlyRead: readonly string[] = []): Bounds => {
+  const good = { ...ASSUMED_SETTINGS, ...read };
+  const open = Object.entries(WORST_SETTINGS).filter(([name]) => !(name in read) || partlyRead.includes(name));
+  return { good, worst: { ...good, ...Object.fromEntries(open) } };
+};
+
+export const isKnown = ({ good, worst }: Bounds, name: keyof RecoverySettings): boolean =>
+  isSame(good[name], worst[name]);
 
 export const isSame = (one: unknown, other: unknown): boolean => JSON.stringify(one) === JSON.stringify(other);
 

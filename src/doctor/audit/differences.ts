@@ -1,7 +1,7 @@
 /** Finds the settings in which the hosts of one group differ, as after a deployment that stopped halfway. */
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import type { HostFacts } from './facts.ts';
-import { isRead } from './host-settings.ts';
+import { ELEMENTS, isRead } from './host-settings.ts';
 import { applicationMaps } from './maps.ts';
 import { listed } from './part.ts';
 
@@ -21,9 +21,7 @@ const TITLES: Readonly<Record<string, string>> = {
   boot: "the unit's boot setting",
   owner: 'what runs the member',
   refuses: 'the ability to fence',
-  zones: 'partition-group',
-  rest: 'rest-api',
-  lite: 'lite-member',
+  ...ELEMENTS,
   configuration: 'the source of the configuration',
 };
 

@@ -2,11 +2,12 @@
 import type { Fleet } from '../../config/fleet.ts';
 import { DEFAULT_BACKUPS } from '../../core/model/backup-count.ts';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
+import { UNKNOWN } from './bounds.ts';
 import type { HostFacts, MapFacts } from './facts.ts';
+import { confirmedIf, fleetFlag, fleetQuantity, type HostValue, isUnconfirmed } from './fleet-setting.ts';
 import { applicationMaps, entryFor, isMapRead } from './maps.ts';
 import {
   flag,
-  hostFlag,
   listed,
   mergeParts,
   NOTHING,
@@ -30,26 +31,29 @@ const HEARTBEAT_S: Readonly<Record<Fleet['member']['version'], number | null>> =
   '5.x': 60,
 };
 
-/** @param isMute the members accept no client connections */
-export const hostSettings = (hosts: readonly HostFacts[], fleet: Fleet, isMute: boolean): SettingsPart => {
+/** Whether the members accept Quorate's client. `unknown`: there is no canary yet that could have tried. */
+export type ClientAccess = 'accepted' | 'refused' | typeof UNKNOWN;
+
+export const hostSettings = (hosts: readonly HostFacts[], fleet: Fleet, access: ClientAccess): SettingsPart => {
   const seen = hosts.filter(isRead);
-  const [failure = ''] = hosts.flatMap((host) => host.failure ?? []);
-  const stops = hosts.map(({ settings }) => secondsOf(settings['TimeoutStopUSec']));
-  const stopS = Math.max(0, ...stops.filter((each) => each !== null));
   const unitless = hosts.filter((host) => unitProblemOf(host) !== null);
   const [problem = ''] = unitless.map(unitProblemOf);
   return mergeParts(
-    stopS > 0 ? { recovery: { stopS }, descriptions: {} } : NOTHING,
-    hostFlag(
+    fleetQuantity('stopS', hosts, {
+      // A timeout of 0 means that there is none.
+      valueOn: ({ settings }) => secondsOf(settings['TimeoutStopUSec']) || UNKNOWN,
+      worstOf: Math.max,
+    }),
+    fleetFlag(
       'showsProcess',
       hosts,
-      (host) => host.failure !== null,
-      (ids) => `${ids}: ${failure}`,
+      ({ failure }) => failure === null,
+      (ids, [first]) => `${ids}: ${first?.failure}`,
     ),
-    hostFlag(
+    fleetFlag(
       'canFence',
-      hosts.filter(({ settings }) => Boolean(settings['refuses'])),
-      ({ settings }) => settings['refuses'] === 'no',
+      hosts,
+      reported('refuses', (refuses) => refuses !== 'no'),
       (ids) => `neither nft, iptables nor ss -K works on ${ids}`,
     ),
     flag('hasUnit', unitless, `${fleet.member.service} ${problem} on ${namesOf(unitless)}`),
@@ -57,8 +61,8 @@ export const hostSettings = (hosts: readonly HostFacts[], fleet: Fleet, isMute: 
     jvmSettings(seen),
     protection(seen),
     heartbeat(seen, fleet),
-    memberSettings(seen.filter(hasConfiguration), fleet),
-    readability(seen, fleet, isMute),
+    memberSettings(seen, fleet),
+    readability(seen, fleet, access),
     { ...NOTHING, names: { configured: seen.flatMap(({ configured }) => configured), unit: fleet.member.service } },
   );
 };
@@ -71,27 +75,35 @@ export const isRead = ({ failure, isCutShort }: HostFacts): boolean => failure =
  */
 const RESTARTING = ['always', 'on-failure', 'unless-stopped'];
 
-const startSettings = (hosts: readonly HostFacts[]): SettingsPart => {
-  const reporting = (name: string): readonly HostFacts[] =>
-    hosts.filter(({ settings }) => (settings[name] ?? 'unknown') !== 'unknown');
-  const staysDown = ({ settings }: HostFacts): boolean => !RESTARTING.includes(settings['Restart'] ?? '');
-  const policy = reporting('Restart').find(staysDown)?.settings['Restart'] ?? '';
-  return mergeParts(
-    hostFlag(
+/** Judges a line that has no default: the host prints it whenever it can find the value out. */
+const reported =
+  (name: string, isRight: (value: string) => boolean) =>
+  ({ settings }: HostFacts): boolean | typeof UNKNOWN => {
+    const value = settings[name] ?? '';
+    return value === '' || value === 'unknown' ? UNKNOWN : isRight(value);
+  };
+
+const startSettings = (hosts: readonly HostFacts[]): SettingsPart =>
+  mergeParts(
+    fleetFlag(
       'isRestartable',
-      reporting('owner'),
-      ({ settings }) => settings['owner'] === 'process',
+      hosts,
+      reported('owner', (owner) => owner !== 'process'),
       (ids) => `neither a unit nor a container runs the member on ${ids}`,
     ),
-    hostFlag('restartsOnExit', reporting('Restart'), staysDown, (ids) => `the restart policy is "${policy}" on ${ids}`),
-    hostFlag(
+    fleetFlag(
+      'restartsOnExit',
+      hosts,
+      reported('Restart', (policy) => RESTARTING.includes(policy)),
+      (ids, [first]) => `the restart policy is "${first?.settings['Restart']}" on ${ids}`,
+    ),
+    fleetFlag(
       'startsAtBoot',
-      reporting('boot'),
-      ({ settings }) => settings['boot'] !== 'enabled',
+      hosts,
+      reported('boot', (boot) => boot === 'enabled'),
       (ids) => `the member's unit is not enabled on ${ids}`,
     ),
   );
-};
 
 /**
  * Describes what is wrong with the systemd unit that `member.service` names, or returns `null`. A unit that is inactive
@@ -106,8 +118,36 @@ const unitProblemOf = (host: HostFacts): string | null => {
   return owner === 'unit' ? null : 'is not the unit of the member alone';
 };
 
-/** The member's whole configuration was read, so any absent setting has its default. */
 const hasConfiguration = ({ settings }: HostFacts): boolean => settings['configuration'] !== undefined;
+
+/** The host script does not read the files that a configuration imports. */
+const hasImports = ({ settings }: HostFacts): boolean => settings['imports'] !== undefined;
+
+const hasWholeConfiguration = (host: HostFacts): boolean => hasConfiguration(host) && !hasImports(host);
+
+/** What the host prints instead of a value such as `${placeholder}`. */
+const UNREADABLE = '?';
+
+/** An element of Hazelcast's configuration. `null`: it is not set, so its default applies. */
+const elementOf = (host: HostFacts, name: string): string | null =>
+  host.settings[name] === UNREADABLE
+    ? UNKNOWN
+    : (host.settings[name] ?? (hasWholeConfiguration(host) ? null : UNKNOWN));
+
+/**
+ * A Hazelcast property, in lower case. `null`: it is not set, so its default applies. The configuration overrides a JVM
+ * flag, so a flag or its absence is certain only if all of the configuration and all flags were read.
+ */
+const propertyOf = (host: HostFacts, name: string): HostValue<string | null> => {
+  const value = host.settings[name]?.toLowerCase() ?? null;
+  if (value === UNREADABLE) return UNKNOWN;
+  return confirmedIf(host.configured.includes(name) || (hasWholeConfiguration(host) && !hasOptionsFile(host)), value);
+};
+
+const certainPropertyOf = (host: HostFacts, name: string): string | null => {
+  const value = propertyOf(host, name);
+  return isUnconfirmed(value) ? UNKNOWN : value;
+};
 
 // Settings of the JVM that runs the member.
 
@@ -131,33 +171,35 @@ const EXIT_FLAGS = ['ExitOnOutOfMemoryError', 'CrashOnOutOfMemoryError'];
 const hasOwnExitCommand = (host: HostFacts): boolean =>
   host.settings['OnOutOfMemoryError'] === 'other' && !has(host, ...EXIT_FLAGS);
 
-const jvmSettings = (all: readonly HostFacts[]): SettingsPart => {
-  const hosts = all.filter((host) => !hasOptionsFile(host));
-  if (hosts.length === 0) return NOTHING;
-  // A JVM before Java 8 needs no Metaspace limit, because its PermGen always has one. If the Java version is unknown,
-  // `MaxPermSize` is taken as a sign of such a JVM; later ones ignore that flag.
-  const isOld = ({ settings: { java, MaxPermSize } }: HostFacts): boolean =>
-    java === undefined ? MaxPermSize !== undefined : /^1\.[1-7]\b/.test(java);
-  const unlimited = hosts.filter((host) => !isOld(host) && !has(host, 'MaxMetaspaceSize'));
-  const dumps = hosts
-    .filter((host) => has(host, 'HeapDumpOnOutOfMemoryError'))
-    .map(({ settings }) => heapOf(settings) / DISK_BYTES_PER_S);
-  const heapDumpS = Math.round(Math.max(0, ...dumps));
+/**
+ * A JVM before Java 8 needs no Metaspace limit, because its PermGen always has one. If the Java version is unknown,
+ * `MaxPermSize` is taken as a sign of such a JVM; later ones ignore that flag.
+ */
+const isOld = ({ settings: { java, MaxPermSize } }: HostFacts): boolean =>
+  java === undefined ? MaxPermSize !== undefined : /^1\.[1-7]\b/.test(java);
+
+const limitsMetaspace = (host: HostFacts): boolean | typeof UNKNOWN =>
+  hasOptionsFile(host) ? UNKNOWN : isOld(host) || has(host, 'MaxMetaspaceSize');
+
+const exitsOnOutOfMemory = (host: HostFacts): boolean | typeof UNKNOWN =>
+  hasOptionsFile(host) || hasOwnExitCommand(host) ? UNKNOWN : has(host, ...EXIT_FLAGS, 'OnOutOfMemoryError');
+
+const heapDumpOn = (host: HostFacts): HostValue<number> => {
+  if (hasOptionsFile(host)) return UNKNOWN;
+  return has(host, 'HeapDumpOnOutOfMemoryError') ? Math.round(heapOf(host.settings) / DISK_BYTES_PER_S) : 0;
+};
+
+const jvmSettings = (hosts: readonly HostFacts[]): SettingsPart => {
+  const unlimited = hosts.filter((host) => limitsMetaspace(host) === false);
   return mergeParts(
     { ...NOTHING, names: { ...limitOf(unlimited), ...(hosts.some(lacksExitFlag) && { exit: KILL }) } },
-    flag('limitsMetaspace', unlimited, `no MaxMetaspaceSize on ${namesOf(unlimited)}`),
-    hostFlag(
-      'exitsOnOutOfMemory',
-      hosts.filter((host) => !hasOwnExitCommand(host)),
-      (host) => !has(host, ...EXIT_FLAGS, 'OnOutOfMemoryError'),
-      (ids) => `no ExitOnOutOfMemoryError on ${ids}`,
-    ),
-    {
-      recovery: { heapDumpS },
-      descriptions: {
-        heapDumpS: `HeapDumpOnOutOfMemoryError: a full heap takes ${heapDumpS} s at 125 MiB/s`,
-      },
-    },
+    fleetFlag('limitsMetaspace', hosts, limitsMetaspace, (ids) => `no MaxMetaspaceSize on ${ids}`),
+    fleetFlag('exitsOnOutOfMemory', hosts, exitsOnOutOfMemory, (ids) => `no ExitOnOutOfMemoryError on ${ids}`),
+    fleetQuantity('heapDumpS', hosts, {
+      valueOn: heapDumpOn,
+      worstOf: Math.max,
+      describe: (s) => `HeapDumpOnOutOfMemoryError: a full heap takes ${s} s at 125 MiB/s`,
+    }),
   );
 };
 
@@ -207,62 +249,98 @@ const secondsOf = (text = ''): number | null => {
 
 // Settings of the Hazelcast member itself.
 
-const heartbeat = (hosts: readonly HostFacts[], { member }: Fleet): SettingsPart => {
-  const known = hosts.flatMap(({ instanceId, settings }) => {
-    const set = settings[HEARTBEAT];
-    if (set !== undefined && /^\d+$/.test(set)) return [{ instanceId, s: Number(set) }];
-    // 2.x does not report its configuration, so its default is assumed.
-    const isKnown = settings['configuration'] !== undefined || member.version === '2.x';
-    const s = HEARTBEAT_S[member.version];
-    return isKnown && s !== null ? [{ instanceId, s }] : [];
-  });
-  const heartbeatS = Math.max(0, ...known.map(({ s }) => s));
-  const longest = known.filter(({ s }) => s === heartbeatS).map(({ instanceId }) => instanceId);
-  const intervals = hosts.map(
-    ({ settings }) => Number(settings[HEARTBEAT_INTERVAL]) || ASSUMED_SETTINGS.heartbeatIntervalS,
-  );
-  return heartbeatS === 0
-    ? NOTHING
-    : {
-        recovery: { heartbeatS, heartbeatIntervalS: Math.max(...intervals) },
-        descriptions: { heartbeatS: `${HEARTBEAT} is ${heartbeatS} on ${listed(longest)}` },
-      };
+const wholeSecondsOf = (text: string): number | typeof UNKNOWN => (/^0*[1-9]\d*$/.test(text) ? Number(text) : UNKNOWN);
+
+const timeoutOn = (host: HostFacts, { version }: Fleet['member']): HostValue<number> => {
+  const set = propertyOf(host, HEARTBEAT);
+  if (!isUnconfirmed(set)) return set === null ? (HEARTBEAT_S[version] ?? UNKNOWN) : wholeSecondsOf(set);
+  // 2.x does not report its configuration, and its default is too long to go without a finding.
+  const presumed = version === '2.x' ? HEARTBEAT_S[version] : null;
+  const s = set.unconfirmed === null ? (presumed ?? UNKNOWN) : wholeSecondsOf(set.unconfirmed);
+  return s === UNKNOWN ? UNKNOWN : { unconfirmed: s };
 };
+
+const hasInvalidTimeout = ({ settings: { [HEARTBEAT]: set } }: HostFacts): boolean =>
+  set !== undefined && set !== UNREADABLE && wholeSecondsOf(set) === UNKNOWN;
+
+const intervalOn = (host: HostFacts): HostValue<number> => {
+  const set = certainPropertyOf(host, HEARTBEAT_INTERVAL);
+  return set === null ? ASSUMED_SETTINGS.heartbeatIntervalS : wholeSecondsOf(set);
+};
+
+const heartbeat = (hosts: readonly HostFacts[], { member }: Fleet): SettingsPart =>
+  mergeParts(
+    fleetQuantity('heartbeatIntervalS', hosts, { valueOn: intervalOn, worstOf: Math.max }),
+    fleetQuantity('heartbeatS', hosts, {
+      // No fix sets the interval, so it has no worst value of its own. An unread one leaves the whole wait open instead.
+      valueOn: (host) => {
+        const s = timeoutOn(host, member);
+        return typeof s === 'number' ? confirmedIf(intervalOn(host) !== UNKNOWN, s) : s;
+      },
+      worstOf: Math.max,
+      describe: (s, longest) => {
+        const isCertain = longest.every((host) => timeoutOn(host, member) === s);
+        return `${HEARTBEAT} is ${s} on ${namesOf(longest)}${isCertain ? '' : ', unless a file that was not read overrides it'}`;
+      },
+    }),
+  );
 
 /**
  * Partition group types that keep an entry's copies in different zones: built-in, from discovery plugins, and custom.
  */
 const BY_ZONE = ['ZONE_AWARE', 'PLACEMENT_AWARE', 'SPI', 'CUSTOM'];
 
+const hasAllMaps = (host: HostFacts, sessions: Fleet['sessions']): boolean =>
+  sessions?.maps.every((name) => isMapRead(host, name)) ?? !host.hasUnreadMaps;
+
 const memberSettings = (hosts: readonly HostFacts[], { sessions, member }: Fleet): SettingsPart => {
-  if (hosts.length === 0) return NOTHING;
-  const maps = hosts.flatMap((host) =>
+  const mapsOn = (host: HostFacts): readonly MapFacts[] =>
     sessions === null
       ? applicationMaps(host)
-      : sessions.maps.flatMap((name) => (isMapRead(host, name) ? (entryFor(name, host.maps) ?? []) : [])),
-  );
-  const backups = Math.min(...maps.map((map) => map.backups));
-  const least = mapsIn(maps.filter((map) => map.backups === backups));
-  const discarding = mapsIn(maps.filter(({ mergePolicy }) => mergePolicy === 'DiscardMergePolicy'));
-  const mixed = hosts.filter(({ settings }) => !BY_ZONE.includes(settings['zones'] ?? ''));
-  const unconfigured = hosts.some(({ hasUnreadMaps }) => hasUnreadMaps) ? {} : { backups: DEFAULT_BACKUPS };
+      : sessions.maps.flatMap((name) => (isMapRead(host, name) ? (entryFor(name, host.maps) ?? []) : []));
+  const isWhole = (host: HostFacts): boolean => hasConfiguration(host) && hasAllMaps(host, sessions);
+  const mapsWhere = (holds: (map: MapFacts) => boolean): readonly string[] =>
+    mapsIn(hosts.flatMap(mapsOn).filter(holds));
+  const discards = ({ mergePolicy }: MapFacts): boolean => mergePolicy === 'DiscardMergePolicy';
   return mergeParts(
-    least.length === 0
-      ? { ...NOTHING, recovery: unconfigured }
-      : {
-          recovery: { backups },
-          descriptions: { backups: `backup-count is ${backups} for ${listed(least)}` },
-        },
-    flag('mergesWrites', discarding, `merge-policy is DiscardMergePolicy for ${listed(discarding)}`),
-    flag('isZoneAware', mixed, `partition-group is not ZONE_AWARE on ${namesOf(mixed)}`),
-    hostFlag(
+    fleetQuantity('backups', hosts, {
+      valueOn: (host) => {
+        const counts = mapsOn(host).map(({ backups }) => backups);
+        if (counts.length === 0) return isWhole(host) ? DEFAULT_BACKUPS : UNKNOWN;
+        return confirmedIf(isWhole(host), Math.min(...counts));
+      },
+      worstOf: Math.min,
+      describe: (count) => {
+        const least = mapsWhere(({ backups }) => backups === count);
+        return least.length === 0 ? undefined : `backup-count is ${count} for ${listed(least)}`;
+      },
+    }),
+    fleetFlag(
+      'mergesWrites',
+      hosts,
+      (host) => !mapsOn(host).some(discards) && (isWhole(host) || UNKNOWN),
+      () => `merge-policy is DiscardMergePolicy for ${listed(mapsWhere(discards))}`,
+    ),
+    fleetFlag('isZoneAware', hosts, isZoneAware, (ids) => `partition-group is not ZONE_AWARE on ${ids}`),
+    fleetFlag(
       'stopsGracefully',
       // 2.x has no shutdown policy, so recommending the flag would only hide the problem.
-      member.version === '2.x' ? [] : hosts.filter(({ settings }) => !hasOwnShutdown(settings)),
-      ({ settings }) => settings['hazelcast.shutdownhook.policy']?.toUpperCase() !== 'GRACEFUL',
+      member.version === '2.x' ? [] : hosts,
+      stopsGracefully,
       (ids) => `hazelcast.shutdownhook.policy is not GRACEFUL on ${ids}`,
     ),
   );
+};
+
+const isZoneAware = (host: HostFacts): boolean | typeof UNKNOWN => {
+  const type = elementOf(host, 'zones');
+  return type === UNKNOWN ? UNKNOWN : BY_ZONE.includes(type ?? '');
+};
+
+const stopsGracefully = (host: HostFacts): boolean | typeof UNKNOWN => {
+  const policy = certainPropertyOf(host, 'hazelcast.shutdownhook.policy');
+  const hook = certainPropertyOf(host, 'hazelcast.shutdownhook.enabled');
+  return policy === UNKNOWN || hook === UNKNOWN || hasOwnShutdown(host.settings) ? UNKNOWN : policy === 'graceful';
 };
 
 /**
@@ -290,32 +368,75 @@ const mapsIn = (maps: readonly MapFacts[]): readonly string[] => [...new Set(map
  * Members of 4.x and 5.x accept Quorate as a client. Other versions, and members that reject it, can be read only
  * through their REST API.
  */
-const readability = (hosts: readonly HostFacts[], { member }: Fleet, isMute: boolean): SettingsPart => {
-  const isClient = HAS_CLIENTS.includes(member.version) && member.canary !== null && !isMute;
-  if (isClient) return { ...NOTHING, recovery: { isReadable: true } };
-  return hostFlag(
+const readability = (hosts: readonly HostFacts[], { member }: Fleet, access: ClientAccess): SettingsPart => {
+  const hasClient = HAS_CLIENTS.includes(member.version) && member.canary !== null;
+  if (hasClient && access === 'accepted') return { ...NOTHING, recovery: { isReadable: true } };
+  // A member reports its configuration only to a client that it has accepted.
+  const hasAccepted = ({ settings }: HostFacts): boolean =>
+    hasClient && access === UNKNOWN && settings['configuration'] === 'member';
+  return fleetFlag(
     'isReadable',
-    // 2.x does not report its configuration, so its default is assumed.
-    hosts.filter((host) => hasConfiguration(host) || member.version === '2.x'),
-    (host) => isRestOff(host, member),
+    hosts,
+    (host) => hasAccepted(host) || hasRest(host, member),
     (ids) => `rest-api is off on ${ids}`,
   );
 };
 
 /** Before 4.0 a property can also enable the REST API. In 3.x it is disabled by default. */
-const isRestOff = (host: HostFacts, { version }: Fleet['member']): boolean => {
-  const { rest, 'hazelcast.rest.enabled': property } = host.settings;
-  if (HAS_CLIENTS.includes(version)) return rest === 'false';
-  const hasHealthCheck = host.settings['hazelcast.http.healthcheck.enabled']?.toLowerCase() === 'true';
-  if (version === '3.x' && rest === undefined && hasHealthCheck) return false;
-  const set = (rest ?? property)?.toLowerCase();
-  return set === undefined ? version === '3.x' && !hasOptionsFile(host) : set === 'false';
+const hasRest = (host: HostFacts, { version }: Fleet['member']): boolean | typeof UNKNOWN => {
+  const rest = elementOf(host, 'rest');
+  if (rest !== null && rest !== UNKNOWN) return rest.toLowerCase() !== 'false';
+  // Without `rest-api`, an endpoint in `advanced-network`, which the host does not print, may still serve REST.
+  if (HAS_CLIENTS.includes(version)) return UNKNOWN;
+  const healthCheck = version === '3.x' ? certainPropertyOf(host, 'hazelcast.http.healthcheck.enabled') : null;
+  const property = certainPropertyOf(host, 'hazelcast.rest.enabled');
+  if (healthCheck === 'true' || property === 'true') return true;
+  if ([rest, healthCheck, property].includes(UNKNOWN)) return UNKNOWN;
+  return property === null && version === '2.x';
 };
 
 const HAS_CLIENTS: readonly Fleet['member']['version'][] = ['4.x', '5.x'];
 
+/** Hazelcast's names for the elements that the host prints under a shorter one. */
+export const ELEMENTS: Readonly<Record<string, string>> = {
+  zones: 'partition-group',
+  rest: 'rest-api',
+  lite: 'lite-member',
+};
+
 const NO_CONFIGURATION_REASON =
   'a member does not report it before 4.0, or with a password, TLS or another cluster name, and its working directory has no hazelcast.xml';
+
+const unreadOn =
+  (hosts: readonly HostFacts[]) =>
+  (what: string, holds: (host: HostFacts) => boolean, why: string): readonly Unread[] => {
+    const some = hosts.filter((host) => isRead(host) && holds(host));
+    return some.length === 0 ? [] : [{ what: `${what} on ${namesOf(some)}`, why }];
+  };
+
+const unreadConfiguration = (hosts: readonly HostFacts[], fleet: Fleet): readonly Unread[] => {
+  const unread = unreadOn(hosts);
+  return [
+    ...unread("Hazelcast's configuration", (host) => !hasConfiguration(host), NO_CONFIGURATION_REASON),
+    ...unread(
+      'the backups and merge policy of some maps',
+      (host) => !hasImports(host) && !hasAllMaps(host, fleet.sessions),
+      'SSM cut the output (ssm:GetCommandInvocation reads more of it), or the configuration file has placeholders',
+    ),
+    ...unread(
+      'some maps and other imported settings',
+      hasImports,
+      'the configuration file imports others: check the backups and the heartbeat timeout there',
+    ),
+    ...[...new Set(hosts.flatMap(({ configured }) => configured))].flatMap((name) =>
+      unread(
+        ELEMENTS[name] ?? name,
+        ({ settings }) => settings[name] === UNREADABLE,
+        'the configuration file has a placeholder for it: check the value that replaces it',
+      ),
+    ),
+  ];
+};
 
 /** Lists the hosts that did not respond, and the settings that remain unknown. */
 export const unreadHosts = (
@@ -324,10 +445,7 @@ export const unreadHosts = (
   fleet: Fleet,
 ): readonly Unread[] => {
   const late = requested.filter((id) => hosts.every(({ instanceId }) => instanceId !== id));
-  const unread = (what: string, holds: (host: HostFacts) => boolean, why: string): readonly Unread[] => {
-    const some = hosts.filter((host) => isRead(host) && holds(host));
-    return some.length === 0 ? [] : [{ what: `${what} on ${namesOf(some)}`, why }];
-  };
+  const unread = unreadOn(hosts);
   const missed = Map.groupBy(
     hosts.filter((host) => !isRead(host)),
     ({ failure }) => failure ?? "the host's output is incomplete",
@@ -335,12 +453,7 @@ export const unreadHosts = (
   return [
     ...(late.length === 0 ? [] : [{ what: listed(late), why: 'no result from the host' }]),
     ...[...missed].map(([why, some]) => ({ what: `the JVM and member on ${namesOf(some)}`, why })),
-    ...unread("Hazelcast's configuration", (host) => !hasConfiguration(host), NO_CONFIGURATION_REASON),
-    ...unread(
-      'the backups and merge policy of some maps',
-      (host) => fleet.sessions?.maps.some((name) => !isMapRead(host, name)) ?? host.hasUnreadMaps,
-      'SSM cut the output (ssm:GetCommandInvocation reads more of it), or the configuration file has imports or placeholders',
-    ),
+    ...unreadConfiguration(hosts, fleet),
     ...unread(
       'split-brain protection',
       ({ protections }) => protections.some(({ members }) => members === null),
@@ -375,11 +488,12 @@ export const unreadHosts = (
     ...unread(
       'the flags of the JVM',
       hasOptionsFile,
-      'some are in a file (@file, -XX:Flags, -XX:VMOptionsFile): check there that MaxMetaspaceSize and ExitOnOutOfMemoryError are set',
+      'some are in a file (@file, -XX:Flags, -XX:VMOptionsFile): check the heartbeat timeout there, and that MaxMetaspaceSize and ExitOnOutOfMemoryError are set',
     ),
+    ...unread('the heartbeat timeout', hasInvalidTimeout, `${HEARTBEAT} is not a number of seconds`),
     ...unread(
       'the heartbeat timeout',
-      (host) => hasConfiguration(host) && heartbeat([host], fleet) === NOTHING,
+      (host) => propertyOf(host, HEARTBEAT) === null && HEARTBEAT_S[fleet.member.version] === null,
       `its default is 300 s before 3.9 and 60 s since: set ${HEARTBEAT} to 60`,
     ),
   ];

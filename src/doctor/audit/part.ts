@@ -55,13 +55,17 @@ export type SettingDescriptions = Partial<Readonly<Record<keyof RecoverySettings
 export interface SettingsPart {
   readonly recovery: Partial<RecoverySettings>;
   readonly descriptions: SettingDescriptions;
+  /** The settings in `recovery` that not every host has shown. Their true value may be worse. */
+  readonly partlyRead?: readonly (keyof RecoverySettings)[];
   readonly names?: Partial<RemedyNames>;
 }
 
 export const NOTHING: SettingsPart = { recovery: {}, descriptions: {} };
 
 /** The names of the boolean settings. */
-type Flag = { [K in keyof RecoverySettings]: RecoverySettings[K] extends boolean ? K : never }[keyof RecoverySettings];
+export type Flag = {
+  [K in keyof RecoverySettings]: RecoverySettings[K] extends boolean ? K : never;
+}[keyof RecoverySettings];
 
 /**
  * Builds the boolean setting `name`. It is `false`, with the given description, if `against` lists any offending
@@ -71,17 +75,6 @@ export const flag = (name: Flag, against: readonly unknown[], description: strin
   against.length === 0
     ? { recovery: { [name]: true }, descriptions: {} }
     : { recovery: { [name]: false }, descriptions: { [name]: description } };
-
-/** Like `flag`, but the setting stays unread if no host has reported it. */
-export const hostFlag = (
-  name: Flag,
-  reporting: readonly HostFacts[],
-  isWrong: (host: HostFacts) => boolean,
-  describe: (instanceIds: string) => string,
-): SettingsPart => {
-  const wrong = reporting.filter(isWrong);
-  return reporting.length === 0 ? NOTHING : flag(name, wrong, describe(namesOf(wrong)));
-};
 
 export const namesOf = (hosts: readonly HostFacts[]): string => listed(hosts.map(({ instanceId }) => instanceId));
 
@@ -96,5 +89,6 @@ export const listed = (names: readonly string[]): string => {
 export const mergeParts = (...parts: readonly SettingsPart[]): SettingsPart => ({
   recovery: Object.assign({}, ...parts.map(({ recovery }) => recovery)),
   descriptions: Object.assign({}, ...parts.map(({ descriptions }) => descriptions)),
+  partlyRead: parts.flatMap(({ partlyRead = [] }) => partlyRead),
   names: Object.assign({}, ...parts.map(({ names }) => names)),
 });

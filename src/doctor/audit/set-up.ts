@@ -9,6 +9,7 @@ import { MIN_MEMBERS_FOR_QUORUM } from '../../core/model/diagnosis.ts';
 import { FAST } from '../../core/policy.ts';
 import { seconds } from '../../core/seconds.ts';
 import { shell } from '../../core/shell.ts';
+import { isKnown } from './bounds.ts';
 import type { AuditFinding } from './evaluate.ts';
 import type { AuditFacts, HostFacts } from './facts.ts';
 import { HEARTBEAT_S, inEveryMap } from './findings.ts';
@@ -192,8 +193,8 @@ const STEPS: readonly Step[] = [
   {
     name: 'short heartbeat timeout',
     goal: `a heartbeat timeout of ${HEARTBEAT_S} s`,
-    isDone: ({ descriptions, recovery }) =>
-      descriptions.heartbeatS === undefined ? null : recovery.heartbeatS === HEARTBEAT_S,
+    isDone: ({ recovery: good, worst }) =>
+      isKnown({ good, worst }, 'heartbeatS') ? good.heartbeatS === HEARTBEAT_S : null,
     // A longer timeout is a finding. A shorter one is all that ends a hang until Quorate does.
     needs: (fleet) => [
       [fleet.recovery.heartbeatS < HEARTBEAT_S, 'the remedy for the long heartbeat timeout'],

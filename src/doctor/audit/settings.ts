@@ -9,7 +9,7 @@ import { seconds } from '../../core/seconds.ts';
 import { newInstanceGraceMs } from '../launch-grace.ts';
 import { boundsOf } from './bounds.ts';
 import type { AuditFacts, ControllerFacts, GroupFacts, HookFacts, TargetGroupFacts } from './facts.ts';
-import { hostSettings, unreadHosts } from './host-settings.ts';
+import { type ClientAccess, hostSettings, unreadHosts } from './host-settings.ts';
 import {
   flag,
   listed,
@@ -63,11 +63,10 @@ export const settingsOf = (facts: AuditFacts): AuditedSettings => {
     const missing = ids.filter((id) => !online.includes(id));
     return flag('hasAgents', missing, `no SSM agent is online on ${listed(missing)}`);
   });
-  const isMute = controller.ok && controller.value.isMute;
-  take(UNREAD_HOSTS, hosts, (all) => hostSettings(all, fleet, isMute));
+  take(UNREAD_HOSTS, hosts, (all) => hostSettings(all, fleet, clientAccessOf(facts)));
   take('Quorate itself', controller, controllerSettings);
   if (hosts.ok) unread.push(...unreadHosts(hosts.value, ids, fleet));
-  const { recovery, descriptions, names } = mergeParts(...parts);
+  const { recovery, descriptions, partlyRead, names } = mergeParts(...parts);
   if (recovery.usesElbChecks === true && recovery.isDeployed === true && recovery.bootS === null) {
     unread.push({
       what: 'how long a member takes to start',
@@ -75,7 +74,7 @@ export const settingsOf = (facts: AuditFacts): AuditedSettings => {
       isYetToCome: true,
     });
   }
-  const { good, worst } = boundsOf(recovery);
+  const { good, worst } = boundsOf(recovery, partlyRead);
   return {
     recovery: good,
     worst,
@@ -83,6 +82,11 @@ export const settingsOf = (facts: AuditFacts): AuditedSettings => {
     names: { ...DEFAULT_NAMES, ...names, fleet: fleet.name, group: fleet.group, region: facts.region },
     unread,
   };
+};
+
+const clientAccessOf = ({ controller, isClientAccessUnknown }: AuditFacts): ClientAccess => {
+  if (controller.ok && controller.value.isMute) return 'refused';
+  return isClientAccessUnknown === true ? 'unknown' : 'accepted';
 };
 
 const DEFAULT_NAMES: Omit<RemedyNames, 'fleet' | 'group' | 'region'> = {

@@ -62,7 +62,7 @@ export const firstLookOf = (read: GroupReading): FirstLook => {
     ...subject,
     verdict: hasFindings ? 'unhealthy' : hasGaps(settings.unread) ? 'unknown' : 'fine',
     outlook,
-    fit: fitOf(facts, settings, outlook),
+    fit: fitOf(facts, settings),
     changes,
     differences: differencesOf(reading.hosts),
     unread: settings.unread,

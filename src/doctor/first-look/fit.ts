@@ -1,10 +1,10 @@
 /** Judges whether Quorate would be worth deploying for a group, compared with the free settings alone. */
 import { MIN_MEMBERS_FOR_QUORUM } from '../../core/model/diagnosis.ts';
 import { describeOversize } from '../../core/model/size-limits.ts';
-import { figureOf, UNKNOWN } from '../audit/bounds.ts';
+import { type Bounds, figureOf, isKnown, UNKNOWN } from '../audit/bounds.ts';
 import { SIGNIFICANT_COST_S } from '../audit/evaluate.ts';
 import type { AuditFacts } from '../audit/facts.ts';
-import { NEVER, type Outage, type Outlook, withFreeSettings } from '../audit/outlook.ts';
+import { NEVER, type Outage, outlookOf, withFreeSettings } from '../audit/outlook.ts';
 import type { RecoverySettings } from '../audit/recovery-settings.ts';
 import type { AuditedSettings } from '../audit/settings.ts';
 import { withoutQuorate, worstCase } from '../audit/worst-cases.ts';
@@ -23,20 +23,36 @@ export interface Fit {
 /** The settings of the benchmark's column "Tuned" (docs/benchmarks.md). */
 const SHORT_HEARTBEAT = { heartbeatS: 10, heartbeatIntervalS: 1 } as const;
 
-/** @returns `null` if a figure is unknown */
-const isHelped = ({ free, withQuorate }: Outage): boolean | null => {
-  if (free === UNKNOWN || withQuorate === UNKNOWN) return null;
+/**
+ * The column "free settings" assumes 60 s for an unread heartbeat timeout. A shorter one would stay, and leave Quorate
+ * less to gain, so a judgement must hold for that too.
+ */
+const widened = ({ recovery: good, worst }: AuditedSettings): Bounds => ({
+  good: isKnown({ good, worst }, 'heartbeatS') ? good : { ...good, heartbeatS: 1, heartbeatIntervalS: 1 },
+  worst,
+});
+
+/**
+ * @returns `null` if a figure is unknown. That includes today's, because the free figure then rests on changes that the
+ * audit could not list.
+ */
+const isHelped = ({ today, free, withQuorate }: Outage): boolean | null => {
+  if (today === UNKNOWN || free === UNKNOWN || withQuorate === UNKNOWN) return null;
   return withQuorate !== NEVER && (free === NEVER || free - withQuorate >= SIGNIFICANT_COST_S);
 };
 
 const obstacleOf = (members: number): string | null =>
   members < 2 ? 'a single member has no peers that an eviction would help' : describeOversize(members);
 
-const limitsOf = ({ isClientAccessUnknown, hosts }: AuditFacts, recovery: RecoverySettings): readonly string[] =>
+const limitsOf = (
+  { isClientAccessUnknown, hosts }: AuditFacts,
+  { recovery, worst }: AuditedSettings,
+): readonly string[] =>
   [
     !recovery.hasAgents && 'it needs the SSM agent on every instance',
     !recovery.canFence && 'it needs nftables or iptables on every instance',
     !recovery.isReadable && "it needs Hazelcast's REST API",
+    hosts.ok && recovery.isReadable && !worst.isReadable && "it needs Hazelcast's REST API, which may be off",
     !recovery.detectsStuck && 'it cannot detect stuck threads on Hazelcast 3.x',
     hosts.ok &&
       isClientAccessUnknown === true &&
@@ -44,25 +60,24 @@ const limitsOf = ({ isClientAccessUnknown, hosts }: AuditFacts, recovery: Recove
     recovery.members < MIN_MEMBERS_FOR_QUORUM && 'it cannot fence a lost host with fewer than three members',
   ].filter((limit) => limit !== false);
 
-const shortHeartbeatOf = ({ recovery: good, worst }: AuditedSettings): Fit['shortHeartbeat'] => {
+const shortHeartbeatOf = (bounds: Bounds): Fit['shortHeartbeat'] => {
   const hangWith = (changes: Partial<RecoverySettings>): unknown =>
-    figureOf(
-      { good, worst },
-      (each) => worstCase(withoutQuorate({ ...withFreeSettings(each), ...changes }), 'hangs').relievedS,
-    );
+    figureOf(bounds, (each) => worstCase(withoutQuorate({ ...withFreeSettings(each), ...changes }), 'hangs').relievedS);
   const [freeS, hangS] = [hangWith({}), hangWith(SHORT_HEARTBEAT)];
   return typeof freeS === 'number' && typeof hangS === 'number' && freeS - hangS >= SIGNIFICANT_COST_S
     ? { timeoutS: SHORT_HEARTBEAT.heartbeatS, hangS }
     : undefined;
 };
 
-export const fitOf = (facts: AuditFacts, settings: AuditedSettings, { outages }: Outlook): Fit => {
+export const fitOf = (facts: AuditFacts, settings: AuditedSettings): Fit => {
   const obstacle = obstacleOf(settings.recovery.members);
   if (obstacle !== null) return { verdict: 'does not fit', helps: [], addsLittle: [], limits: [obstacle] };
+  const bounds = widened(settings);
+  const { outages } = outlookOf({ recovery: bounds.good, worst: bounds.worst });
   const faultsWhere = (helped: boolean | null): readonly string[] =>
     outages.filter((outage) => isHelped(outage) === helped).map(({ fault }) => fault);
   const helps = faultsWhere(true);
-  const shortHeartbeat = shortHeartbeatOf(settings);
+  const shortHeartbeat = shortHeartbeatOf(bounds);
   const isOpen = !facts.hosts.ok || faultsWhere(null).length > 0;
   // One rare fault alone does not justify a deployment.
   const isWorthIt = facts.hosts.ok && helps.length > 1;
@@ -70,7 +85,7 @@ export const fitOf = (facts: AuditFacts, settings: AuditedSettings, { outages }:
     verdict: isWorthIt ? 'fits' : isOpen ? UNKNOWN : 'adds little',
     helps,
     addsLittle: faultsWhere(false),
-    limits: limitsOf(facts, settings.recovery),
+    limits: limitsOf(facts, settings),
     ...(shortHeartbeat && { shortHeartbeat }),
   };
 };
