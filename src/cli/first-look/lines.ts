@@ -99,6 +99,7 @@ const changeLines = (change: Change, index: number, terminal: Terminal): readonl
 };
 
 const changesLines = (report: FirstLook, terminal: Terminal): readonly string[] => {
+  if (report.changes.length === 0) return [paint(terminal, 'bold', sentence(changesHeading(report)))];
   const shown = report.changes.slice(0, CHANGES_SHOWN);
   const rest = report.changes.length > shown.length ? '; --html FILE has all' : '';
   return [

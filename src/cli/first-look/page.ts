@@ -22,7 +22,6 @@ import {
   notesOf,
   OUTAGES_HEAD,
   outageRows,
-  ROLLING_RESTART,
   type Row,
   sentence,
   subjectOf,
@@ -38,7 +37,7 @@ export const renderFirstLook = (report: FirstLook, { style, version, atMs }: Pag
   const { group, outlook, fit } = report;
   const body =
     outlook === null || fit === null
-      ? html`<section><p>${noClusterText(report)}</p></section>`
+      ? html`<section><p>${withWholeIds(noClusterText(report))}</p></section>`
       : [outlookSection(outlook, report), fitSection(fit), changesSections(report), notesSections(report)];
   return html`<!doctype html>
 <html lang="en">
@@ -65,6 +64,12 @@ ${body}
 `.html;
 };
 
+/** A browser would break the line at the hyphen of an instance ID. */
+const withWholeIds = (text: string): readonly (Markup | string)[] =>
+  text
+    .split(/\b(i-[\da-f]{8,17})\b/)
+    .map((part, index) => (index % 2 === 0 ? part : html`<span style="white-space: nowrap">${part}</span>`));
+
 const tableRow = ({ label, cells }: Row): Markup =>
   html`<tr><th scope="row">${label}</th>${cells.map(({ text, tone }) => html`<td><span class="${tone}">${text}</span></td>`)}</tr>`;
 
@@ -73,7 +78,7 @@ const outlookSection = (outlook: Outlook, report: FirstLook): Markup => {
   const heading = (text: string): Markup =>
     html`<tr class="heading"><th scope="rowgroup" colspan="4">${text}</th></tr>`;
   return html`<section>
-${reading !== '' && html`<p class="note" role="note">${reading}</p>`}
+${reading !== '' && html`<p class="note" role="note">${withWholeIds(reading)}</p>`}
 <table>
 <thead><tr><td></td>${COLUMN_HEADS.map((head) => html`<th scope="col">${head}</th>`)}</tr></thead>
 <tbody>${heading(OUTAGES_HEAD)}${outageRows(outlook).map(tableRow)}</tbody>
@@ -90,19 +95,22 @@ const fitSection = (fit: Fit): Markup =>
 const changeItem = ({ action, read, costs, remedy, flags, snippet, commands, price }: Change): Markup => {
   const pasted = [...flags, ...(snippet?.lines ?? []), ...commands];
   return html`<li><h3>${action}</h3><dl>
-<dt>Found</dt><dd>${read}</dd>
+<dt>Found</dt><dd>${withWholeIds(read)}</dd>
 <dt>Effect</dt><dd>${costs.map((cost) => sentence(describeCost(cost, span))).join(' ')}</dd>
 ${price !== undefined && html`<dt>Risk</dt><dd>${sentence(price.risk)}</dd>`}
 <dt>Fix</dt><dd>${sentence(remedy)}${pasted.map((line) => html`<pre>${line}</pre>`)}</dd>
 </dl></li>`;
 };
 
+/** Each fix already says to restart the members one at a time, but not how long to wait. */
+const BETWEEN_RESTARTS = 'After you restart a member, wait until Hazelcast reports the cluster as safe.';
+
 const changesSections = (report: FirstLook): Markup => {
   const { changes } = report;
   const others = changes.slice(CHANGES_SHOWN);
   return html`<section><h2>${changesHeading(report)}</h2>
+${changes.some(changesMembers) && html`<p class="muted">${BETWEEN_RESTARTS}</p>`}
 <ol>${changes.slice(0, CHANGES_SHOWN).map(changeItem)}</ol>
-${changes.some(changesMembers) && html`<p class="note" role="note">${ROLLING_RESTART}</p>`}
 </section>
 ${others.length > 0 && html`<section><h2>Further changes</h2><ol start="${CHANGES_SHOWN + 1}">${others.map(changeItem)}</ol></section>`}`;
 };
@@ -113,6 +121,6 @@ const notesSections = (report: FirstLook): readonly Markup[] => {
     .filter(([, texts]) => texts.length > 0)
     .map(
       ([title, texts]) =>
-        html`<section><h2>${title}</h2><ul>${texts.map((text) => html`<li>${text}</li>`)}</ul></section>`,
+        html`<section><h2>${title}</h2><ul>${texts.map((text) => html`<li>${withWholeIds(text)}</li>`)}</ul></section>`,
     );
 };

@@ -108,6 +108,29 @@ it('escapes names on the page, which has no script', () => {
   expect(page).toContain('-XX:+ExitOnOutOfMemoryError');
 });
 
+it('ends the sentence that stands for an empty list of changes', () => {
+  const quick = { ...TARGETS, check: { intervalS: 5, timeoutS: 2, failures: 2, successes: 2 } };
+
+  expect(screenOf(lookAt(NOT_ASKED, {}, { targetGroups: known([quick]) }))).toContain(
+    '\nNo change follows from what was read.\n',
+  );
+});
+
+describe('the page', () => {
+  const pageOf = (report: FirstLook): string => renderFirstLook(report, { style: '', version: '1', atMs: 0 });
+
+  it.each(Object.entries(SCREENS))('keeps each instance ID on one line: %s', (_, report) => {
+    expect(pageOf(report)).not.toMatch(/(?<!nowrap">)\bi-0/);
+  });
+
+  it('adds to the fixes only how long to wait between restarts', () => {
+    const page = pageOf(lookAt(read(UNTUNED)));
+
+    expect(page).not.toContain('Change the launch template');
+    expect(page).toContain('wait until Hazelcast reports the cluster as safe');
+  });
+});
+
 describe('the script', () => {
   const script = auditScript({ peers: ['10.0.0.1'], port: '5801', cluster: 'shop' });
 
