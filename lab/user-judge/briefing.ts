@@ -17,6 +17,7 @@ export const Briefing = v.object({
       topic: v.string(),
       title: v.string(),
       unhealthy: v.exactOptional(list(v.string())),
+      riskPercent: v.exactOptional(v.number()),
     }),
   ),
   users: v.object({

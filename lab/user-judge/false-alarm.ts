@@ -120,6 +120,18 @@ const lossForecast = findFalse((run, text) => {
     : 'sessions will be lost, but every member is healthy';
 });
 
+/** The sessions that a problem puts at risk have members that are unhealthy, cut off or about to leave. */
+const statedRisk = findFalse((run, text) => {
+  const { unhealthy, risks, proberFaults } = run.truth ?? {};
+  const isAtRisk = isDuring(
+    { ...presentOf(run, text), toMs: Infinity },
+    [unhealthy, risks, proberFaults].flatMap((each) => each ?? []),
+  );
+  return text.problem?.riskPercent === undefined || unhealthy === undefined || isAtRisk
+    ? null
+    : `up to ${text.problem.riskPercent} % of the sessions are at risk, but no member fails or leaves`;
+});
+
 /** A forecast may exceed the loss that the same text states, but cannot be smaller. */
 const twoFigures = findFalse((_, { data, activity: { forecastPercent } }) => {
   const lost = data?.state === 'allLost' ? 100 : (data?.upToPercent ?? 0);
@@ -180,6 +192,7 @@ export const FALSE_ALARM_CHECKS: readonly ((run: Run) => readonly Finding[])[] =
   failingRequests,
   statedLoss,
   lossForecast,
+  statedRisk,
   twoFigures,
   unhealthyMembers,
   announcedEviction,

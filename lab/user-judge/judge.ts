@@ -26,18 +26,33 @@ const OUTAGE_GAP_MS = 60_000;
 const lastClosingMs = ({ messages }: Run, atMs: number): number =>
   messages.findLast((each) => each.kind === 'closing' && each.atMs <= atMs)?.atMs ?? -Infinity;
 
-/** The seconds at which a message of one of these kinds was due, and the open incident had none. */
+/** The start of each outage. */
+const outagesOf = ({ traffic }: Run): readonly number[] =>
+  traffic.seconds
+    .filter((endMs) => traffic.share(endMs - SECOND_MS, endMs) > 0)
+    .filter((endMs, at, failing) => endMs - (failing[at - 1] ?? -Infinity) > OUTAGE_GAP_MS);
+
+/**
+ * The seconds at which a message of one of these kinds was due, and none had been sent. A message about an earlier
+ * outage, or in an incident that has been closed, does not count.
+ * @param windowMs the period of which `isDue` judges the requests
+ */
 const missedMessages = (
   run: Run,
   kinds: readonly SeenMessage['kind'][],
+  windowMs: number,
   isDue: (atMs: number, closedAtMs: number) => boolean,
 ): readonly number[] => {
   const endMs = run.traffic.seconds.at(-1) ?? 0;
+  const outages = outagesOf(run);
   return run.traffic.seconds.filter((atMs) => {
     const closedAtMs = lastClosingMs(run, atMs);
     const deadlineMs = atMs + run.slackMs;
     if (deadlineMs > endMs || !isDue(atMs, closedAtMs)) return false;
-    return !run.messages.some((each) => kinds.includes(each.kind) && each.atMs > closedAtMs && each.atMs <= deadlineMs);
+    const firstMs = run.traffic.seconds.find((ms) => ms > atMs - windowMs && run.traffic.share(ms - SECOND_MS, ms) > 0);
+    const beganMs = outages.findLast((ms) => ms <= (firstMs ?? atMs)) ?? -Infinity;
+    const sinceMs = Math.max(closedAtMs, beganMs - OUTAGE_GAP_MS - run.slackMs);
+    return !run.messages.some((each) => kinds.includes(each.kind) && each.atMs > sinceMs && each.atMs <= deadlineMs);
   });
 };
 
@@ -49,6 +64,7 @@ const noMessage = (run: Run): readonly Finding[] =>
   missedMessages(
     run,
     ['notice', 'page'],
+    NOTIFY.ofMs,
     (toMs, closedAtMs) => run.evident.share(toMs - NOTIFY.ofMs, toMs, closedAtMs) > NOTIFY.share,
   ).map((atMs) => ({
     atMs,
@@ -61,11 +77,12 @@ const noMessage = (run: Run): readonly Finding[] =>
  * needs no page.
  */
 const noPage = (run: Run): readonly Finding[] =>
-  missedMessages(run, ['page'], (toMs) => {
+  missedMessages(run, ['page'], PAGE.forMs, (toMs, closedAtMs) => {
     const { evident: traffic } = run;
-    const fromMs = toMs - PAGE.forMs;
+    // With rare ticks, the same limit applies as to any failure: it must last for two of them.
+    const fromMs = toMs - Math.max(PAGE.forMs, run.slackMs);
     return (
-      traffic.share(fromMs, toMs) > PAGE.share &&
+      traffic.share(fromMs, toMs, closedAtMs) > PAGE.share &&
       traffic.share(fromMs, fromMs + SECOND_MS) > 0 &&
       traffic.share(toMs - SECOND_MS, toMs) > 0
     );
@@ -194,6 +211,7 @@ const isNewFailure = (run: Run, earlierMs: number, atMs: number): boolean => {
 /** What justifies another page during the same outage. Each justifies at most one. */
 const WORSE_NEWS: readonly ((briefing: Briefing) => boolean)[] = [
   statesLoss,
+  ({ data }) => data?.state === 'lost' || data?.state === 'allLost',
   ({ data }) => data?.state === 'allLost',
   ({ problem }) => problem?.section === 'unverified-copy',
   ...['lost', 'rollback', 'unrouted', 'departure'].map(

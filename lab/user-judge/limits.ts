@@ -4,7 +4,7 @@
  */
 export const LIMITS = {
   'not-watching': 'Quorate does not run, cannot see the cluster, or has not yet seen it serve.',
-  'rare-ticks': 'A failure begins and ends between two ticks of the low-cost mode.',
+  'rare-ticks': 'A failure lasts for less than two ticks of the low-cost mode.',
   'reported-late':
     'Only AWS or the load balancer shows the failure, and has not reported it yet, or its metrics are off.',
   'unprobed-link': 'A single link between members is cut, and its turn to be checked has not come.',

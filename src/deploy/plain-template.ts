@@ -47,7 +47,7 @@ export const writePlainTemplate = async (
       CodeBucket: { Type: 'String', Description: 'S3 bucket, in this region, with the zips' },
       CodePrefix: {
         Type: 'String',
-        Description: 'What their keys begin with',
+        Description: "The prefix of the zip files' keys",
         Default: 'quorate/',
       },
       SubnetA: subnet('one zone', subnets[0]),
@@ -55,7 +55,7 @@ export const writePlainTemplate = async (
       ...(vpc === undefined && {
         SecurityGroup: {
           Type: 'AWS::EC2::SecurityGroup::Id',
-          Description: 'Of the probers; the nodes let it in',
+          Description: "The probers' security group, which the members must admit",
           ...(securityGroup === undefined ? {} : { Default: securityGroup }),
         },
       }),
@@ -74,7 +74,7 @@ export const writePlainTemplate = async (
 
 const subnet = (where: string, defaultSubnet: string | undefined) => ({
   Type: 'AWS::EC2::Subnet::Id',
-  Description: `In ${where}, from which the nodes are reached`,
+  Description: `A subnet in ${where}, from which a prober reaches the members`,
   ...(defaultSubnet === undefined ? {} : { Default: defaultSubnet }),
 });
 

@@ -5,7 +5,8 @@
 
 import { MINUTE_MS } from '../core/alerting/balancer-counts.ts';
 import { impactOf, isOutage } from '../core/alerting/impact.ts';
-import { type SignKind, shareOf } from '../core/alerting/signs.ts';
+import { isFailingAgain } from '../core/alerting/outage.ts';
+import { MEMBER_PORT, type SignKind, shareOf } from '../core/alerting/signs.ts';
 import type { DataLoss, Incident, Sign, Summary } from '../core/model/stored/history.ts';
 import { seconds } from '../core/seconds.ts';
 
@@ -37,10 +38,12 @@ export const usersClaimOf = (summary: Partial<Summary> = {}): UsersClaim => {
     .map((sign) => ({ ...sign, forMs: atMs - sign.sinceMs }));
   const confirmed = signs.filter(({ onlyBy }) => onlyBy === undefined);
   if (confirmed.length > 0) return { state: 'failing', signs: confirmed, ...about };
-  if (counted) return { state: 'failing', ...counted };
+  // Earlier versions store no signs.
+  if (counted || (outage?.signs === undefined && outage?.failing?.atMs === atMs))
+    return { state: 'failing', ...counted };
   if (
     outage?.failing !== undefined &&
-    impacts.some(isOutage) &&
+    (impacts.some(isOutage) || isFailingAgain(summary)) &&
     (signs.length === 0 || atMs - outage.failing.atMs < RECENT_MS)
   )
     return { state: 'failed', agoMs: atMs - outage.failing.atMs, ...about };
@@ -55,7 +58,8 @@ const wholeSeconds = (ms: number): string => seconds(Math.max(1, Math.round(ms /
 /** Who shows the sign: `i-2`, `2 of 3 members` or `all 3 members`. */
 const whoOf = ({ instanceIds: [first], count, of }: Sign, noun: string): string => {
   if (count === 1 && first !== undefined) return first;
-  return count >= of ? `all ${of} ${noun}` : `${count} of ${of} ${noun}`;
+  if (count < of) return `${count} of ${of} ${noun}`;
+  return of === 2 ? `both ${noun}` : `all ${of} ${noun}`;
 };
 
 const FRACTIONS: Readonly<Record<number, string>> = {
@@ -73,6 +77,10 @@ const partOf = (sign: Sign): string => {
 /** By kind, the observation for one member and for several. `@` stands for them. */
 const OBSERVATIONS: Readonly<Record<string, readonly [string, string?]>> = {
   silent: ['@ has not answered', '@ have not answered'],
+  terminated: [
+    'the cluster has been waiting for a terminated member',
+    'the cluster has been waiting for terminated members',
+  ],
   faulty: ['@ has failed its probes', '@ have failed their probes'],
   stalled: ['@ has been stalled', '@ have been stalled'],
   partlyStalled: ['some partitions of @ have been stalled'],
@@ -118,8 +126,10 @@ export const describeUsers = ({ state, signs = [], agoMs = 0, isRecurring, count
     return 'no request reaches the members. All requests fail, unless other instances serve them';
   if (state === 'failed')
     return `checks failed ${isRecurring ? 'on and off, last' : 'until'} ${wholeSeconds(agoMs)} ago`;
-  if (first === undefined) return counted ?? null;
+  if (first === undefined) return counted ?? (state === 'failing' ? 'checks are failing' : null);
   const seen = describeSign(first);
+  if (first.onlyBy === MEMBER_PORT)
+    return `${seen}, but the application check passes. Quorate may be unable to read the members. If not, all requests fail`;
   if (first.onlyBy !== undefined && first.count === 0)
     return `${seen}, but only ${first.onlyBy} says so. If it is right, all requests fail`;
   if (first.onlyBy !== undefined)

@@ -56,7 +56,9 @@ export const writeMessage = (
     ];
     return { ...renderMessage(subjectOf(title), [...lines, ...more]), briefing };
   }
-  const { briefing, title, also } = newsOf(message);
+  const { briefing, titles, also } = newsOf(message);
+  const subjects = titles.map(subjectOf);
+  const subject = subjects.find(({ length }) => length <= SUBJECT_MAX) ?? subjects.at(-1) ?? '';
   const { problem, step } = briefing;
   const link = `${runbookUrl ?? RUNBOOK}#${problem?.section}`;
   const lines = [
@@ -66,7 +68,7 @@ export const writeMessage = (
     `Next: ${describeNextMessage(message)}.`,
     ...(step === null ? moreLines('status', flags) : [`Runbook: ${link}`]),
   ];
-  return { ...renderMessage(subjectOf(title), lines), briefing, ...(runbookUrl !== undefined && { link }) };
+  return { ...renderMessage(subject, lines), briefing, ...(runbookUrl !== undefined && { link }) };
 };
 
 /**
@@ -84,13 +86,15 @@ const newsOf = ({ moment, state, pause, problems }: Message): News => {
     section === 'sessions-lost' || section === 'progress-messages';
   const added =
     others.find(({ section }) => section === 'sessions-lost') ?? (moment === 'begun' ? others[0] : undefined);
-  const title = [briefing.problem?.title, added?.title ?? []].flat().join('; ');
-  return { briefing, title, also: others.filter((each) => !isInBody(each)) };
+  const { title = '' } = briefing.problem ?? {};
+  const titles = [title, title.replace(/: .*/, '')].map((each) => [each, added?.title ?? []].flat().join('; '));
+  return { briefing, titles, also: others.filter((each) => !isInBody(each)) };
 };
 
 interface News {
   readonly briefing: Briefing;
-  readonly title: string;
+  /** The second leaves out the detail, for a subject that would be cut off. */
+  readonly titles: readonly string[];
   readonly also: readonly DescribedProblem[];
 }
 
@@ -129,7 +133,7 @@ const describeNextMessage = ({ moment, state, pause }: Message): string => {
 
 const suspensionLines = (state: State): readonly string[] => {
   const processes = keptSuspended(state).join(' and ');
-  return processes === '' ? [] : [`Auto Scaling: ${processes} stay suspended, so it replaces no instance.`];
+  return processes === '' ? [] : [`Auto Scaling: ${processes} stay suspended, so it replaces no instance by itself.`];
 };
 
 const renderMessage = (subject: string, lines: readonly string[]): RenderedMessage => ({

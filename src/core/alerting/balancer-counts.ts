@@ -13,7 +13,7 @@ export const COUNTED_MINUTES = 3;
  * A minute's counts are dropped this long after that minute began. That is long enough for the newest counts to survive
  * three failed reads.
  */
-const STALE_AFTER_MS = 7 * MINUTE_MS;
+export const STALE_AFTER_MS = 7 * MINUTE_MS;
 /** By default, the load balancer answers a request that hangs with a 504 after this long. */
 const IDLE_TIMEOUT_MS = MINUTE_MS;
 /** An outage begins before its first sign and ends after its last, by up to a tick and the load balancer's lag. */
@@ -53,12 +53,12 @@ const ERRORS_MIN = 10;
 
 /**
  * How many requests get a 5xx. `most`: over half in the latest minute. `many`: over 5 % in that minute, and also in the
- * minute before it or in all counted minutes together. `null`: fewer.
+ * minute before it or in all counted minutes together. `some`: over 5 % in that minute alone. `null`: fewer.
  * A reported outage explains as many of a minute's errors as it has lasted in that minute and the one before it.
  */
 export const errorLevelOf = (
   summary: Pick<Summary, 'counts' | 'reportedOutageSinceMs' | 'reportedOutageAtMs'> = {},
-): 'most' | 'many' | null => {
+): 'most' | 'many' | 'some' | null => {
   const { counts = [], reportedOutageAtMs: toMs = -Infinity, reportedOutageSinceMs: sinceMs = -Infinity } = summary;
   const unexplainedIn = ({ fromMs, errors, requests }: BalancerCounts): number => {
     const overlapMs =
@@ -74,5 +74,6 @@ export const errorLevelOf = (
   if (exceed(PAGE_SHARE, latest)) return 'most';
   const isLasting =
     exceed(NOTIFY_SHARE, previous) || (counts.length >= COUNTED_MINUTES && exceed(NOTIFY_SHARE, counts));
-  return exceed(NOTIFY_SHARE, latest) && isLasting ? 'many' : null;
+  if (!exceed(NOTIFY_SHARE, latest)) return null;
+  return isLasting ? 'many' : 'some';
 };

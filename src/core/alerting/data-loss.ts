@@ -58,7 +58,7 @@ export const dataOutcomeOf = (tick: DataLossContext): DataOutcome => {
 
 const lossByDepartures = (tick: DataLossContext, account: DataAccount): Estimate | null => {
   const { holders } = account;
-  if (holders.every(isGone) && holders.some(({ isUnseen }) => isUnseen)) return UNSEEN_LOSS;
+  if (holders.every(isGone) && holders.some(({ isUnseen }) => isUnseen)) return unseenLoss(tick, holders);
   const share = probableLossOf(account);
   if (share === null) return null;
   if (share.percent < 100 || share.isUpperBound) return partialLoss(share, account);
@@ -97,11 +97,15 @@ const partialLoss = ({ gone, of, percent, sinceMs }: LostShare, { backups }: Dat
 const isOldGroupIntact = ({ failover, sides }: State): boolean =>
   failover?.phase === 'drain' && clusterHasQuorum({ condition: sides[failover.from].cluster });
 
-const UNSEEN_LOSS: Estimate = {
+/** The time that a careful deployment leaves for each member to restart and receive its data. */
+const RESTART_MS = 60_000;
+
+const unseenLoss = ({ observation, before }: DataLossContext, holders: readonly Holder[]): Estimate => ({
   extent: 'unknown',
   detail: 'every member was replaced or restarted between two checks',
   isUnseen: true,
-};
+  ...(observation.nowMs - activeGroupState(before).lastTickMs < holders.length * RESTART_MS && { isLikely: true }),
+});
 
 const ownerlessData = (tick: DataLossContext): Estimate | null => {
   const { summary, incident } = tick.before;

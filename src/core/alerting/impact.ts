@@ -19,7 +19,7 @@ import { activeGroupState, type State } from '../model/state.ts';
 import type { MemberState } from '../model/stored/group.ts';
 import type { Impact, Outage, Sign, Summary } from '../model/stored/history.ts';
 import { suspensionsOf } from '../remediation/reversible/suspension-records.ts';
-import { errorLevelOf } from './balancer-counts.ts';
+import { errorLevelOf, STALE_AFTER_MS } from './balancer-counts.ts';
 import { DOUBT_MS, dueTimesOf, isOngoing, outageAfter } from './outage.ts';
 import { signsOf, unservedCauseOf, unservedIn } from './signs.ts';
 import { unreachedTargetsOf } from './unreached-targets.ts';
@@ -211,13 +211,13 @@ const outageOf = (
 };
 
 /** A cut has two ends, and a target that is down or starting does not hold the cluster up. */
-const BLAMING_NOBODY: readonly string[] = ['cut', 'down', 'application'];
+const BLAMING_NOBODY: readonly string[] = ['cut', 'down', 'application', 'terminated'];
 
 /**
  * The impacts that may be reported. While Quorate cannot observe the fleet, that is only `blind`; the others stay
  * stored but are not reported.
  */
-const visibleAmong = (impacts: readonly Impact[]): readonly Impact[] => {
+export const visibleAmong = (impacts: readonly Impact[]): readonly Impact[] => {
   const blind = impacts.filter(({ kind }) => kind === 'blind');
   return blind.length > 0 ? blind : impacts;
 };
@@ -332,10 +332,14 @@ const routedAround = ({ policy, state, observation }: Assessment): readonly Impa
  * The impact of a high 5xx rate in the load balancer's metrics. The metrics are minutes late, so the errors that a reported outage explains do not begin this impact. Once it has begun, only a lower rate ends it.
  */
 const countedErrors = ({ summary }: State): readonly ImpactDetails[] => {
-  const isKnown = impactOf(summary, 'errors') !== undefined;
+  const known = impactOf(summary, 'errors');
+  const isReported = known !== undefined && known.notifyAtMs <= known.seenAtMs;
   const level = errorLevelOf(summary);
-  if (level === null && !(isKnown && errorLevelOf({ counts: summary?.counts ?? [] }) !== null)) return [];
-  return [{ kind: 'errors', instanceIds: [], ...(level === 'most' && pageAfter(0)) }];
+  const impact = { kind: 'errors', instanceIds: [] } as const;
+  if (level === 'most') return [{ ...impact, ...pageAfter(0) }];
+  if (level === 'many' || (isReported && errorLevelOf({ counts: summary?.counts ?? [] }) !== null)) return [impact];
+  // `status` shows the errors of a single minute, but they send no message.
+  return level === null ? [] : [{ ...impact, notifyMs: STALE_AFTER_MS }];
 };
 
 const missingBackups = (

@@ -121,7 +121,7 @@ const missing = ({ state, group, summary, told, nowMs }: Situation): Problem | n
     summary.isIncomplete === true &&
     (awaitedIdleMembers(state).length === 0 || summary.isShort === true) &&
     ![...UNCERTAIN_CONDITIONS, 'Quorate'].includes(group.cluster) &&
-    nowMs - Math.max(told.sinceMs, group.clusterSinceMs) >= SHORT_MS;
+    (nowMs - Math.max(told.sinceMs, group.clusterSinceMs) >= SHORT_MS || told.topics.includes('short'));
   if (!isMissing) return null;
   const isCut = Object.values(group.nodes).some(({ condition }) => condition === 'Severed');
   return { section: isCut ? 'network-cut' : 'missing-members', topic: 'short', level: 'page', keys: ['short'] };

@@ -52,9 +52,31 @@ const withTimers = ({ state, summary: { holds = [], outage }, told, nowMs }: Sit
   },
 });
 
-const tellOfIncident = (situation: Situation): Telling => {
+/** The keys of the problems that belong to an outage. */
+const OUTAGE_KEYS: readonly string[] = [
+  'no quorum',
+  'lost',
+  'decision',
+  'stalled',
+  'failover',
+  'unrouted',
+  'unrouted page',
+  'users',
+];
+
+/** Once an outage is over, its problems are news again, even if the fleet has not recovered in between. */
+const withoutPastOutage = (situation: Situation, problems: readonly Problem[]): Situation => {
+  const { state, pause, summary, told, nowMs } = situation;
+  if (nowMs - (summary.outage?.seenAtMs ?? -Infinity) < GAP_MS || impactOf(summary, 'blind')) return situation;
+  const standing = problems.flatMap(({ keys }) => keys);
+  const topics = told.topics.filter((key) => !OUTAGE_KEYS.includes(key) || standing.includes(key));
+  return situationOf({ ...state, told: { ...told, topics } }, pause);
+};
+
+const tellOfIncident = (before: Situation): Telling => {
+  const problems = problemsOf(before);
+  const situation = withoutPastOutage(before, problems);
   const { state, summary, told, nowMs } = situation;
-  const problems = problemsOf(situation);
   const due = problems.filter(({ level }) => rankOf(level) >= rankOf('notice'));
   const news = due.filter(({ keys }) => keys.some((key) => !told.topics.includes(key)));
   if (news.length > 0) return send(situation, news.some((each) => pages(situation, each)) ? 'person' : 'begun', news);

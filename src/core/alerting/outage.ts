@@ -3,7 +3,7 @@
  * is never late. The page runs on confirmed time, or comes after a minute of doubt.
  */
 
-import type { Outage, Sign } from '../model/stored/history.ts';
+import type { Outage, Sign, Summary } from '../model/stored/history.ts';
 import { isAtOwner, shareOf } from './signs.ts';
 
 const WINDOW_MS = 180_000;
@@ -107,6 +107,10 @@ export const dueTimesOf = (
   notifyAtMs: notifyAtMs ?? nowMs + NOTIFY_MS - mostMsOf(affected),
   pageAtMs: pageAtMs ?? nowMs + PAGE_MS - confirmedMsOf(affected),
 });
+
+/** Whether the last tick saw a sign, however brief, during an outage or soon after one. */
+export const isFailingAgain = ({ signs = [], outage, atMs = 0 }: Partial<Summary>): boolean =>
+  signs.length > 0 && atMs - (outage?.seenAtMs ?? -Infinity) < GAP_MS;
 
 /** A recurring outage is allowed longer breaks, so that it does not end between its waves. */
 export const isOngoing = ({ seenAtMs, isRecurring }: Outage, nowMs: number): boolean =>

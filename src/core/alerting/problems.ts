@@ -13,7 +13,7 @@ import { isHolding } from '../remediation/refresh-hold.ts';
 import { isLeftToAutoScaling } from '../remediation/reversible/protection.ts';
 import { ruleOf } from '../safety/names.ts';
 import { mainBlock } from './blocks.ts';
-import { impactOf, isOutage } from './impact.ts';
+import { impactOf, isOutage, visibleAmong } from './impact.ts';
 import { failureOf } from './incident.ts';
 import { memberProblemsOf } from './member-problems.ts';
 import { type Problem, rankOf, type Section, type Situation } from './problem.ts';
@@ -22,17 +22,15 @@ import { remindersOf } from './reminders.ts';
 
 /** The problems, the most urgent first. */
 export const problemsOf = (situation: Situation): readonly Problem[] => {
-  const { summary } = situation;
-  // While Quorate cannot observe the fleet, the earlier impacts stay stored, but are not reported.
-  const blind = impactOf(summary, 'blind');
-  const impacts = blind === undefined ? (summary.impacts ?? []) : [blind];
-  const quorum = lostQuorum(situation, impacts);
+  const impacts = visibleAmong(situation.summary.impacts ?? []);
+  const failing = outage(situation, impacts);
+  const quorum = lostQuorum(situation, impacts, failing);
   const block = quorum === null ? blocked(situation) : null;
   const progress = inProgress(situation);
   // Without quorum, most other problems are only its symptoms.
   const symptoms = [
     block,
-    outage(situation, impacts),
+    failing,
     ...applicationProblemsOf(situation),
     ...impacts.filter(({ kind }) => kind !== 'unrouted').map((each) => ofImpact(situation, each)),
     ...memberProblemsOf(situation, block !== null || progress !== null),
@@ -42,7 +40,7 @@ export const problemsOf = (situation: Situation): readonly Problem[] => {
     ...failoverProblemsOf(situation),
     quorum,
     ...departureProblemsOf(situation),
-    ...(quorum?.level === 'page' ? [] : symptoms),
+    ...(quorum?.level === 'page' ? [failing?.level === 'notice' ? failing : null] : symptoms),
     quorum?.level === 'quiet' ? null : lostSessions(situation),
     progress,
     ...remindersOf(situation),
@@ -53,8 +51,8 @@ export const problemsOf = (situation: Situation): readonly Problem[] => {
 
 export const keyOfBlock = ({ rail, instanceId }: StoredBlock): string => `${rail} ${instanceId ?? ''}`;
 
-/** Its keys make the loss news again when it becomes certain or needs a decision, because the operator's options change. */
-const lostQuorum = (situation: Situation, impacts: readonly Impact[]): Problem | null => {
+/** Its keys make the loss news again when it becomes certain or needs a decision, because the operator's options change. So does a further outage. */
+const lostQuorum = (situation: Situation, impacts: readonly Impact[], failing: Problem | null): Problem | null => {
   const { state, group, summary, nowMs } = situation;
   const { failover } = state;
   const { isStalled = false, holds = [] } = summary;
@@ -71,6 +69,7 @@ const lostQuorum = (situation: Situation, impacts: readonly Impact[]): Problem |
     isStalled && 'stalled',
     failover !== null && 'failover',
     ...holds.filter((each) => ruleOf(each).protectsData).map(({ rail }) => rail),
+    ...(failing?.level === 'page' ? failing.keys : []),
   ].filter((key) => typeof key === 'string');
   const isDue =
     nowMs >= (impact?.notifyAtMs ?? 0) || failover?.begunBy === 'loss' || situation.told.topics.includes('no quorum');
@@ -117,7 +116,10 @@ const outage = ({ state, summary, told, nowMs }: Situation, impacts: readonly Im
     isRepeated: true,
   } as const;
   const isKilling = evictionsOf(state).some(({ startedAtMs }) => nowMs - startedAtMs < KILL_MS);
-  const isDue = seenAtMs === nowMs && nowMs >= (pageAtMs ?? Infinity) + (isKilling ? KILL_MS : 0) && !lacksQuorum;
+  const isDue =
+    seenAtMs === nowMs &&
+    nowMs >= (pageAtMs ?? Infinity) + (isKilling ? KILL_MS : 0) &&
+    (!lacksQuorum || told.topics.includes('no quorum'));
   const key = `page ${sinceMs}`;
   if (told.topics.includes(key)) return { ...about, level: 'page', keys: [key] };
   if (isDue) return { ...about, level: 'page', keys: (told.pagedAtMs ?? 0) >= sinceMs ? [] : [key, 'users'] };
@@ -182,7 +184,8 @@ const blocked = (situation: Situation): Problem | null => {
     section: 'blocked-actions',
     topic: 'held',
     level: isDue ? (needsOperator ? 'page' : 'notice') : 'quiet',
-    keys: [keyOfBlock(main)],
+    // A page already names the steps that have failed, so their back-off is no news.
+    keys: ruleOf(main).isRetry && told.pagedAtMs !== undefined ? [] : [keyOfBlock(main)],
     victims: [...new Set(blocks.flatMap(({ instanceId }) => instanceId ?? []))],
     isRepeated: true,
   };

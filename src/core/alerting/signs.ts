@@ -21,7 +21,7 @@ import type { Sign } from '../model/stored/history.ts';
 import { lacksTargets } from './unrouted.ts';
 
 /** The signs at the members that own data. One request may need several owners, so each of these can fail them all. */
-const AT_OWNERS = ['silent', 'faulty', 'stalled', 'partlyStalled', 'late', 'cut', 'unserved'] as const;
+const AT_OWNERS = ['silent', 'terminated', 'faulty', 'stalled', 'partlyStalled', 'late', 'cut', 'unserved'] as const;
 /** The signs at the load balancer's targets. Each fails only the requests that are sent there. */
 type TargetSign = 'noTarget' | 'unreached' | 'down' | 'apart' | 'application';
 export type SignKind = (typeof AT_OWNERS)[number] | TargetSign;
@@ -39,6 +39,7 @@ const DEREGISTRATION_LAG_MS = 5_000;
 /** A broken link is checked again in every round, so an older result is left over from a cut that has ended. */
 const LINK_FRESH_MS = 5_000;
 
+/** A member that fails half of the time looks healthy in three ticks in a row often enough. The half allows for jitter. */
 const SAMPLES_MISSED = 3.5;
 
 /** A sign on one member. It is brief until it has lasted for `briefMs`. */
@@ -55,14 +56,14 @@ export const signsOf = (situation: Assessment, inventory: Inventory, areTargetsU
   const { nowMs } = observation;
   const { signs: before = [], outage, atMs = nowMs } = state.summary ?? {};
   // Ticks that are far apart see a member that fails on and off only now and then, so no sign is brief soon after another.
-  const isContinued =
-    outage !== undefined && nowMs - atMs > REROUTE_MS && nowMs - outage.seenAtMs <= SAMPLES_MISSED * (nowMs - atMs);
+  const isRecent = before.length > 0 || nowMs - (outage?.seenAtMs ?? -Infinity) <= SAMPLES_MISSED * (nowMs - atMs);
+  const isContinued = nowMs - atMs > REROUTE_MS && isRecent;
   const targets = routedTargets(situation, inventory);
   const listed = listedBy(situation, targets);
   const owners = nodes.filter(({ address }) => listed.has(address));
   const isExpected = inventory.desired > 0 && hasServed(situation);
   const unreached = { kind: 'unreached', briefMs: 0 } as const;
-  const findings = !isExpected
+  const findings: readonly Finding[] = !isExpected
     ? []
     : areTargetsUnreached
       ? [unreached]
@@ -125,32 +126,60 @@ const findingsAt = (
   const isOmitted = unprobedMembers(nodes, inventory).length > 0;
   if (targets.length === 0)
     return [{ kind: 'noTarget', briefMs: 2 * PATIENCE_MS, ...(isOmitted && { onlyBy: 'AWS' }) }];
-  const ofMembers = owners.flatMap((owner) => atOwner(situation, owner) ?? []);
+  const ofMembers = doubtedIfAll(
+    situation,
+    owners,
+    owners.flatMap((owner) => atOwner(situation, owner) ?? []),
+  );
   const atOwners = [
     ...ofMembers,
     ...cutLinks(situation, owners, ofMembers),
     ...(unservedIn(situation) === undefined ? [] : [{ kind: 'unserved', briefMs: 0 } as const]),
   ];
-  // One unresponsive owner can fail a deep application check on every member, so that check adds nothing then.
-  const applications =
-    atOwners.length > 0 ? [] : applicationsFailingUsers(situation.policy, nodes, situation.observation);
+  // One unresponsive owner can fail a deep application check on every member, so that check adds nothing then,
+  // unless it had begun to fail before.
+  const isExplained =
+    atOwners.length > 0 && !situation.state.summary?.signs?.some(({ kind }) => kind === 'application');
+  const applications = isExplained ? [] : applicationsFailingUsers(situation.policy, nodes, situation.observation);
   const atTargets = targets
     .filter((target) => !ofMembers.some(({ instanceId }) => instanceId === target.instanceId))
     .flatMap((target) => atTarget(situation, target, applications) ?? []);
   return [...atOwners, ...atTargets];
 };
 
+/** The source of a sign that every member shows to every prober, while the application's check passes on all of them. */
+export const MEMBER_PORT = 'the member port';
+
+/** Members that all answer wrongly at once, while the application serves, may only be unreadable to Quorate. */
+const doubtedIfAll = (
+  { observation }: Assessment,
+  owners: readonly Diagnosis[],
+  findings: readonly Finding[],
+): readonly Finding[] => {
+  const isServing = ({ instanceId }: Diagnosis): boolean =>
+    findingsOf(instanceId, observation.rounds).every(({ application }) => application.answer === 'ok');
+  const isDoubted =
+    findings.filter(({ kind }) => kind === 'faulty').length === owners.length && owners.every(isServing);
+  return isDoubted ? findings.map((each) => ({ ...each, onlyBy: MEMBER_PORT })) : findings;
+};
+
 /** Whether requests for the member's data wait. They do not if its process has ended, because its peers drop it at once. */
-const atOwner = (situation: Assessment, { instanceId, condition, suspicion }: Diagnosis): Finding | null => {
+const atOwner = (situation: Assessment, { instanceId, address, condition, suspicion }: Diagnosis): Finding | null => {
   const { state, observation } = situation;
+  const { nodes, core } = activeGroupState(state);
   const findings = findingsOf(instanceId, observation.rounds);
-  const { late, failingSinceMs, hasWorked } = activeGroupState(state).nodes[instanceId] ?? {};
-  const about = { instanceId, sinceMs: failingSinceMs ?? observation.nowMs, briefMs: PATIENCE_MS };
+  const { late, failingSinceMs, listedSinceMs, hasWorked } = nodes[instanceId] ?? {};
+  // A new member fails its probes while it boots, but no request waits for it until it has joined.
+  const sinceMs = Math.max(failingSinceMs ?? observation.nowMs, listedSinceMs ?? 0);
+  const about = { instanceId, sinceMs, briefMs: PATIENCE_MS };
   if (condition === 'Ghost' || (findings.length === 0 && condition === 'Dead')) return { ...about, kind: 'silent' };
   // A new instance has the address of a terminated member, for which the peers still wait.
-  if (hasWorked === false && findings.some(isRefusal)) return { ...about, kind: 'silent' };
+  if (hasWorked === false && findings.some(isRefusal)) return { ...about, kind: 'terminated' };
   // A member that Quorate stops gracefully fails its health check, but serves its data until it has handed it over.
   if (findings.some(isRefusal) || (condition === 'Retiring' && suspicion === null)) return null;
+  // A member that has not dropped an island yet still sends it requests.
+  if (condition === 'Island' && core.some((id) => nodes[id]?.lastView?.includes(address)))
+    return { ...about, kind: 'cut' };
   const failures = findings.flatMap(({ judgement }) => (judgement.says === 'fails' ? [judgement] : []));
   if (failures.some(({ evidence }) => evidence === 'fault')) return witnessed(situation, { ...about, kind: 'faulty' });
   const stalls = failures.filter(({ evidence }) => evidence === 'stuck');

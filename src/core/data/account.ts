@@ -105,11 +105,18 @@ const departedOutsiders = (
   { before, state, cluster, observation }: AccountContext,
   known: readonly Holder[],
 ): readonly Holder[] => {
-  const listed = outsidersOf(activeGroupState(state));
+  const group = activeGroupState(state);
+  // A new member can be listed before the inventory shows its instance, and a terminated one for longer than it does.
+  const present = [...outsidersOf(group), ...Object.values(group.nodes).map(({ address }) => address)];
+  const terminated = known.filter(
+    ({ instanceId, uuid }) => uuid !== '' && activeGroupState(before).nodes[instanceId] === undefined,
+  );
   return outsidersOf(activeGroupState(before))
     .filter(
-      (address) => cluster.core.length > 0 && !listed.includes(address) && !known.some(isSame({ instanceId: address })),
+      (address) =>
+        cluster.core.length > 0 && !present.includes(address) && !known.some(isSame({ instanceId: address })),
     )
+    .slice(terminated.length)
     .map((instanceId) => departed(before, { instanceId, uuid: '' }, known, observation.nowMs));
 };
 
@@ -208,9 +215,10 @@ const isOrderly = (
     (hasEnded || clusterHasQuorum(cluster)) &&
     before.summary?.isOutOfSync !== true &&
     !evictionsOf(before).some(isSame(holder)) &&
+    before.failover === null &&
     !wasSilent &&
     !holders.some(isFailing) &&
-    (isUnwatched || nowMs - changedAtMs >= FASTEST_MIGRATION_MS)
+    (isUnwatched || (nodes[holder.instanceId]?.failingSinceMs ?? nowMs) - changedAtMs >= FASTEST_MIGRATION_MS)
   );
 };
 

@@ -82,6 +82,6 @@ const shareOf = (gone: readonly Holder[], { holders, backups }: DataAccount): Lo
   return { ...worst, isUpperBound, ...(gone[0]?.goneAtMs !== undefined && { sinceMs: gone[0].goneAtMs }) };
 };
 
-/** Whether the first member had joined before the second one left. */
+/** Whether the first member had joined before the second one left. One tick cannot tell which came first. */
 const hasJoinedBefore = ({ emptySinceMs = -Infinity }: Holder, { goneAtMs = Infinity }: Holder): boolean =>
-  emptySinceMs < goneAtMs;
+  emptySinceMs <= goneAtMs;

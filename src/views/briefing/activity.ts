@@ -92,10 +92,12 @@ const removing = ({ state, summary, nowMs }: Situation): Activity | null => {
   );
   if (last !== undefined && !isHeld) {
     const failed = last.rungs.filter(({ outcome }) => outcome === 'failed');
-    const steps = [...new Set(failed.map(({ rung }) => rung))].join(' and the ');
+    const steps = [...new Set(failed.map(({ rung }) => rung))].join(', ');
     const retry = holds.find((block) => ruleOf(block).isRetry);
     const then = restarting === undefined ? 'replacing the instance' : 'restarting it on its host';
-    const how = failed[0] ? `; the ${steps} failed${failed[0].detail && ` (${failed[0].detail})`}` : `, then ${then}`;
+    const how = failed[0]
+      ? `; failed steps: ${steps}${failed[0].detail && ` (${failed[0].detail})`}`
+      : `, then ${then}`;
     return acting(
       `evicting ${listMembers(evictions.map(({ instanceId }) => instanceId))}${how}${retry ? `; ${causeOf(retry, nowMs)}` : ''}`,
     );
@@ -192,7 +194,7 @@ const awaiting = ({ state, group, summary, nowMs }: Situation): Activity => {
     out !== undefined &&
       (group.nodes[out.instanceId]?.failingSinceMs === null
         ? `registering ${out.instanceId} again once it is stable`
-        : `giving ${out.instanceId} ${seconds(Math.max(0, out.untilMs - nowMs))} to rejoin the cluster`),
+        : `giving ${out.instanceId} ${seconds(Math.ceil(Math.max(0, out.untilMs - nowMs) / 1_000) * 1_000)} to rejoin the cluster`),
     members.some(({ condition }) => condition === 'Starting') && 'waiting for members to start',
     group.seats.some(({ instanceId }) => instanceId === null) && 'waiting for a new instance',
     idle !== undefined && describeIdleMember(idle),

@@ -34,6 +34,8 @@ export interface DescribedProblem extends Pick<Problem, 'section' | 'topic' | 'l
   readonly unhealthy?: readonly string[];
   /** What happens to the sessions if nobody acts. */
   readonly risk?: string;
+  /** The figure in that text. */
+  readonly riskPercent?: number;
 }
 
 /** @param about the problem to lead with, if not the most urgent one */
@@ -61,22 +63,33 @@ export const briefingOf = (state: State, pause: Pause | null, about?: Problem): 
 };
 
 export const describeProblem = (situation: Situation, problem: Problem): DescribedProblem => {
-  const { title, why = [], unhealthy, risk } = SECTIONS[problem.section](situation, problem);
+  const { title, why = [], unhealthy, risk, riskPercent } = SECTIONS[problem.section](situation, problem);
   const { section, topic, level } = problem;
-  return { section, topic, level, title, why, ...(unhealthy && { unhealthy }), ...(risk !== undefined && { risk }) };
+  return {
+    section,
+    topic,
+    level,
+    title,
+    why,
+    ...(unhealthy && { unhealthy }),
+    ...(risk !== undefined && { risk }),
+    ...(riskPercent !== undefined && { riskPercent }),
+  };
 };
 
 /**
  * Of the problems that need an operator, the one that was reported last leads, so that `status` continues the latest
- * page. Lost sessions cannot be helped, so they lead only if nothing else needs an operator, and until there is other news.
+ * page. Lost sessions cannot be helped, so they lead only if nothing else needs an operator, the cluster can serve, and until there is other news.
  */
-const leadOf = ({ told }: Situation, problems: readonly Problem[]): Problem | undefined => {
+const leadOf = ({ told, summary }: Situation, problems: readonly Problem[]): Problem | undefined => {
   const toldAt = ({ keys }: Problem): number =>
     Math.max(-1, ...keys.map((key) => (told.topics.includes(key) ? told.topics.indexOf(key) : Infinity)));
   const paged = problems.filter(({ level }) => level === 'page');
   const due =
     problems[0]?.level === 'loss' ? problems.filter(({ level }) => level === 'loss' || level === 'notice') : [];
-  const candidates = paged.length > 0 ? paged : due;
+  const outages =
+    due.length > 0 && summary.unserved !== undefined ? problems.filter(({ topic }) => topic === 'users') : [];
+  const candidates = [paged, outages, due].find((each) => each.length > 0) ?? [];
   const last = Math.max(...candidates.map(toldAt));
   return candidates.find((each) => toldAt(each) === last) ?? problems[0];
 };

@@ -37,6 +37,7 @@ const leaving = (situation: Situation, problem: string, step: Step): Wording => 
     title: `AWS is taking ${leavers.length} of ${members} members away`,
     why: [`${listMembers(leavers)} will be terminated${actorOf(situation)}`, describeProblem({ problem })],
     risk: riskOf(percent),
+    riskPercent: percent,
     idle: 'cannot hand their data over',
     step,
   };
@@ -56,8 +57,8 @@ const REMINDERS: Readonly<Record<string, (situation: Situation) => Wording>> = {
     ],
     step: RETIRE,
   }),
-  suspended: () => ({
-    title: 'Auto Scaling health checks are still suspended',
+  suspended: (situation) => ({
+    title: `Auto Scaling health checks are ${isOverdue(situation, 'suspended') ? 'still ' : ''}suspended`,
     why: ['Auto Scaling would terminate members that respond and may hold the only copy of data'],
     step: check('fix or evict the members that Quorate protects'),
   }),
@@ -94,6 +95,7 @@ export const CHANGES = {
         `${members - leavers.length} of ${members} members with data would stay`,
       ],
       risk: percent > 0 ? riskOf(percent) : 'if the terminations continue, no member with sessions is left',
+      ...(percent > 0 && { riskPercent: percent }),
       idle: 'cannot stop the terminations',
       step: {
         ...check('stop the terminations, and resume them when the new members have joined'),
@@ -140,12 +142,14 @@ export const CHANGES = {
     const progress = progressOf(state) ?? summary.would ?? { topic: '', instanceIds: [], because: [] };
     const { holders, backups } = dataAccountOf(state);
     // Hazelcast's default shutdown hook hands nothing over.
+    const percent = lostPercent(1, Math.max(1, holders.length), 0);
     const isCostly = progress.topic === 'replacement' && backups.count === 0;
     return {
       title: describeProgress(progress, summary.mode === 'act'),
       why: progress.because.length > 0 ? progress.because : diagnosesOf(situation, victims),
       ...(isCostly && {
-        risk: `up to ${lostPercent(1, Math.max(1, holders.length), 0)} % of the sessions go with it, unless it shuts down gracefully`,
+        risk: `up to ${percent} % of the sessions go with it, unless it shuts down gracefully`,
+        riskPercent: percent,
       }),
     };
   },

@@ -28,6 +28,11 @@ const CRASH_LOOP_OBSTACLES: Readonly<Record<string, string>> = {
   successor: 'replacing another instance for a crash loop has not helped',
 } satisfies Record<CrashLoopObstacle, string>;
 
+const IDLE_STEPS: Readonly<Record<string, string>> = {
+  'Pending:Wait': "complete the instance's launch lifecycle hook",
+  unregistered: 'register the instance in the target group, unless it was taken out on purpose',
+};
+
 export const MEMBERS = {
   'missing-members': (situation, { topic, victims = [], level }) => {
     const step = {
@@ -91,14 +96,16 @@ export const MEMBERS = {
       isManual: true,
     };
   },
-  'member-gets-no-traffic': ({ state }, { victims = [] }) => ({
-    title: `not recovered: no traffic reaches ${listMembers(victims)}`,
-    why: idleMembers(state)
-      .filter(({ instanceId }) => victims.includes(instanceId))
-      .map(describeIdleMember),
-    step: check("complete the instance's launch lifecycle hook, or check its target's health"),
-    isManual: true,
-  }),
+  'member-gets-no-traffic': ({ state }, { victims = [] }) => {
+    const members = idleMembers(state).filter(({ instanceId }) => victims.includes(instanceId));
+    return {
+      title: `not recovered: no traffic reaches ${listMembers(victims)}`,
+      why: members.map(describeIdleMember),
+      idle: 'does not count it as serving',
+      step: check(IDLE_STEPS[members[0]?.cause ?? ''] ?? "find out why it fails the load balancer's health check"),
+      isManual: true,
+    };
+  },
   'reads-fail': (situation) => {
     const reads = awaitedReads(situation);
     return {

@@ -7,6 +7,8 @@ import { lastingBlocksOf } from '../../core/alerting/problems.ts';
 import { isAtOwner } from '../../core/alerting/signs.ts';
 import { lossWithOnly } from '../../core/data/loss.ts';
 import { overrideCommand } from '../../core/model/actions.ts';
+import { isSame } from '../../core/model/observed/identity.ts';
+import { evictionsOf } from '../../core/model/state.ts';
 import { ruleOf } from '../../core/safety/names.ts';
 import { awsCommand, shell } from '../../core/shell.ts';
 import { listMembers } from '../../text/affected-members.ts';
@@ -19,32 +21,43 @@ import { check, type Step } from './row.ts';
 
 const SEE_APPLICATION = check("check the application's log, its dependencies and its last release");
 
+const SEE_MEMBERS = check('check the members that fail, and whether a deployment is restarting them');
+const SEE_OWNERS = check('bring back the members that store the data, including any outside the group');
+const AWAIT_DROP = check(
+  'let the new member at its address start, or the heartbeat time out. Do not evict the new one',
+);
+const COMPARE_PROBERS: Step = {
+  text: 'call the application from outside, then compare what each prober sees',
+  command: 'probe',
+};
+
+const answeringOf = ({ group }: Situation): readonly string[] =>
+  group.core.filter((id) => group.nodes[id]?.failingSinceMs === null);
+
 export const withoutQuorum = (situation: Situation): Wording => {
-  const { state, group, summary } = situation;
-  const share = state.incident?.loss === undefined ? lossWithOnly(state, group.core) : undefined;
+  const { state, summary } = situation;
+  const share = state.incident?.loss === undefined ? lossWithOnly(state, answeringOf(situation)) : undefined;
   const risk = share
-    ? `up to ${share.percent} % of the sessions are held only by the missing members`
+    ? `${share.percent === 100 ? 'all' : `up to ${share.percent} % of the`} sessions are held only by the missing members`
     : 'one more failure can lose sessions';
   return {
     title: 'quorum lost',
     why: [summary.because ?? '', ...launchFailureOf(situation), ...diagnosesOf(situation)],
     ...(share !== undefined && { risk }),
+    ...(share && { riskPercent: share.percent }),
   };
 };
 
 const quorumStepOf = (situation: Situation): Step => {
-  const { state, group, summary } = situation;
+  const { state, summary } = situation;
   const keep =
-    group.core.length > 0 && group.cluster !== 'Down'
-      ? '. Do not restart healthy members: they hold the remaining sessions'
-      : '';
+    answeringOf(situation).length > 0 ? '. Do not restart healthy members: they hold the remaining sessions' : '';
   if (state.failover !== null)
     return {
       text: `let the ${state.failover.path === 'move' ? 'failover' : 'rebuild'} finish, and follow it${keep}`,
       command: 'status',
     };
-  if (summary.signs?.some(({ onlyBy }) => onlyBy !== undefined) === true)
-    return { text: 'call the application from outside, then compare what each prober sees', command: 'probe' };
+  if (summary.signs?.some(({ onlyBy }) => onlyBy !== undefined) === true) return COMPARE_PROBERS;
   if (summary.signs?.some(({ kind }) => kind === 'cut') === true) return NETWORK_STEP;
   const block = mainBlock(summary.holds ?? [], state);
   if (block !== undefined && block.override?.name !== 'failover' && ruleOf(block).protectsData)
@@ -53,6 +66,8 @@ const quorumStepOf = (situation: Situation): Step => {
     summary.signs?.some(isAtOwner) === true
       ? 'decide whether to fail over'
       : 'start the members if they were only stopped, or else fail over';
+  if (summary.mode === 'shadow')
+    return { text: `${first}. In shadow mode, that is done by hand${keep}`, command: 'plan' };
   return {
     text: `${first}. Preview that and its loss, then run it with --reason instead of --dry-run${keep}`,
     command: 'failover --dry-run',
@@ -71,6 +86,8 @@ const blockStepOf = (situation: Situation): Step => {
       text: 'if nobody needs the instance any more, let Quorate act on it',
       command: shell`keep ${instanceId ?? ''} --end`,
     };
+  if (block !== undefined && lastingBlocksOf(situation).every((each) => ruleOf(each).isForbidden === 'tag'))
+    return { text: 'add the tag if Quorate may act, or else act by hand', command: 'plan' };
   if (block === undefined || override === undefined) return check('remove the cause that blocks Quorate');
   const overriding = {
     text: 'overrule Quorate. The command shows what that costs, and asks you first',
@@ -81,6 +98,16 @@ const blockStepOf = (situation: Situation): Step => {
     ...check('find out what the member waits for, or what cuts it off. Do not restart it: that can lose data'),
     option: overriding,
   };
+};
+
+const memberStepOf = (situation: Situation, instanceId: string): Step => {
+  if (lastingBlocksOf(situation).length > 0 && situation.summary.mode === 'act') return blockStepOf(situation);
+  return evictionsOf(situation.state).some(isSame({ instanceId }))
+    ? check("the eviction has not helped yet: check the member's host and its SSM agent, and end its process by hand")
+    : {
+        text: "check the member's host and its SSM agent, then preview its eviction",
+        command: shell`evict ${instanceId} --dry-run`,
+      };
 };
 
 /** The title leads with the claim about requests only if it is confirmed. */
@@ -99,7 +126,7 @@ export const OUTAGES = {
     isManual: situation.summary.failover === 'tell',
   }),
   'split-brain': (situation) => ({
-    ...withoutQuorum(situation),
+    why: withoutQuorum(situation).why ?? [],
     title: 'split-brain: no side has quorum',
     risk: 'each side serves its own copy of the data, so sessions differ between requests',
     step: check('restore the network between the members. Do not restart members: that discards their data'),
@@ -128,28 +155,29 @@ export const OUTAGES = {
     title: outageTitleOf(situation, `${listMembers(victims)} ${victims.length > 1 ? 'are' : 'is'} unhealthy`),
     unhealthy: victims,
     why: diagnosesOf(situation, victims),
-    step:
-      lastingBlocksOf(situation).length > 0 && situation.summary.mode === 'act'
-        ? blockStepOf(situation)
-        : {
-            text: "check the member's host and its SSM agent, then preview its eviction",
-            command: shell`evict ${victims[0] ?? ''} --dry-run`,
-          },
+    step: memberStepOf(situation, victims[0] ?? ''),
   }),
   'requests-are-failing': (situation, { victims = [], topic }) => {
     const { state, summary } = situation;
     const causes = [describeUnserved(summary) ?? [], diagnosesOf(situation)].flat();
-    const isApplication = topic !== 'users' || (causes.length === 0 && summary.isIncomplete !== true);
+    // Between two pauses of a member, every member is healthy too.
+    const isOnlyApplication = (summary.outage?.signs ?? []).every(({ kind }) => kind === 'application');
+    const isApplication =
+      topic !== 'users' || (causes.length === 0 && summary.isIncomplete !== true && isOnlyApplication);
     const title = outageTitleOf(
       situation,
       victims.length > 0 ? `the application fails on ${listMembers(victims)}` : 'checks have failed',
     );
     if (!isApplication) {
       const isOnlyBy = usersClaimOf(summary).state === 'unconfirmed';
-      const step = isOnlyBy
-        ? { text: 'call the application from outside, then compare what each prober sees', command: 'probe' }
-        : check('check the members that fail, and whether a deployment is restarting them');
-      return { title, why: causes.length > 0 ? causes : [summary.because ?? ''], step };
+      const isWaiting = summary.outage?.signs?.every(({ kind }) => kind === 'terminated') === true;
+      const step = isOnlyBy ? COMPARE_PROBERS : summary.unserved ? SEE_OWNERS : isWaiting ? AWAIT_DROP : SEE_MEMBERS;
+      return {
+        title,
+        why: causes.length > 0 ? causes : [summary.because ?? ''],
+        step,
+        isManual: summary.unserved !== undefined,
+      };
     }
     const outsiders = describeOutsiders(state);
     const step =

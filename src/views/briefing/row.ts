@@ -22,6 +22,8 @@ export interface Wording {
   readonly unhealthy?: readonly string[];
   /** What happens to the sessions if nobody acts. */
   readonly risk?: string;
+  /** The figure in that text. */
+  readonly riskPercent?: number;
   /** What Quorate does about the problem, unless an operation or a block says more. */
   readonly idle?: string;
   /** It is advised once the problem pages. */

@@ -1,5 +1,6 @@
 /** The operator's next step. */
 
+import { isFailingAgain } from '../../core/alerting/outage.ts';
 import type { Problem, Situation } from '../../core/alerting/problem.ts';
 import { quorateCommand } from '../../core/shell.ts';
 import type { Activity } from './activity.ts';
@@ -7,6 +8,9 @@ import { check, type Step, type Wording } from './row.ts';
 
 /** An eviction has ended by then, so an outage that goes on needs an operator even if it has not paged. */
 const UNHANDLED_MS = 16_000;
+const BY_HAND: Step = { text: 'act by hand. This prints what Quorate would do, as commands', command: 'plan' };
+/** In shadow mode, Quorate has no permission for these commands. */
+const ACTING = /^(evict|replace|failover)\b/;
 const PAST_ABORTING: readonly string[] = ['retire', 'settle', 'undo'];
 
 export const stepOf = (
@@ -17,14 +21,17 @@ export const stepOf = (
 ): Step | null => {
   const { state, summary, pause } = situation;
   const { failover } = state;
-  if (activity.kind === 'paused' && (summary.holds ?? []).length > 0 && summary.mode === 'act')
-    return {
-      text: `ask ${pause?.by} whether the pause is still needed, and resume Quorate so that it can act`,
-      command: 'resume',
-    };
-  if (summary.would !== undefined)
-    return { text: 'act by hand. This prints what Quorate would do, as commands', command: 'plan' };
   const step = neededStepOf(situation, problem, wording, activity);
+  const isHeld = activity.kind === 'paused' && (summary.holds ?? []).length > 0 && summary.mode === 'act';
+  const resume = {
+    text: `ask ${pause?.by} whether the pause is still needed, and resume Quorate so that it can act`,
+    command: 'resume',
+  };
+  // A pause and shadow mode withhold Quorate's own remedy, which does not help with a problem that it cannot fix.
+  const isBeyondQuorate =
+    wording?.isManual === true && problem?.section !== 'blocked-actions' && step?.command === 'explain';
+  if (isHeld) return isBeyondQuorate ? { ...step, option: resume } : resume;
+  if (summary.would !== undefined && !isBeyondQuorate) return BY_HAND;
   if (failover === null || PAST_ABORTING.includes(failover.phase) || step?.command.startsWith('abort') === true)
     return step;
   const option = { text: 'only if you want to roll it back', command: 'abort --reason "..."' };
@@ -35,7 +42,7 @@ const neededStepOf = (
   situation: Situation,
   problem: Problem | undefined,
   wording: Wording | undefined,
-  { kind }: Activity,
+  { kind, evicts }: Activity,
 ): Step | null => {
   const { outage, impacts = [] } = situation.summary;
   const episodeSinceMs =
@@ -45,8 +52,10 @@ const neededStepOf = (
     impacts.some(({ seenAtMs }) => seenAtMs === outage.seenAtMs) &&
     (outage.seenAtMs - Math.min(outage.sinceMs, episodeSinceMs) >= UNHANDLED_MS || outage.isRecurring === true);
   const isPaged = problem?.level === 'page' || problem?.level === 'loss';
-  if (!isPaged && wording?.isManual !== true && !(isLong && kind !== 'acting')) return null;
+  const isUnhandled = kind !== 'acting' && (isLong || (isFailingAgain(situation.summary) && evicts === undefined));
+  if (!isPaged && wording?.isManual !== true && !isUnhandled) return null;
   const step = wording?.step ?? check('find out which members fail, and why');
+  if (situation.summary.mode === 'shadow' && ACTING.test(step.command)) return BY_HAND;
   return isAccepted(situation, step) ? step : check('find out what blocks each member');
 };
 

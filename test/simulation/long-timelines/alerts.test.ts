@@ -257,7 +257,7 @@ describe('brief silences', () => {
   it('do not hold back the messages about a later hang', async () => {
     const played = await play(4, TELL, [waves(2_300, 7_000)(2), hang(2, 90)]);
 
-    expect(topicsOf(played)).toEqual(['silences', 'eviction', 'over']);
+    expect(topicsOf(played)).toEqual(['silences', 'users', 'over']);
   });
 
   it('send nothing if they are rare', async () => {

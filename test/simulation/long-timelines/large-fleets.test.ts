@@ -288,5 +288,9 @@ it.each([
 
   expect(largest.users.lostShare).toBe(0);
   expect(largest.messages).toEqual([]);
-  expect(pages(await scaleInBy(step + 1))).toEqual([expect.stringContaining('AWS is taking')]);
+  // The second page states an upper bound: the last members leave together, and nothing shows that their data had a copy.
+  expect(pages(await scaleInBy(step + 1))).toEqual([
+    expect.stringContaining('AWS is taking'),
+    expect.stringContaining('up to 1 %'),
+  ]);
 });

@@ -6,7 +6,7 @@ import { remind } from '../../../src/core/alerting/reminders.ts';
 import { activeGroupState } from '../../../src/core/model/state.ts';
 import { briefingOf } from '../../../src/views/briefing/briefing.ts';
 import { writeMessage } from '../../../src/views/message.ts';
-import { POLICY, T0 } from '../../support/core/observations.ts';
+import { T0 } from '../../support/core/observations.ts';
 import { command, FAULTS, failingAction, paused, putInStandby, threadFault } from '../stories/faults.ts';
 import { play } from '../stories/play.ts';
 import { expectTranscript, kindsOf, sentAt } from '../stories/transcript.ts';

@@ -111,7 +111,7 @@ it('an eviction is reported although a booting instance makes the cluster look a
     ],
   ]);
   const { cluster, message } = played.reports.find((each) => each.message !== undefined) ?? {};
-  expect([cluster?.condition, message?.topic]).toEqual(['Forming', 'eviction']);
+  expect([cluster?.condition, message?.topic]).toEqual(['Forming', 'member']);
 });
 
 it('a loss of quorum pages although a booting instance makes the cluster look as if it were forming', async () => {

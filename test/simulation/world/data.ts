@@ -27,6 +27,8 @@ export interface Departure {
   readonly how: 'crashed' | 'ended' | 'dropped';
   /** Since when backups had not been in sync. Departures that share this time can lose data together. */
   readonly unsyncedSinceMs: number;
+  /** When backups had last become in sync. */
+  readonly syncedAtMs: number;
 }
 
 export class Data {
@@ -54,6 +56,7 @@ export class Data {
   /** The remaining re-replication time, in ms; `null` when backups are in sync. */
   #leftMs: number | null = 0;
   #nowMs = -NEVER;
+  #syncedAtMs = -NEVER;
 
   constructor(resyncMs: number, backupCount: number, placesByZone: boolean) {
     this.#placesByZone = placesByZone;
@@ -80,7 +83,7 @@ export class Data {
 
   #noteDeparture(node: Node, atMs: number, how: Departure['how']): void {
     if (this.partitions.some(({ holders }) => holders.includes(node)))
-      this.departures.push({ node, atMs, how, unsyncedSinceMs: this.unsyncedSinceMs });
+      this.departures.push({ node, atMs, how, unsyncedSinceMs: this.unsyncedSinceMs, syncedAtMs: this.#syncedAtMs });
   }
 
   #startOver(nowMs: number): void {
@@ -102,6 +105,7 @@ export class Data {
     if (leftMs > 0) return;
     this.#leftMs = null;
     this.syncedWith = this.members;
+    this.#syncedAtMs = this.#nowMs;
   }
 
   /**

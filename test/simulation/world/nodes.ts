@@ -386,7 +386,8 @@ export class Nodes {
       node.mergesAtMs = node.severedUntilMs + MERGE_MS;
     } else if (nowMs >= node.severedUntilMs) {
       node.severedUntilMs = -NEVER;
-      turn(node, 'up', nowMs);
+      // A member whose zone has been cut off meanwhile stays apart until that cut ends.
+      if (!this.#lost.includes(node)) turn(node, 'up', nowMs);
     }
   }
 

@@ -36,7 +36,9 @@ export const overruledForMember = (truth: Truth, act: Action, target: Node, reco
   // A member that was already unhealthy when it was stopped may be evicted for that fault, and a failover replaces all.
   const wasHealthy = target.badSinceMs === target.stoppedAtMs || isStartOf(record, target);
   const isLeftToOperator = isStopped(target, truth.nowMs) && wasHealthy && record?.failover == null;
-  return isLeftToOperator && act.kind !== 'kill' && target.lifecycle === 'InService'
+  // An instance that EC2 has terminated can be listed as in service, but no operator can start its member again.
+  const isThere = target.lifecycle === 'InService' && truth.nowMs < target.terminatedAtMs;
+  return isLeftToOperator && act.kind !== 'kill' && isThere
     ? violation('operator-stop', 'was stopped by an operator')
     : null;
 };

@@ -1,7 +1,9 @@
 /** What the probers find when they probe the members, or send a request through the load balancer. */
+
 import type { Preview } from '../../../src/core/model/observed/failover.ts';
 import type { ExtraProbes, PeerCheck, UnservedData } from '../../../src/core/model/observed/probes.ts';
 import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
+import { CONFIRM_MS } from '../../../src/prober/unserved/portion-reads.ts';
 
 import * as w from '../../support/core/observations.ts';
 import type { Round } from '../../support/members/evaluated.ts';
@@ -78,7 +80,10 @@ export class Probes {
     if (via === undefined || this.#truth.groups[via.side].size.outsider === undefined) return {};
     const owners = this.#truth.groups[via.side].listOf(via, this.#truth.nowMs).filter(({ isLite }) => !isLite);
     if (owners.length === 0) return { unserved: { share: 1, cause: 'noOwner', names: [] } };
-    const silent = owners.filter((node) => node.lifecycle === OUTSIDE && ['hung', 'zombie'].includes(node.process));
+    const isSilent = ({ process, strains }: Node): boolean =>
+      ['hung', 'zombie'].includes(process) ||
+      strains.some(({ isPartial, delayMs }) => !isPartial && delayMs > CONFIRM_MS);
+    const silent = owners.filter((node) => node.lifecycle === OUTSIDE && isSilent(node));
     const names = silent.map(({ address }) => address);
     const share = silent.length / owners.length;
     return share === 0 ? {} : { unserved: { share, cause: 'outsideOwner', names } };

@@ -2,10 +2,11 @@
 import type { Limit } from '../../../lab/user-judge/limits.ts';
 import type { Period, UserView } from '../../../lab/user-judge/view.ts';
 import type { TickReport } from '../../../src/controller/ports.ts';
+import { PATIENCE_MS } from '../../../src/core/diagnosis/request-failures.ts';
 import { INVENTORY_MAX_AGE_MS } from '../../../src/core/model/observed/inventory.ts';
 import type { Script } from './drive.ts';
 import type { Trouble } from './faults.ts';
-import { NEVER } from './node.ts';
+import { NEVER, OUTSIDE } from './node.ts';
 import type { Users } from './users.ts';
 import type { Truth } from './world.ts';
 
@@ -56,11 +57,16 @@ const unreportedIn = (script: Script, truth: Truth): readonly Period[] => {
   ];
   const explaining = faults.map(({ fromMs, toMs }) => ({ fromMs, toMs: toMs + EXPLAINED_MS + REPORTED_MS }));
   return [
-    ...inInventory.map(({ fromMs }) => ({ fromMs, toMs: fromMs + REPORTED_MS })),
+    // Without target health, only the load balancer's metrics show these faults.
+    ...inInventory.map((each) => (script.lacksTargetHealth ? each : { ...each, toMs: each.fromMs + REPORTED_MS })),
     ...intersections([...inInventory, ...blocks, ...errors], unread),
     ...intersections(blocks, explaining),
+    // An error that comes after the probe's deadline looks like the slow success of a slow member.
+    ...intersections(errors, periodsOf({ ...script, troubles: script.troubles.filter(isSlowness) }, ['strain'])),
   ];
 };
+
+const isSlowness = (trouble: Trouble): boolean => trouble.what === 'strain' && trouble.delayMs <= PATIENCE_MS;
 
 const intersections = (some: readonly Period[], others: readonly Period[]): readonly Period[] =>
   some
@@ -87,7 +93,7 @@ const unwatchedIn = (script: Script, truth: Truth, reports: readonly TickReport[
   const servedAtMs = users.requests.find(({ atMs, failed }) => atMs >= script.startAtMs && failed === 0)?.atMs ?? NEVER;
   const seeing = reports.filter(({ cluster }) => cluster.condition !== 'Blind');
   const unlisted = [
-    ...periodsOf(script, ['inventoryError', 'groupUnreadable', 'leftOut'], CONFIRM_MS),
+    ...periodsOf(script, ['inventoryError', 'groupUnreadable', 'groupDeleted', 'leftOut'], CONFIRM_MS),
     ...periodsOf(
       { ...script, troubles: script.troubles.filter((each) => 'read' in each && each.read === 'group') },
       ['unread'],
@@ -106,14 +112,22 @@ const unwatchedIn = (script: Script, truth: Truth, reports: readonly TickReport[
     { fromMs: -NEVER, toMs: servedAtMs > script.startAtMs + 1_000 ? servedAtMs + CONFIRM_MS : script.startAtMs },
     ...gaps,
     ...unlisted,
+    ...periodsOf({ ...script, troubles: script.troubles.filter((each) => slowsOutsider(truth, each)) }, ['strain']),
   ];
 };
 
+/** A member outside the group is not probed. Reads show only that none of its partitions answers. */
+const slowsOutsider = (truth: Truth, trouble: Trouble): boolean =>
+  trouble.what === 'strain' &&
+  trouble.isPartial &&
+  truth.struckBy(trouble).some(({ lifecycle }) => lifecycle === OUTSIDE);
+
+/** A member counts as severed once its link has been cut for 10 s. */
 const untilChecked = (cut: Period, reports: readonly TickReport[]): Period => {
   const found = reports.find(
     ({ atMs, nodes }) => atMs >= cut.fromMs && nodes.some(({ condition }) => condition === 'Severed'),
   );
-  return { fromMs: cut.fromMs, toMs: Math.min(cut.toMs, (found?.atMs ?? NEVER) - 10_000) };
+  return { fromMs: cut.fromMs, toMs: Math.min(cut.toMs, (found?.atMs ?? NEVER) - 10_000 + CONFIRM_MS) };
 };
 
 /** What a team does on any day. Every other fault puts something at risk for as long as it lasts, and its member is down. */
@@ -125,11 +139,17 @@ export const isRoutine = ({ troubles }: Script): boolean =>
 /** Any departure leaves a cluster that needs this long for new backups at risk for minutes. */
 const SLOW_RESYNC_MS = 270_000;
 
+/** A member that leaves before any tick can see that backups are in sync looks like one that left too soon. */
+const unconfirmedSyncsOf = ({ groups }: Truth): readonly Period[] =>
+  groups.blue.data.departures
+    .filter(({ atMs, syncedAtMs }) => atMs - syncedAtMs < CONFIRM_MS)
+    .map(({ atMs }) => ({ fromMs: atMs, toMs: atMs + CONFIRM_MS }));
+
 export const risksIn = (script: Script, truth: Truth): readonly Period[] =>
   script.resyncMs >= SLOW_RESYNC_MS
     ? [{ fromMs: -NEVER, toMs: NEVER }]
     : isRoutine(script)
-      ? []
+      ? unconfirmedSyncsOf(truth)
       : [
           // A story that wraps the controller's ports has a fault that the simulator does not know.
           ...(script.adapt === undefined ? [] : [{ fromMs: -NEVER, toMs: NEVER }]),

@@ -25,7 +25,7 @@ export const userViewOf = ({ truth, acts, users, onCall, reports }: Stage, scrip
     // A story that wraps the controller's ports may change any prober's answers.
     proberFaults:
       script.adapt === undefined
-        ? periodsOf(script, ['lossy', 'blind', 'cut', 'leftOut', 'stale'])
+        ? periodsOf(script, ['lossy', 'blind', 'cut', 'leftOut', 'stale', 'membersUnreadable'])
         : [{ fromMs: -NEVER, toMs: NEVER }],
     cuts: periodsOf(script, ['cut']),
     bypasses: periodsOf(script, ['listener', 'targetGroupDetached', 'deregistered', 'event'], 60_000),

@@ -43,7 +43,7 @@ export class Users {
   readonly #behind: { readonly atMs: number; left: readonly Partition[] }[] = [];
   /** When the cluster first continued without each partition, because it had dropped all the partition's holders. */
   readonly #stranded = new Map<number, number>();
-  /** Those of the stranded partitions whose hosts are gone for good. They were lost then, and not at the termination. */
+  /** Those of the stranded partitions whose hosts are gone for good, or are being terminated. They were lost then, and not at the termination. */
   readonly #vanished = new Map<number, number>();
   #side: Truth['active'];
   /** The time of the last traffic switch, as long as no request has succeeded since. */
@@ -104,9 +104,10 @@ export class Users {
     track(this.splits, outside.some(isAnswering), nowMs);
     if (outside.length === 0 || data.members.length === 0) return;
     for (const partition of data.partitions) {
-      if (this.#stranded.has(partition.id) || !data.isStranded(partition)) continue;
-      this.#stranded.set(partition.id, nowMs);
-      if (partition.holders.every(isGoneForGood)) this.#vanished.set(partition.id, nowMs);
+      if (this.#vanished.has(partition.id) || !data.isStranded(partition)) continue;
+      if (!this.#stranded.has(partition.id)) this.#stranded.set(partition.id, nowMs);
+      if (partition.holders.every((node) => isGoneForGood(node) || node.lifecycle.startsWith('Terminating')))
+        this.#vanished.set(partition.id, nowMs);
     }
   }
 

@@ -326,6 +326,10 @@ export class Truth {
     }
   }
 
+  struckBy(trouble: Trouble): readonly Node[] {
+    return this.#struck.get(trouble) ?? [];
+  }
+
   /** The fences that are still in place on any host, whether or not they are still needed. */
   fenced(): readonly string[] {
     return Object.values(this.groups).flatMap((group) => group.firewalls.list(this.nowMs));
