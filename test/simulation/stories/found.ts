@@ -425,4 +425,16 @@ export const FOUND: readonly Story[] = [
     { nodes: 7, drainMs: 30_000 },
     inZone(FAULTS['host-gone'], 1, 2, 20),
   ),
+  ordinaryStory(
+    'Auto Scaling does not get a drained member that only pauses',
+    {
+      nodes: 4,
+      hasElbChecks: true,
+      resyncMs: 45_000,
+      healthCheck: DEFAULT_CHECK,
+      drainMs: 30_000,
+      policy: { restart: true },
+    },
+    [{ at: at(28), what: 'deregistered', nodes: [3] }, processFault({ kind: 'pause', lastsMs: 25_000 })(3, 83)],
+  ),
 ];

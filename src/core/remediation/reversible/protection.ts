@@ -13,7 +13,7 @@
 
 import { hasTrafficLeft } from '../../group-by-tag.ts';
 import type { PlanContext } from '../../model/actions.ts';
-import type { Diagnosis } from '../../model/diagnosis.ts';
+import { clusterHasQuorum, type Diagnosis } from '../../model/diagnosis.ts';
 import { isSame } from '../../model/observed/identity.ts';
 import type { Instance, Inventory } from '../../model/observed/inventory.ts';
 import { isDraining, isLeaving } from '../../model/observed/lifecycle.ts';
@@ -102,6 +102,9 @@ const isHeldByFailover =
 export const isLeftToAutoScaling = ({ badAtMs, curingAtMs = badAtMs }: HealthCheckSuspension): boolean =>
   badAtMs - curingAtMs >= RECHECK_MS;
 
+/** The time in which a load balancer's default health check, two failures 30 s apart, finds a target unhealthy. */
+const DEFAULT_CHECK_MS = 60_000;
+
 /** The longest time from a kill until its restart begins. An eviction that takes longer is blocked or paused. */
 const KILL_TO_RESTART_MS = 60_000;
 
@@ -119,9 +122,11 @@ const protectsMembers = (tick: PlanContext, { instances }: Inventory, failing: r
       (node.isResponsive === true || activeGroupState(state).nodes[node.instanceId]?.hasWorked === true) &&
       instances.some((each) => isSame(node)(each) && !isLeaving(each)),
   );
-  // A member that was deregistered early and is still unresponsive after its tolerance is no longer protected on that
-  // account. It is left to Auto Scaling, like a member that was never deregistered.
-  const isOverdue = ({ condition }: Diagnosis): boolean => condition === 'Zombie';
+  // A member that was deregistered early is left to Auto Scaling after its tolerance. Without quorum its data may have
+  // no other copy, so it also gets the time that the load balancer would have needed to find it unhealthy.
+  const graceMs = clusterHasQuorum(tick.cluster) ? 0 : DEFAULT_CHECK_MS;
+  const isOverdue = ({ condition, suspicion }: Diagnosis): boolean =>
+    condition === 'Zombie' && tick.observation.nowMs - (suspicion?.sinceMs ?? 0) >= graceMs;
   // Auto Scaling does not check an instance that a graceful replacement has put in Standby.
   const isDeregistered = (node: Diagnosis): boolean =>
     state.retirement?.instanceId !== node.instanceId &&
