@@ -7,7 +7,8 @@ export const LIMITS = {
   'rare-ticks': 'A failure lasts for less than two ticks of the low-cost mode.',
   'reported-late':
     'Only AWS or the load balancer shows the failure, and has not reported it yet, or its metrics are off.',
-  'unprobed-link': 'A single link between members is cut, and its turn to be checked has not come.',
+  'unprobed-link':
+    'A link between members is cut, and its turn to be checked has not come, or the members are too slow for the check.',
   'unread-backups': 'The members do not report on their backups.',
 } as const;
 

@@ -3,10 +3,10 @@
  * as the sentences that are made of those fields. No other text says that requests fail or that sessions are lost.
  */
 
-import { MINUTE_MS } from '../core/alerting/balancer-counts.ts';
+import { errorLevelOf, MINUTE_MS } from '../core/alerting/balancer-counts.ts';
 import { impactOf, isOutage } from '../core/alerting/impact.ts';
 import { isFailingAgain } from '../core/alerting/outage.ts';
-import { MEMBER_PORT, type SignKind, shareOf } from '../core/alerting/signs.ts';
+import { MEMBER_PORT, NO_TARGET_HEALTH, type SignKind, shareOf } from '../core/alerting/signs.ts';
 import type { DataLoss, Incident, Sign, Summary } from '../core/model/stored/history.ts';
 import { seconds } from '../core/seconds.ts';
 
@@ -28,7 +28,9 @@ export const usersClaimOf = (summary: Partial<Summary> = {}): UsersClaim => {
   if (impactOf(summary, 'blind') !== undefined) return { state: 'unknown' };
   const unrouted = impactOf(summary, 'unrouted');
   if (unrouted !== undefined) return { state: 'bypassed' };
-  const latest = impactOf(summary, 'errors') && summary.counts?.at(-1);
+  // The impact ends a tick after the counts have fallen.
+  const isHigh = impactOf(summary, 'errors') !== undefined && errorLevelOf({ counts: summary.counts ?? [] }) !== null;
+  const latest = isHigh ? summary.counts?.at(-1) : undefined;
   const counted = latest && {
     counts: { errors: latest.errors, requests: latest.requests, agoMs: atMs - latest.fromMs - MINUTE_MS },
   };
@@ -128,6 +130,8 @@ export const describeUsers = ({ state, signs = [], agoMs = 0, isRecurring, count
     return `checks failed ${isRecurring ? 'on and off, last' : 'until'} ${wholeSeconds(agoMs)} ago`;
   if (first === undefined) return counted ?? (state === 'failing' ? 'checks are failing' : null);
   const seen = describeSign(first);
+  if (first.onlyBy === NO_TARGET_HEALTH)
+    return `${seen}. Target health is unknown. Until clients avoid it, ${partOf(first)} of the requests fail`;
   if (first.onlyBy === MEMBER_PORT)
     return `${seen}, but the application check passes. Quorate may be unable to read the members. If not, all requests fail`;
   if (first.onlyBy !== undefined && first.count === 0)

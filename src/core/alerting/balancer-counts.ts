@@ -66,8 +66,8 @@ export const errorLevelOf = (
       Math.max(sinceMs - OUTAGE_EDGE_MS, fromMs - IDLE_TIMEOUT_MS);
     return Math.max(0, errors - (overlapMs > 0 ? (requests * overlapMs) / MINUTE_MS : 0));
   };
-  const exceed = (share: number, minutes: readonly BalancerCounts[]): boolean => {
-    const errors = minutes.reduce((sum, each) => sum + unexplainedIn(each), 0);
+  const exceed = (share: number, minutes: readonly BalancerCounts[], errorsIn = unexplainedIn): boolean => {
+    const errors = minutes.reduce((sum, each) => sum + errorsIn(each), 0);
     return errors >= ERRORS_MIN && errors > share * minutes.reduce((sum, each) => sum + each.requests, 0);
   };
   const [latest, previous] = [counts.slice(-1), counts.slice(-2, -1)];
@@ -75,5 +75,7 @@ export const errorLevelOf = (
   const isLasting =
     exceed(NOTIFY_SHARE, previous) || (counts.length >= COUNTED_MINUTES && exceed(NOTIFY_SHARE, counts));
   if (!exceed(NOTIFY_SHARE, latest)) return null;
-  return isLasting ? 'many' : 'some';
+  if (!isLasting) return 'some';
+  // Errors that outlast an outage have another cause, so the outage no longer explains any of them.
+  return exceed(PAGE_SHARE, latest, ({ errors }) => errors) ? 'most' : 'many';
 };

@@ -49,7 +49,7 @@ export const dataOutcomeOf = (tick: DataLossContext): DataOutcome => {
     holders,
     loss: ownerlessData(tick) ?? unrestoredData(tick) ?? (isNew ? estimate : null),
     isUnchecked:
-      holders.length === 0 ||
+      gone.length === holders.length ||
       gone.length > (backupsOf(activeGroupState(before)).members.length > 0 ? backups.count : 0) ||
       (!clusterHasQuorum(cluster) && holders.some(({ uuid }) => uuid === '')),
     isBackupAssumed: backups.isAssumed && gone.length > 0,

@@ -333,7 +333,7 @@ const routedAround = ({ policy, state, observation }: Assessment): readonly Impa
  */
 const countedErrors = ({ summary }: State): readonly ImpactDetails[] => {
   const known = impactOf(summary, 'errors');
-  const isReported = known !== undefined && known.notifyAtMs <= known.seenAtMs;
+  const isReported = known !== undefined && known.notifyAtMs <= (summary?.atMs ?? 0);
   const level = errorLevelOf(summary);
   const impact = { kind: 'errors', instanceIds: [] } as const;
   if (level === 'most') return [{ ...impact, ...pageAfter(0) }];

@@ -61,6 +61,8 @@ export const incidentAfter = (
   const signs = [...affected.filter(({ fate }) => known === null || fate === 'sick'), ...confirmed, ...suspicions];
   const beganAtMs = Math.max(beginningOf(tick, signs), known?.quietSinceMs ?? 0);
   const sinceMs = known?.sinceMs ?? beganAtMs;
+  // While no request reaches the group, its failing checks are no further outage.
+  const outageSinceMs = confirmed.some(({ kind }) => kind === 'unrouted') ? 0 : (outage?.sinceMs ?? 0);
   // The time to add to `feltMs`, the total for which users were affected. A new incident adds all the time since the
   // failure began, because requests were already affected during the failure tolerance.
   const tickMs = Math.min(nowMs - activeGroupState(before).lastTickMs, policy.blindGapMs);
@@ -84,7 +86,7 @@ export const incidentAfter = (
     ...known,
     ...worst,
     sinceMs,
-    episodes: episodesAfter(tick, known, { beganAtMs, quietSinceMs, outageSinceMs: outage?.sinceMs ?? 0 }),
+    episodes: episodesAfter(tick, known, { beganAtMs, quietSinceMs, outageSinceMs }),
     endedMs: isOver ? quietSinceMs : null,
     quietSinceMs,
     mode: policy.mode,

@@ -3,6 +3,7 @@
  * is never late. The page runs on confirmed time, or comes after a minute of doubt.
  */
 
+import { PATIENCE_MS } from '../diagnosis/request-failures.ts';
 import type { Outage, Sign, Summary } from '../model/stored/history.ts';
 import { isAtOwner, shareOf } from './signs.ts';
 
@@ -58,7 +59,10 @@ export const outageAfter = (known: Outage | undefined, sample: OutageSample): Ou
   const { nowMs, lastTickMs, signs, isRipe } = sample;
   const breakMs = nowMs - (known?.seenAtMs ?? -Infinity);
   if (signs.length === 0) return breakMs < WINDOW_MS ? known : undefined;
-  const fromMs = Math.max(nowMs - breakMs, Math.min(...signs.map(({ sinceMs }) => sinceMs)) - ONSET_MS);
+  // Signs in two ticks in a row are one failure, even if they differ.
+  const onsetMs =
+    known?.seenAtMs === lastTickMs ? lastTickMs : Math.min(...signs.map(({ sinceMs }) => sinceMs)) - ONSET_MS;
+  const fromMs = Math.max(nowMs - breakMs, onsetMs);
   const same = known?.seenAtMs === lastTickMs || breakMs < GAP_MS ? known : undefined;
   const isRecurring = same !== undefined && same.seenAtMs < lastTickMs && fromMs - same.seenAtMs > WAVE_MS - ONSET_MS;
   const confirmed = signs.filter(({ onlyBy }) => onlyBy === undefined);
@@ -68,7 +72,8 @@ export const outageAfter = (known: Outage | undefined, sample: OutageSample): Ou
   const passedMs = Math.min(nowMs - fromMs, TICK_MAX_MS);
   // A new outage starts from zero if the previous one has paged. Otherwise it would page at once.
   const earlier = same === undefined && known?.pageAtMs !== undefined ? [] : (known?.affected ?? []);
-  const affected = withTime(earlier, nowMs, weight * passedMs, upperBoundOf(signs) * passedMs);
+  const mostMs = upperBoundOf(signs) * passedMs + (known?.seenAtMs === lastTickMs ? uncountedMs(known, signs) : 0);
+  const affected = withTime(earlier, nowMs, weight * passedMs, mostMs);
   const sinceMs = same?.sinceMs ?? Math.max(fromMs + Math.min(ONSET_MS, passedMs), nowMs - TICK_MAX_MS);
   const isLongDoubt = nowMs - sinceMs >= DOUBT_MS && mostMsOf(affected, nowMs - MINUTE_MS) >= PAGE_MS;
   const rounded = Math.ceil(share * 100) / 100;
@@ -83,6 +88,13 @@ export const outageAfter = (known: Outage | undefined, sample: OutageSample): Ou
     signs,
     affected,
   };
+};
+
+/** The time for which new signs were still brief, and so went uncounted, while a narrower outage was in progress. */
+const uncountedMs = ({ signs: counted = [], seenAtMs }: Outage, signs: readonly Sign[]): number => {
+  const added = signs.filter(({ kind }) => counted.every((each) => each.kind !== kind));
+  const briefMs = Math.min(PATIENCE_MS, Math.max(0, ...added.map(({ sinceMs }) => seenAtMs - sinceMs)));
+  return briefMs === 0 ? 0 : Math.max(0, upperBoundOf(signs) - upperBoundOf(counted)) * (briefMs + ONSET_MS);
 };
 
 const confirmedMsOf = (affected: Outage['affected']): number => sum(affected.map(({ ms }) => ms));

@@ -142,14 +142,22 @@ const IMPACT_SECTIONS: Readonly<Record<string, Section>> = {
   slow: 'slow-members',
 };
 
-const ofImpact = ({ nowMs }: Situation, impact: Impact): Problem | null => {
+const ofImpact = ({ state, nowMs }: Situation, impact: Impact): Problem | null => {
   const { kind, cause, instanceIds, notifyAtMs, pageAtMs } = impact;
   const section = cause === undefined ? IMPACT_SECTIONS[kind] : 'no-targets';
   // New backups take seconds after every change of membership, which is no problem yet.
   if (section === undefined || isOutage(impact) || (kind === 'backups' && nowMs < notifyAtMs)) return null;
   const about = { section, topic: kind, victims: instanceIds, isRepeated: true } as const;
+  // The page about members that left without their backups has said that the backups are out of sync.
+  const { sinceMs, atMs = 0 } = state.incident?.loss ?? {};
+  const isTold = kind === 'backups' && sinceMs !== undefined && atMs >= impact.sinceMs;
   return nowMs >= (pageAtMs ?? Infinity)
-    ? { ...about, level: 'page', keys: [`${kind} page`, kind], ...(kind === 'unrouted' && { isWorse: true }) }
+    ? {
+        ...about,
+        level: 'page',
+        keys: isTold ? [] : [`${kind} page`, kind],
+        ...(kind === 'unrouted' && { isWorse: true }),
+      }
     : { ...about, level: nowMs >= notifyAtMs ? 'notice' : 'quiet', keys: [kind] };
 };
 

@@ -13,7 +13,12 @@ import { instanceIn } from '../model/observation.ts';
 import { type InstanceId, isSame } from '../model/observed/identity.ts';
 import type { Instance, Inventory } from '../model/observed/inventory.ts';
 import { isLeaving } from '../model/observed/lifecycle.ts';
-import { failingApplications, passedSelfTest, type UnservedData } from '../model/observed/probes.ts';
+import {
+  failingApplications,
+  passedApplicationCheck,
+  passedSelfTest,
+  type UnservedData,
+} from '../model/observed/probes.ts';
 import { getsTraffic, isDeregistered } from '../model/observed/traffic.ts';
 import { activeGroupState } from '../model/state.ts';
 import { hasRecentFailures } from '../model/stored/group.ts';
@@ -35,6 +40,9 @@ export const isAtOwner = ({ kind }: Pick<Sign, 'kind'>): boolean => AT_OWNERS.so
 const REROUTE_MS = 15_000;
 /** A load balancer sends new requests to a deregistered target for about this long (lab/differences.md). */
 const DEREGISTRATION_LAG_MS = 5_000;
+
+/** A load balancer's default health check, two failures 30 s apart, takes a target out after this long. */
+const AVOIDED_MS = 60_000;
 
 /** A broken link is checked again in every round, so an older result is left over from a cut that has ended. */
 const LINK_FRESH_MS = 5_000;
@@ -144,9 +152,13 @@ const findingsAt = (
   const atTargets = targets
     .filter((target) => !ofMembers.some(({ instanceId }) => instanceId === target.instanceId))
     .flatMap((target) => atTarget(situation, target, applications) ?? []);
-  return [...atOwners, ...atTargets];
+  const isAssumed =
+    atTargets.length < targets.length && targets.every(({ target }) => ['unknown', 'unread'].includes(target));
+  return [...atOwners, ...atTargets.map((each) => (isAssumed ? { ...each, onlyBy: NO_TARGET_HEALTH } : each))];
 };
 
+/** The source of a sign at a target of which nothing shows whether it still gets requests. */
+export const NO_TARGET_HEALTH = 'the probes';
 /** The source of a sign that every member shows to every prober, while the application's check passes on all of them. */
 export const MEMBER_PORT = 'the member port';
 
@@ -157,7 +169,7 @@ const doubtedIfAll = (
   findings: readonly Finding[],
 ): readonly Finding[] => {
   const isServing = ({ instanceId }: Diagnosis): boolean =>
-    findingsOf(instanceId, observation.rounds).every(({ application }) => application.answer === 'ok');
+    findingsOf(instanceId, observation.rounds).every(passedApplicationCheck);
   const isDoubted =
     findings.filter(({ kind }) => kind === 'faulty').length === owners.length && owners.every(isServing);
   return isDoubted ? findings.map((each) => ({ ...each, onlyBy: MEMBER_PORT })) : findings;
@@ -267,8 +279,7 @@ const atTarget = (situation: Assessment, instance: Instance, applications: reado
 };
 
 /**
- * The instances that receive requests. These are the healthy targets, or all registered ones if there is no healthy target, because the load balancer then fails open. Where target health is unknown, clients are assumed to avoid
- * members that fail.
+ * The instances that receive requests. These are the healthy targets, or all registered ones if there is no healthy target, because the load balancer then fails open. Where target health is unknown, a member that fails is assumed to get requests for `AVOIDED_MS`.
  */
 const routedTargets = (situation: Assessment, inventory: Inventory): readonly Instance[] => {
   const { state, observation } = situation;
@@ -282,8 +293,8 @@ const routedTargets = (situation: Assessment, inventory: Inventory): readonly In
     evictions.some((each) => isSame(instance)(each) && each.confirmedAtMs !== null);
   const present = inventory.instances.filter((each) => !isOut(each));
   const routed = present.filter((each) => each.target !== 'unknown' && getsTraffic(each, present) === 'yes');
-  if (routed.some(({ target }) => target !== 'unhealthy'))
-    return [...routed, ...inventory.instances.filter((each) => isOut(each) && isLagging(each))];
+  const lagging = inventory.instances.filter((each) => isOut(each) && isLagging(each));
+  if (routed.some(({ target }) => target !== 'unhealthy')) return [...routed, ...lagging];
   if (routed.length > 0) return [...routed, ...present.filter(({ target }) => target === 'initial')];
   // The lack of targets beside healthy members is an impact of its own (unrouted.ts), and does not page as an outage too.
   const registered = lacksTargets(situation, inventory) ? present : present.filter((each) => !isDeregistered(each));
@@ -292,9 +303,13 @@ const routedTargets = (situation: Assessment, inventory: Inventory): readonly In
   const serving = staying.filter(
     (each) => !failing.includes(each.instanceId) && atTarget(situation, each, []) === null,
   );
-  return serving.length > 0
-    ? serving
-    : staying.filter(({ instanceId }) => activeGroupState(state).nodes[instanceId]?.hasWorked);
+  const { nodes } = activeGroupState(state);
+  const served = staying.filter(({ instanceId }) => nodes[instanceId]?.hasWorked);
+  const isUnnoticed = (each: Instance): boolean =>
+    !serving.includes(each) &&
+    observation.nowMs - (nodes[each.instanceId]?.failingSinceMs ?? nodes[each.instanceId]?.unservedSinceMs ?? 0) <
+      AVOIDED_MS;
+  return serving.length > 0 ? [...serving, ...served.filter(isUnnoticed), ...lagging] : served;
 };
 
 /** The addresses of the members that the targets send requests to. If no target has answered, its last list counts. */

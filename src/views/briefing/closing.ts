@@ -43,9 +43,7 @@ export const closingOf = ({ state, pause, sinceMs }: Message): Closing => {
   const lines = [
     `${summary.isScaledToZero ? 'The group was scaled to 0' : summary.because}${tookMs > 0 ? `, ${seconds(tookMs)} after the fault` : ''}.`,
     ...(failedMs > 0 ? [`Users: checks failed for ${seconds(failedMs)}.`] : []),
-    ...(isVerified
-      ? []
-      : [`Not verified: the application check has never passed on ${listMembers(unverified ?? [])}.`]),
+    ...(isVerified ? [] : [`Not verified: the application check does not pass on ${listMembers(unverified ?? [])}.`]),
     `Sessions: ${data === null ? 'an empty group holds none' : describeDataClaim(data)}${isUnconfirmed ? '; the members have not confirmed that backups are in sync' : ''}.`,
     ...(failure === undefined ? [] : [`Failover: failed and was rolled back: ${failure}.`]),
     ...memberLines(situation, first.sinceMs),

@@ -4,7 +4,7 @@ import { mainBlock } from '../../core/alerting/blocks.ts';
 import { impactOf } from '../../core/alerting/impact.ts';
 import type { Situation } from '../../core/alerting/problem.ts';
 import { lastingBlocksOf } from '../../core/alerting/problems.ts';
-import { isAtOwner } from '../../core/alerting/signs.ts';
+import { isAtOwner, NO_TARGET_HEALTH } from '../../core/alerting/signs.ts';
 import { lossWithOnly } from '../../core/data/loss.ts';
 import { overrideCommand } from '../../core/model/actions.ts';
 import { isSame } from '../../core/model/observed/identity.ts';
@@ -57,7 +57,8 @@ const quorumStepOf = (situation: Situation): Step => {
       text: `let the ${state.failover.path === 'move' ? 'failover' : 'rebuild'} finish, and follow it${keep}`,
       command: 'status',
     };
-  if (summary.signs?.some(({ onlyBy }) => onlyBy !== undefined) === true) return COMPARE_PROBERS;
+  if (summary.signs?.some(({ onlyBy = NO_TARGET_HEALTH }) => onlyBy !== NO_TARGET_HEALTH) === true)
+    return COMPARE_PROBERS;
   if (summary.signs?.some(({ kind }) => kind === 'cut') === true) return NETWORK_STEP;
   const block = mainBlock(summary.holds ?? [], state);
   if (block !== undefined && block.override?.name !== 'failover' && ruleOf(block).protectsData)
@@ -114,8 +115,8 @@ const memberStepOf = (situation: Situation, instanceId: string): Step => {
 const outageTitleOf = ({ summary }: Situation, otherwise: string): string => {
   const { state, signs: [sign] = [] } = usersClaimOf(summary);
   if (sign === undefined) return state === 'failed' ? 'checks failed recently' : otherwise;
-  if (state !== 'failing') return `${describeObservation(sign)}, according to one source`;
   if (sign.kind === 'down') return describeSign(sign);
+  if (state !== 'failing') return `${describeObservation(sign)}, according to one source`;
   return `${sign.kind === 'application' ? '' : 'requests are failing: '}${describeObservation(sign)}`;
 };
 
@@ -169,7 +170,8 @@ export const OUTAGES = {
       victims.length > 0 ? `the application fails on ${listMembers(victims)}` : 'checks have failed',
     );
     if (!isApplication) {
-      const isOnlyBy = usersClaimOf(summary).state === 'unconfirmed';
+      const { state: claim, signs = [] } = usersClaimOf(summary);
+      const isOnlyBy = claim === 'unconfirmed' && signs[0]?.onlyBy !== NO_TARGET_HEALTH;
       const isWaiting = summary.outage?.signs?.every(({ kind }) => kind === 'terminated') === true;
       const step = isOnlyBy ? COMPARE_PROBERS : summary.unserved ? SEE_OWNERS : isWaiting ? AWAIT_DROP : SEE_MEMBERS;
       return {

@@ -6,7 +6,7 @@ import { PATIENCE_MS } from '../../../src/core/diagnosis/request-failures.ts';
 import { INVENTORY_MAX_AGE_MS } from '../../../src/core/model/observed/inventory.ts';
 import type { Script } from './drive.ts';
 import type { Trouble } from './faults.ts';
-import { NEVER, OUTSIDE } from './node.ts';
+import { NEVER, type Node, OUTSIDE } from './node.ts';
 import type { Users } from './users.ts';
 import type { Truth } from './world.ts';
 
@@ -38,6 +38,7 @@ export const unobservableIn = (
       'unprobed-link',
       periodsOf(script, ['link']).map((cut) => untilChecked(cut, reports)),
     ),
+    ...as('unprobed-link', intersections(periodsOf(script, ['severed', 'link', 'allLinks']), slownessIn(script))),
     ...as('unread-backups', always(!script.reportsBackups)),
   ];
 };
@@ -61,12 +62,18 @@ const unreportedIn = (script: Script, truth: Truth): readonly Period[] => {
     ...inInventory.map((each) => (script.lacksTargetHealth ? each : { ...each, toMs: each.fromMs + REPORTED_MS })),
     ...intersections([...inInventory, ...blocks, ...errors], unread),
     ...intersections(blocks, explaining),
+    ...intersections(errors, periodsOf(script, ['applicationPortBlocked'], CONFIRM_MS)),
     // An error that comes after the probe's deadline looks like the slow success of a slow member.
-    ...intersections(errors, periodsOf({ ...script, troubles: script.troubles.filter(isSlowness) }, ['strain'])),
+    ...intersections(errors, slownessIn(script)),
   ];
 };
 
-const isSlowness = (trouble: Trouble): boolean => trouble.what === 'strain' && trouble.delayMs <= PATIENCE_MS;
+/** The periods in which members answer after the probe's deadline, but before users give up. */
+const slownessIn = (script: Script): readonly Period[] =>
+  periodsOf(
+    { ...script, troubles: script.troubles.filter((each) => 'delayMs' in each && each.delayMs <= PATIENCE_MS) },
+    ['strain'],
+  );
 
 const intersections = (some: readonly Period[], others: readonly Period[]): readonly Period[] =>
   some
@@ -113,6 +120,7 @@ const unwatchedIn = (script: Script, truth: Truth, reports: readonly TickReport[
     ...gaps,
     ...unlisted,
     ...periodsOf({ ...script, troubles: script.troubles.filter((each) => slowsOutsider(truth, each)) }, ['strain']),
+    ...unlistedDeparturesOf(truth),
   ];
 };
 
@@ -121,6 +129,16 @@ const slowsOutsider = (truth: Truth, trouble: Trouble): boolean =>
   trouble.what === 'strain' &&
   trouble.isPartial &&
   truth.struckBy(trouble).some(({ lifecycle }) => lifecycle === OUTSIDE);
+
+/** Only the group's members report that one outside the group has left, and they cannot if they all leave with it. */
+const unlistedDeparturesOf = ({ groups }: Truth): readonly Period[] => {
+  const { all, data } = groups.blue;
+  const leaves = (node: Node, atMs: number): boolean =>
+    data.departures.some((each) => each.node === node && each.atMs === atMs);
+  return data.departures
+    .filter(({ node, atMs }) => node.lifecycle === OUTSIDE && all.every((each) => leaves(each, atMs)))
+    .map(({ atMs }) => ({ fromMs: atMs, toMs: atMs + CONFIRM_MS }));
+};
 
 /** A member counts as severed once its link has been cut for 10 s. */
 const untilChecked = (cut: Period, reports: readonly TickReport[]): Period => {

@@ -22,10 +22,10 @@ export const userViewOf = ({ truth, acts, users, onCall, reports }: Stage, scrip
     splits: users.splits,
     slowdowns: users.slowdowns,
     staleBlocks: users.staleBlocks,
-    // A story that wraps the controller's ports may change any prober's answers.
+    // A story that wraps the controller's ports may change any prober's answers. Target health is a source too.
     proberFaults:
-      script.adapt === undefined
-        ? periodsOf(script, ['lossy', 'blind', 'cut', 'leftOut', 'stale', 'membersUnreadable'])
+      script.adapt === undefined && !script.lacksTargetHealth
+        ? periodsOf(script, ['lossy', 'blind', 'cut', 'leftOut', 'stale', 'membersUnreadable', 'unread'])
         : [{ fromMs: -NEVER, toMs: NEVER }],
     cuts: periodsOf(script, ['cut']),
     bypasses: periodsOf(script, ['listener', 'targetGroupDetached', 'deregistered', 'event'], 60_000),

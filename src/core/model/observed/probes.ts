@@ -206,6 +206,10 @@ export type Round =
 export const passedSelfTest = (round: Round): round is Extract<Round, { sighted: boolean }> =>
   'sighted' in round && round.sighted;
 
+/** Whether a real application check has passed. A fleet without one reports `ok` after 0 ms. */
+export const passedApplicationCheck = ({ application }: Pick<ProbeResult, 'application'>): boolean =>
+  application.answer === 'ok' && application.tookMs > 0;
+
 /**
  * The members whose application check fails for every prober that ran it. This is a symptom and not a verdict, because
  * one unhealthy member can fail the check on all members.
