@@ -12,7 +12,7 @@ import type { Observation } from '../model/observation.ts';
 import type { Address, InstanceId } from '../model/observed/identity.ts';
 import { type Impairment, type Instance, isDetached, isInForeignStandby } from '../model/observed/inventory.ts';
 import { isDraining, isLeaving } from '../model/observed/lifecycle.ts';
-import { failingApplications, type Round } from '../model/observed/probes.ts';
+import { failingApplications, passedApplicationCheck, type Round } from '../model/observed/probes.ts';
 import { isDeregistered, mayBeHealthyTarget } from '../model/observed/traffic.ts';
 import { isBeingStopped, type Stops } from '../model/own-stops.ts';
 import type { State } from '../model/state.ts';
@@ -165,8 +165,12 @@ const servesUnread = ({ instance, verdict }: ProbedNode, { core, observation }: 
   core.length === 0 &&
   verdict.verdict === 'fails' &&
   verdict.evidence === 'fault' &&
-  mayBeHealthyTarget(instance) &&
-  findingsOf(instance.instanceId, observation.rounds).some(({ application }) => application.answer === 'ok');
+  // The load balancer's own path may be at fault, so its report does not outweigh an application check that passes.
+  findingsOf(instance.instanceId, observation.rounds).some((each) =>
+    mayBeHealthyTarget(instance)
+      ? each.application.answer === 'ok'
+      : each.judgement.says === 'fails' && passedApplicationCheck(each),
+  );
 
 const isRefused = ({ byObserver }: Verdict): boolean =>
   byObserver.some((each) => each.says === 'fails' && each.isRefused === true);

@@ -437,4 +437,12 @@ export const FOUND: readonly Story[] = [
     },
     [{ at: at(28), what: 'deregistered', nodes: [3] }, processFault({ kind: 'pause', lastsMs: 25_000 })(3, 83)],
   ),
+  wideStory(
+    'unreadable members that serve are not rebuilt when the load balancer is blocked too',
+    { nodes: 5, bootMs: 5_000, failover: 'rebuild', profile: 'fast' },
+    [
+      { at: at(20), what: 'membersUnreadable', lastsMs: 300_000 },
+      { at: at(36), what: 'targetsBlocked', lastsMs: 90_000 },
+    ],
+  ),
 ];
