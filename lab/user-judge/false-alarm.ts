@@ -55,6 +55,9 @@ const failingRequests = findFalse((run, text) => {
   if (isDuring(period, staleBlocks)) return null;
   // The sentence about the application's check claims no more than that the check fails.
   if (signs.every(({ kind }) => kind === 'application') && isDuring(period, run.truth?.failingChecks)) return null;
+  // The sentence about a member that runs apart claims no more than that its users lack the data of the others.
+  if (signs.length > 0 && signs.every(({ kind }) => kind === 'apart') && isDuring(period, run.truth?.splits))
+    return null;
   // The sentence about a target that is down rests on the load balancer's last report, and one about the past only says that checks failed.
   const isAboutChecks = state === 'failed' || (signs.length > 0 && signs.every(({ kind }) => kind === 'down'));
   if (isAboutChecks && isDuring(period, [...(unhealthy ?? []), ...(bypasses ?? [])])) return null;

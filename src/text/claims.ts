@@ -112,7 +112,7 @@ const consequenceOf = (sign: Sign): string => {
   const share = `${count > 1 ? 'They still get' : 'It still gets'} ${partOf(sign)} of the requests`;
   if (kind === 'application') return `${share}; those that need what the check needs fail`;
   if (kind === 'down') return `By the load balancer's last report, ${share.toLowerCase()}; those fail`;
-  if (kind === 'apart') return `${share}, which fail`;
+  if (kind === 'apart') return `${share}; those lack the sessions and writes of the other members`;
   const needed = kind === 'partlyStalled' ? 'the stalled part' : 'it';
   return `${count > 1 ? 'They hold' : 'It holds'} ${partOf(sign)} of the data; requests that need ${needed} wait or fail`;
 };

@@ -66,6 +66,8 @@ export const signsOf = (situation: Assessment, inventory: Inventory, areTargetsU
   // Ticks that are far apart see a member that fails on and off only now and then, so no sign is brief soon after another.
   const isRecent = before.length > 0 || nowMs - (outage?.seenAtMs ?? -Infinity) <= SAMPLES_MISSED * (nowMs - atMs);
   const isContinued = nowMs - atMs > REROUTE_MS && isRecent;
+  // A slow member looks stalled until its reply arrives, so among slow members a stall must last before it counts.
+  const isAnySlow = Object.values(activeGroupState(state).nodes).some(({ late }) => late !== undefined);
   const targets = routedTargets(situation, inventory);
   const listed = listedBy(situation, targets);
   const owners = nodes.filter(({ address }) => listed.has(address));
@@ -104,7 +106,8 @@ export const signsOf = (situation: Assessment, inventory: Inventory, areTargetsU
         of,
         sinceMs,
         ...(onlyBy !== undefined && { onlyBy }),
-        ...(!isContinued && all.every(({ briefMs }) => nowMs - sinceMs < briefMs) && { isBrief: true }),
+        ...((!isContinued || (kind === 'stalled' && isAnySlow)) &&
+          all.every(({ briefMs }) => nowMs - sinceMs < briefMs) && { isBrief: true }),
       };
     })
     .toSorted((a, b) => Number(a.onlyBy !== undefined) - Number(b.onlyBy !== undefined) || shareOf(b) - shareOf(a));
@@ -188,7 +191,7 @@ const atOwner = (situation: Assessment, { instanceId, address, condition, suspic
   // A new instance has the address of a terminated member, for which the peers still wait.
   if (hasWorked === false && findings.some(isRefusal)) return { ...about, kind: 'terminated' };
   // A member that Quorate stops gracefully fails its health check, but serves its data until it has handed it over.
-  if (findings.some(isRefusal) || (condition === 'Retiring' && suspicion === null)) return null;
+  if (findings.some(isRefusal) || (condition === 'Retiring' && suspicion === null && late === undefined)) return null;
   // A member that has not dropped an island yet still sends it requests.
   if (condition === 'Island' && core.some((id) => nodes[id]?.lastView?.includes(address)))
     return { ...about, kind: 'cut' };

@@ -29,7 +29,7 @@ export const unroutedOf = (
   // The routing is checked as well as the target states. Targets behind a listener weight of 0 are not `unused`, and an
   // empty group has no targets, so in those cases only the routing shows the outage.
   if (routedTo === oppositeGroup(state.active)) return [{ ...impact, routedTo }];
-  const has = (state: string): boolean => inventory.instances.some(({ target }) => target === state);
+  const has = (health: string): boolean => inventory.instances.some(({ target }) => target === health);
   // Targets that have just been registered again get no traffic until one has passed its health check.
   if (has('unread') || (known !== undefined && has('initial') && !has('healthy') && !has('unhealthy')))
     return known === undefined ? [] : [{ ...impact, ...(known.cause !== undefined && { cause: known.cause }) }];

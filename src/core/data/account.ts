@@ -168,7 +168,7 @@ const withDeparture = (
   const hasEnded =
     node === undefined ||
     node.refusedAtMs !== was?.refusedAtMs ||
-    instanceIn(observation, instanceId)?.ec2State === 'terminated';
+    ['stopped', 'terminated'].includes(instanceIn(observation, instanceId)?.ec2State ?? '');
   const isUnwatched = nowMs - activeGroupState(before).lastTickMs > FASTEST_MIGRATION_MS;
   // A changed uuid shows a new process, unless members were apart from each other: a merge also gives a running
   // process a new uuid, and keeps its data. A restart would have closed its port, which frequent ticks do not miss.

@@ -106,7 +106,7 @@ const memberStepOf = (situation: Situation, instanceId: string): Step => {
   return evictionsOf(situation.state).some(isSame({ instanceId }))
     ? check("the eviction has not helped yet: check the member's host and its SSM agent, and end its process by hand")
     : {
-        text: "check the member's host and its SSM agent, then preview its eviction",
+        text: 'check the member. If it stays unhealthy and is not evicted, preview its eviction',
         command: shell`evict ${instanceId} --dry-run`,
       };
 };
@@ -117,7 +117,7 @@ const outageTitleOf = ({ summary }: Situation, otherwise: string): string => {
   if (sign === undefined) return state === 'failed' ? 'checks failed recently' : otherwise;
   if (sign.kind === 'down') return describeSign(sign);
   if (state !== 'failing') return `${describeObservation(sign)}, according to one source`;
-  return `${sign.kind === 'application' ? '' : 'requests are failing: '}${describeObservation(sign)}`;
+  return `${['application', 'apart'].includes(sign.kind) ? '' : 'requests are failing: '}${describeObservation(sign)}`;
 };
 
 export const OUTAGES = {

@@ -33,7 +33,7 @@ export class OnCall {
     if (message === undefined) return;
     const kind = kindOfMoment(message.moment);
     // A story may run an earlier version, whose messages name no problems.
-    const { problems = [] }: Partial<typeof message> = message;
+    const problems = Object.hasOwn(message, 'problems') ? message.problems : [];
     const { subject, text, briefing } = writeMessage(report, { ...message, problems }, FLAGS);
     this.messages.push({ atMs, kind, subject, text, briefing: briefing! });
     // An operator may have paused Quorate during the tick, so the status is that of the pause which the tick has read.

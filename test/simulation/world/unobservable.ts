@@ -119,15 +119,17 @@ const unwatchedIn = (script: Script, truth: Truth, reports: readonly TickReport[
     { fromMs: -NEVER, toMs: servedAtMs > script.startAtMs + 1_000 ? servedAtMs + CONFIRM_MS : script.startAtMs },
     ...gaps,
     ...unlisted,
-    ...periodsOf({ ...script, troubles: script.troubles.filter((each) => slowsOutsider(truth, each)) }, ['strain']),
+    ...periodsOf({ ...script, troubles: script.troubles.filter((each) => slowsOutsider(truth, each)) }, [
+      'strain',
+      'severed',
+    ]),
     ...unlistedDeparturesOf(truth),
   ];
 };
 
-/** A member outside the group is not probed. Reads show only that none of its partitions answers. */
+/** A member outside the group is not probed. Reads show only that none of its partitions answers the probers. */
 const slowsOutsider = (truth: Truth, trouble: Trouble): boolean =>
-  trouble.what === 'strain' &&
-  trouble.isPartial &&
+  (trouble.what === 'severed' || (trouble.what === 'strain' && trouble.isPartial)) &&
   truth.struckBy(trouble).some(({ lifecycle }) => lifecycle === OUTSIDE);
 
 /** Only the group's members report that one outside the group has left, and they cannot if they all leave with it. */

@@ -51,7 +51,7 @@ describe('a replacement whose launch hook is never completed', () => {
     );
     expect(kindsOf(played)).toEqual(['notice', 'notice', 'page']);
     expect(played.messages[1]?.text).toContain('i-4 gets no traffic: its launch lifecycle hook has not been completed');
-    expect(played.statuses.at(-1)?.text).toContain('i-4 gets no traffic');
+    expect(played.statuses.at(-1)?.text).toContain('no traffic reaches i-4');
   });
 
   it('pages also if Quorate had no part in the replacement', async () => {
