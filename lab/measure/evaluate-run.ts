@@ -188,7 +188,7 @@ const settingOf = ({ scenario, options }: Run, seen: Pick<Setting, 'bootMs' | 'r
 const marksOf = (
   stage: Stage,
   { startedAtMs, ticks }: Run,
-  { cast: { victims }, faultAtMs, endedAtMs, recoveredAtMs, newcomer }: Outcome,
+  { cast: { victims }, faultAtMs, endedAtMs, recoveredAtMs, allServingAtMs, newcomer }: Outcome,
 ): Marks => {
   const { region, routing } = stage;
   const truth = truthOf(stage);
@@ -209,6 +209,7 @@ const marksOf = (
     evictedAtMs: latest(victims.map(({ address }) => truth.goneAtMs(address))),
     replacedAtMs: areGoing ? (newcomer?.workedAtMs ?? null) : null,
     recoveredAtMs,
+    allServingAtMs,
   };
 };
 

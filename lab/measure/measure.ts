@@ -40,6 +40,7 @@ export interface Marks {
   readonly replacedAtMs: number | null;
   readonly restartedAtMs?: number;
   readonly recoveredAtMs: number | null;
+  readonly allServingAtMs?: number | null;
 }
 
 /** An action from the API journal. */
@@ -90,6 +91,12 @@ const wrongly = (what: 'evicted' | 'killed', { faults, removals, patienceMs }: T
   return new Set(wrong.map(({ instanceId }) => instanceId)).size;
 };
 
+const killedIn = ({ faults, removals }: Truth): NonNullable<ScenarioResult['killed']> => {
+  const killed = new Set(removals.filter(({ what }) => what === 'killed').map(({ instanceId }) => instanceId));
+  const faulty = [...killed].filter((instanceId) => instanceId in faults).length;
+  return { faulty, healthy: killed.size - faulty };
+};
+
 /**
  * Counts the run's requests. `perSecond` covers only the steady load, which begins with the first request that is not a
  * login.
@@ -125,6 +132,7 @@ export const measure = (evidence: Evidence): ScenarioResult => {
       restartedAtMs: Math.round(marks.restartedAtMs - marks.startedAtMs),
     }),
     recoveredAtMs: sinceStart(marks.recoveredAtMs),
+    ...(marks.allServingAtMs !== undefined && { allServingAtMs: sinceStart(marks.allServingAtMs) }),
     calls: callCounts(calls, marks),
     sessions: sessionOutcomes(census, faultAtMs ?? marks.startedAtMs, truth),
     forcedLogouts: forcedLogouts(census),
@@ -138,6 +146,7 @@ export const measure = (evidence: Evidence): ScenarioResult => {
     })),
     wronglyEvicted: wrongly('evicted', truth),
     wronglyKilled: wrongly('killed', truth),
+    killed: killedIn(truth),
     railsBroken: [...truth.railsBroken],
   };
 };

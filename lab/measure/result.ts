@@ -58,6 +58,8 @@ const resultSchema = v.strictObject({
   restartedAtMs: v.exactOptional(ms),
   /** When the desired number of members was healthy and in service again. */
   recoveredAtMs: maybeMs,
+  /** Since when all members have served without a break. Results before 0.5.0 have none. */
+  allServingAtMs: v.exactOptional(maybeMs),
   /** All calls from the scenario's start; `perSecond` as measured. */
   calls: v.strictObject({
     total: count,
@@ -104,6 +106,8 @@ const resultSchema = v.strictObject({
   acts: v.array(v.strictObject({ tMs: ms, kind: v.string(), target: v.string(), outcome: v.string() })),
   wronglyEvicted: count,
   wronglyKilled: count,
+  /** The members that Quorate killed or Auto Scaling terminated, with and without a fault. Results before 0.5.0 have none. */
+  killed: v.exactOptional(v.strictObject({ faulty: count, healthy: count })),
   /** The ids of the safety rules that were violated. */
   railsBroken: v.array(v.string()),
   /** The scenario's unmet expectations beyond remediation. */

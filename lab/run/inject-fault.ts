@@ -18,11 +18,15 @@ export interface Struck {
 
 /** @throws Error when the cluster is not fully healthy, or the fault cannot be injected. */
 export const strike = async (stage: Stage, run: Run): Promise<Struck> => {
-  const { scenario, story } = run;
+  const { scenario, story, options } = run;
   const cast = castOf(stage, scenario);
   story.phase(scenario.title);
   story.note(scenario.story);
   await scenario.disturb?.(stage, cast);
+  if (options.checkPhase !== undefined) {
+    const [arn = ''] = stage.region.usersGo();
+    await sleep(stage.balancer.untilCheckPhaseMs(arn, cast.victim.instanceId, options.checkPhase));
+  }
   const struck = await scenario.strike(stage, cast);
   const faults =
     typeof struck === 'number'

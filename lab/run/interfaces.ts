@@ -214,6 +214,12 @@ export interface MinuteCounts {
 export interface Balancer {
   configure(spec: BalancerSpec): void;
   health(): readonly TargetHealth[];
+  /**
+   * The time until the target is next at this phase of its health check interval.
+   * @param phase from 0, when a check begins, to 1
+   * @throws Error if the target has not been checked yet
+   */
+  untilCheckPhaseMs(targetGroupArn: string, instanceId: string, phase: number): number;
   /** The counts of the last ten minutes, as of the last health check. */
   counts(): readonly MinuteCounts[];
   stop(): Promise<void>;

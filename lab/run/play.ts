@@ -217,7 +217,7 @@ const strikeAndWatch = async (stage: Stage, run: Run): Promise<Outcome> => {
   void letPass(stage, run, struck);
   const size = scenario.sizeAfter ?? scenario.size ?? DEFAULT_SIZE;
   const isQuiet = (): boolean => !isQuorate || (isContent(stage, ticks.at(-1)) && (scenario.isOver?.(stage) ?? true));
-  const { recoveredAtMs } = await watchRecovery(story, stage, {
+  const { recoveredAtMs, allServingAtMs } = await watchRecovery(story, stage, {
     victims: struck.cast.victims,
     isPassing: scenario.passes !== undefined || scenario.serves === true,
     restarts: scenario.restarts === true,
@@ -240,7 +240,7 @@ const strikeAndWatch = async (stage: Stage, run: Run): Promise<Outcome> => {
   }
   const endedAtMs = Date.now();
   const launched = newcomers.ids();
-  return { ...struck, endedAtMs, recoveredAtMs, launched, newcomer: newcomers.working() };
+  return { ...struck, endedAtMs, recoveredAtMs, allServingAtMs, launched, newcomer: newcomers.working() };
 };
 
 const keepFailedRequests = ({ calls, options }: Run): Promise<void> =>

@@ -40,6 +40,8 @@ export interface PlayOptions extends Tuning {
   /** The number of sessions to load before the fault, beside those of the users. */
   readonly sessions?: number;
   readonly seed: number;
+  /** When the fault is injected: from 0, as a health check of the victim begins, to 1. The default is any time. */
+  readonly checkPhase?: number;
   /** How long a run without Quorate is watched after the fault. */
   readonly offCapMs: number;
   /**
@@ -95,6 +97,8 @@ export interface Outcome {
   readonly bulkCopies: readonly SessionBits[] | 'all';
   readonly endedAtMs: number;
   readonly recoveredAtMs: number | null;
+  /** Since when all members have served without a break; `null`: they do not at the end. */
+  readonly allServingAtMs: number | null;
   /** Instances launched since the fault, by id. */
   readonly launched: readonly string[];
   /** The launched instance that was healthy first. */

@@ -5,6 +5,7 @@ import { mitigatedAt } from '../measure/mitigation.ts';
 import type { Story } from '../report/story.ts';
 import type { FleetMember } from '../scenarios/scenario.ts';
 import type { Call } from '../traffic/clients/call.ts';
+import type { Outcome } from './run.ts';
 import { actionsOf, wasStarted } from './stage/controller-actions.ts';
 import type { Newcomers } from './stage/newcomers.ts';
 import { isFullyHealthy, type Stage } from './stage/stage.ts';
@@ -44,7 +45,7 @@ export const watchRecovery = async (
   story: Story,
   stage: Stage,
   cure: RecoveryWatch,
-): Promise<{ readonly recoveredAtMs: number | null }> => {
+): Promise<Pick<Outcome, 'recoveredAtMs' | 'allServingAtMs'>> => {
   const tellActs = actionPrinter(story, stage);
   const tellTargets = targetPrinter(story, stage);
   const tellGone = once(() =>
@@ -57,6 +58,7 @@ export const watchRecovery = async (
   const tellRoute = routePrinter(story, stage);
   const tellRelief = once(() => story.note('Requests have succeeded for three seconds.'));
   let recoveredAtMs: number | null = null;
+  let allServingAtMs: number | null = cure.faultAtMs;
   while (Date.now() - cure.faultAtMs < cure.capMs) {
     await sleep(POLL_EVERY_MS);
     tellActs();
@@ -66,6 +68,7 @@ export const watchRecovery = async (
     if (isGone(stage, cure)) tellGone();
     if (isOver && isRelieved(cure)) tellRelief();
     cure.newcomers.look();
+    allServingAtMs = isFullyHealthy(stage, cure.size) ? (allServingAtMs ?? Date.now()) : null;
     if (recoveredAtMs === null && isRecovered(stage, cure)) {
       recoveredAtMs = Date.now();
       story.note(`Recovered: ${cure.size} members are healthy and in service.`);
@@ -74,7 +77,7 @@ export const watchRecovery = async (
     const isCalm = calmForMs >= CALM_AFTER_MS && Date.now() - cure.faultAtMs >= cure.watchMs;
     if (cure.isSettled(Date.now()) || (isCalm && cure.isQuiet() && isRelieved(cure))) break;
   }
-  return { recoveredAtMs };
+  return { recoveredAtMs, allServingAtMs };
 };
 
 const once = (tell: () => void): (() => void) => {

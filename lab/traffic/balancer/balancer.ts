@@ -75,6 +75,14 @@ export const startBalancer = async (options: BalancerOptions): Promise<Balancer>
       if (ended !== null) throw new Error(ended);
       return targetHealth(current.spec, checks);
     },
+    untilCheckPhaseMs: (arn, instanceId, phase) => {
+      const group = current.spec.targetGroups.find((each) => each.arn === arn);
+      const target = group?.targets.find((each) => each.instanceId === instanceId);
+      const checkedAtMs = target && checks[targetKey(arn, target)]?.checkedAtMs;
+      if (group === undefined || checkedAtMs === undefined) throw new Error(`${instanceId} has had no health check`);
+      const { intervalMs } = group.healthCheck;
+      return (((checkedAtMs + phase * intervalMs - Date.now()) % intervalMs) + intervalMs) % intervalMs;
+    },
     counts: () => counts,
     stop: () => child.stop(),
   };

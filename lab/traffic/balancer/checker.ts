@@ -79,10 +79,11 @@ export const createChecker = (onResult: () => void, registrationLagMs: number): 
     const { healthCheck } = group;
     loop.timer = null;
     const startedAt = performance.now();
+    const checkedAtMs = Date.now();
     const result = await checkOnce(target, healthCheck);
     // The target was deregistered during the check, and perhaps registered again, so this result is stale.
     if (loops.get(key) !== loop) return;
-    loop.state = afterCheck(loop.state, result, healthCheck);
+    loop.state = { ...afterCheck(loop.state, result, healthCheck), checkedAtMs };
     const restMs = startedAt + healthCheck.intervalMs - performance.now();
     loop.timer = setTimeout(() => void run(key, groupArn, target), Math.max(0, restMs));
     onResult();

@@ -14,6 +14,8 @@ export interface CheckState {
   readonly against: number;
   /** The target was registered again and is still `initial`, so it gets no request even when the load balancer fails open. */
   readonly isHeldBack?: true;
+  /** When the last counted check began, in ms since the epoch. */
+  readonly checkedAtMs?: number;
 }
 
 /** The health check state of each target, by `targetKey`. */

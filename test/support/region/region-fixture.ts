@@ -100,6 +100,7 @@ export const createFakeBalancer = (): FakeBalancer => {
           ...(states.get(instanceId) ?? { state: 'healthy' as const, reason: null }),
         })),
       ),
+    untilCheckPhaseMs: () => 0,
     counts: () => [],
     stop: async () => {},
   };
