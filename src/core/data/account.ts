@@ -229,7 +229,10 @@ export const departed = (state: State, holder: Holder, holders: readonly Holder[
   const sharing = holders.filter(
     (each) => !isGone(each) && (each.emptySinceMs === undefined || holder.emptySinceMs !== undefined),
   );
-  return { ...holder, goneAtMs: nowMs, of: sharing.length + outsidersOf(group).length };
+  // Hazelcast makes no new backups while a member is failing. Backups that are out of sync have been so since the last departure.
+  const riskSinceMs =
+    state.summary?.isOutOfSync === true ? 0 : (group.nodes[holder.instanceId]?.failingSinceMs ?? nowMs);
+  return { ...holder, goneAtMs: nowMs, riskSinceMs, of: sharing.length + outsidersOf(group).length };
 };
 
 /** Whether any member reported in this tick that backups are out of sync; `null` if none reported on its backups. */

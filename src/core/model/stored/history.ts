@@ -28,6 +28,8 @@ const Holder = v.looseObject({
   /** The process, but not its host, was out of contact while the cluster had no quorum, so a merge may give it a new uuid. */
   wasApart: v.exactOptional(v.literal(true)),
   goneAtMs: v.exactOptional(Ms),
+  /** Since when no new backups could be made before this process left. Replies offer it, and earlier versions read it. */
+  riskSinceMs: v.exactOptional(Ms),
   /** The number of members that held data when this process left. */
   of: v.exactOptional(v.number()),
   /** After the process left, all members have reported once that backups are in sync. Certainty takes two reports. */
