@@ -2,7 +2,8 @@
 import { failureSection, otherRunsSection } from './other-runs.ts';
 import type { Report } from './report.ts';
 import { sizeSection } from './size/section.ts';
-import { METHOD, tableSection } from './table/section.ts';
+import { METHOD } from './table/method.ts';
+import { tableSection } from './table/section.ts';
 
 const PREFACE = [
   '# Benchmarks',

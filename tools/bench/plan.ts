@@ -11,7 +11,7 @@ import { INCIDENT } from '../../lab/scenarios/incident.ts';
 import { QUORUM } from '../../lab/scenarios/quorum.ts';
 import { totalLossWithSnapshots } from '../../lab/scenarios/snapshots.ts';
 import type { PlayedRun } from './report.ts';
-import { CELLS, profileOf, type Settings, WATCH_S } from './table/layout.ts';
+import { type Settings, TABLE_RUNS, WATCH_S } from './table/layout.ts';
 
 export const SECTIONS = [
   'goal',
@@ -144,11 +144,11 @@ export interface RunSelection {
 }
 
 const tableRuns = (watchS: number): readonly PlannedRun[] =>
-  CELLS.map((cell) => ({ ...cell, profile: profileOf(cell), seed: 1, offCapMs: watchS * 1_000 }));
+  TABLE_RUNS.map((run) => ({ ...run, offCapMs: watchS * 1_000 }));
 
 const testRuns = ({ runs, only, sections, controllers }: RunSelection): readonly PlannedRun[] => {
   const lacks = (key: 'scenario' | 'controller', run: PlannedRun): boolean =>
-    CELLS.every((cell) => cell[key] !== run[key]);
+    TABLE_RUNS.every((each) => each[key] !== run[key]);
   const isAsked = (run: PlannedRun): boolean =>
     (only.length > 0 && lacks('scenario', run)) || (controllers.length > 0 && lacks('controller', run));
   const of = (section: Section): readonly PlannedRun[] =>
@@ -208,7 +208,7 @@ export const remainingOf = (
 };
 
 /** Two runs with the same key are repetitions of the same run. */
-export const keyOf = ({ scenario, controller, profile, seed, settings }: PlannedRun): string =>
+export const keyOf = ({ scenario, controller, profile, seed, settings }: Omit<PlannedRun, 'offCapMs'>): string =>
   [scenario, controller, profile, seed, settings ?? []].flat().join(' ');
 
 export const nameOf = ({ scenario, controller, profile, seed, settings }: PlannedRun): string => {

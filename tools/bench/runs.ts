@@ -10,7 +10,7 @@ import { seconds } from './figures.ts';
 import { watchLoad } from './machine.ts';
 import { GOAL_SCENARIOS, INCIDENT_SCENARIOS, keyOf, nameOf, type PlannedRun, QUORUM_SCENARIOS } from './plan.ts';
 import type { PlayedRun } from './report.ts';
-import { DEFAULT_HEARTBEAT_S, SETTLE_S, type Settings } from './table/layout.ts';
+import { DEFAULT_HEARTBEAT_S, PHASES, SETTLE_S, type Settings, SLOW_LAG_S } from './table/layout.ts';
 
 /** The time that SSM takes to dispatch a command, and again to report its result. Published with every figure. */
 const SSM_DELAY_MS = 1_500;
@@ -53,7 +53,9 @@ export const playRuns = async (
 const LAB_FLAGS: Readonly<Record<Settings, Partial<LabOptions>>> = {
   defaults: { heartbeat: DEFAULT_HEARTBEAT_S, elb: true },
   recommended: { recommended: true },
-  tuned: { recommended: true, tuned: true, icmp: true, elb: true },
+  // The ICMP failure detector stays off, because it splits the cluster in a short network fault (docs/tuning.md).
+  tuned: { recommended: true, tuned: true, elb: true },
+  lagging: { recommended: true, deregistrationLag: SLOW_LAG_S },
 };
 
 export const labOptionsOf = (run: PlannedRun): Omit<RunOptions, 'build'> => {
@@ -65,7 +67,8 @@ export const labOptionsOf = (run: PlannedRun): Omit<RunOptions, 'build'> => {
     return runOptionsOf(scenario, { ...baseOptions, elb, recommended }, 0);
   }
   const shared = { production: true, watch: baseOptions.cap, settle: SETTLE_S };
-  return runOptionsOf(scenario, { ...baseOptions, ...LAB_FLAGS[settings], ...shared }, 0);
+  const checkPhase = PHASES[seed - 1] ?? 0;
+  return { ...runOptionsOf(scenario, { ...baseOptions, ...LAB_FLAGS[settings], ...shared }, 0), checkPhase };
 };
 
 /** Never rejects. */

@@ -10,48 +10,45 @@ import { keyOf, type PlannedRun, planRuns, remainingOf } from '../../../tools/be
 import { CHART, PAGE, RUNS } from '../../../tools/bench/published.ts';
 import { type PlayedRun, type Report, readReport, runsOf } from '../../../tools/bench/report.ts';
 import { labOptionsOf } from '../../../tools/bench/runs.ts';
-import type { Impact } from '../../../tools/bench/table/cells.ts';
 import { chartOf } from '../../../tools/bench/table/chart.ts';
 import { unmet } from '../../../tools/bench/verdict.ts';
 import { MACHINE, remediated, report } from './results.ts';
 
 const PLAN = planRuns(readOptions([]));
 
-const played = (run: PlannedRun, impact: Partial<Impact>): PlayedRun => ({
+const played = (run: PlannedRun, impact = {}, other = {}): PlayedRun => ({
   ...run,
-  result: remediated(0, {
-    impact: { outageMs: 0, failed: 1_234, loggedOut: 0, lockedOut: 0, ...impact },
-  }),
+  result: remediated(0, { impact: { outageMs: 0, failed: 1_234, loggedOut: 0, lockedOut: 0, ...impact }, ...other }),
   why: null,
   load: { mean: run.seed + 0.5, peak: 9 },
 });
 
-/** Returns the runs of a scenario with tuned settings. */
-const tunedRunsOf =
-  (scenario: string) =>
-  (controller: 'aws-only' | 'on', impact: Partial<Impact>): PlayedRun =>
-    played(
-      PLAN.find((run) => run.scenario === scenario && run.controller === controller && run.settings === 'tuned')!,
-      impact,
-    );
-const hang = tunedRunsOf('hung-member');
-const pause = tunedRunsOf('long-gc');
-const totalLoss = tunedRunsOf('total-loss-restart');
+/** One run for each of the impacts. */
+const cell = (scenario: string, settings: string, impacts: readonly object[], other = {}): PlayedRun[] => {
+  const planned = PLAN.filter((run) => run.scenario === scenario && run.settings === settings);
+  return impacts.map((impact, at) => played(planned[at]!, impact, other));
+};
+const failing = (...counts: number[]) => counts.map((failed) => ({ failed }));
 
-const reportOf = (...runs: PlayedRun[]): Report =>
-  report([], { sessions: [{ command: 'npm run bench', machine: MACHINE, runs }] });
+const reportOf = (...runs: PlayedRun[][]): Report =>
+  report([], { sessions: [{ command: 'npm run bench', machine: MACHINE, runs: runs.flat() }] });
 
-const hangCells = (page: string): readonly string[] => /^\| Hang \| (.*) \|$/m.exec(page)?.[1]?.split(' | ') ?? [];
+/** The cells of a fault in each table that has it. */
+const linesOf = (page: string, fault: string) =>
+  page
+    .split('\n')
+    .filter((line) => line.startsWith(`| ${fault} |`))
+    .map((line) => line.slice(2, -2).split(' | ').slice(1));
 
 describe('the plan of the table', () => {
-  it('has 45 runnable cells, all under production conditions and with restarts', () => {
-    expect(new Set(PLAN.map(keyOf)).size).toBe(45);
+  it('has 73 runnable runs, all under production conditions', () => {
+    expect(new Set(PLAN.map(keyOf)).size).toBe(73);
     for (const run of PLAN) {
       expect(findScenario(run.scenario)).toBeDefined();
       expect(refusalOf(run.scenario, run.controller)).toBeNull();
       expect(profileRefusalOf(run.scenario, run)).toBeNull();
       expect(labOptionsOf(run)).toMatchObject({
-        conditions: PRODUCTION,
+        conditions: { ...PRODUCTION, ...(run.settings === 'lagging' && { deregistrationLagMs: 15_000 }) },
         watchMs: 360_000,
         settleMs: 60_000,
       });
@@ -59,12 +56,23 @@ describe('the plan of the table', () => {
   });
 
   it('gives each column its settings', () => {
-    const [defaults, recommended, , tuned] = PLAN.map(labOptionsOf);
+    const [defaults, tuned, setUp] = PLAN.map(labOptionsOf);
     expect(defaults).toMatchObject({ controller: 'aws-only', heartbeatS: 60, hasElbChecks: true });
     expect(javaOptionsOf(defaults!)).toBe('');
-    expect(recommended).toMatchObject({ controller: 'off', heartbeatS: 60, hasElbChecks: false, isRecommended: true });
-    expect(tuned).toMatchObject({ controller: 'aws-only', heartbeatS: 10, hasElbChecks: true, hasIcmp: true });
-    for (const options of [recommended!, tuned!]) expect(javaOptionsOf(options)).toMatch(/GRACEFUL.*ExitOnOutOfMemory/);
+    expect(tuned).toMatchObject({ controller: 'aws-only', heartbeatS: 10, hasElbChecks: true });
+    expect(tuned).not.toHaveProperty('hasIcmp');
+    expect(setUp).toMatchObject({ controller: 'on', profile: 'fast', heartbeatS: 60, hasElbChecks: false });
+    for (const options of [setUp!, tuned!]) expect(javaOptionsOf(options)).toMatch(/GRACEFUL.*ExitOnOutOfMemory/);
+  });
+
+  it('changes nothing but the controller for a team that starts', () => {
+    const starter = PLAN.find(({ controller, settings }) => controller === 'on' && settings === 'defaults');
+    expect(labOptionsOf(starter!)).toEqual({ ...labOptionsOf(PLAN[0]!), controller: 'on' });
+  });
+
+  it('injects the faults of a cell at evenly spaced phases of the health check', () => {
+    const runs = PLAN.filter(({ scenario, settings }) => scenario === 'hung-member' && settings === 'tuned');
+    expect(runs.map((run) => labOptionsOf(run).checkPhase).toSorted()).toEqual([1 / 6, 3 / 6, 5 / 6]);
   });
 
   it('measures the settings that the manual recommends', () => {
@@ -83,36 +91,24 @@ describe('the plan of the table', () => {
     }
   });
 
-  it('changes nothing but the controller and its profile between two compared columns', () => {
-    const [, recommended, withQuorate, tuned, withFast] = PLAN.map(labOptionsOf);
-    expect(withQuorate).toEqual({ ...recommended, controller: 'on', profile: 'fast' });
-    expect(withFast).toEqual({ ...tuned, controller: 'on', profile: 'fast' });
-  });
-
   it('resumes one run at a time, and repeats failed runs last', () => {
-    const options = readOptions(['--only', 'hung-member', '--missing', '--limit', '1']);
-    const kept: PlayedRun[] = PLAN.slice(0, 1).map((run) => ({ ...run, result: null, why: 'x' }));
+    const options = readOptions(['--only', 'busy-hang', '--missing', '--limit', '1']);
+    const kept = cell('busy-hang', 'defaults', [{}]).map((run): PlayedRun => ({ ...run, result: null, why: 'x' }));
     const next = (): PlannedRun | undefined => remainingOf(options, kept, [])[0];
     for (let run = next(); run !== undefined; run = next()) {
-      const done = played(run, {});
+      const done = played(run);
       expect(remainingOf(options, kept, [done])).toEqual([]);
       kept.push(done);
     }
-    expect(kept.slice(1).map(({ controller, settings, seed }) => `${controller} ${settings} ${seed}`)).toEqual([
-      'off recommended 1',
-      'on recommended 1',
-      'aws-only tuned 1',
-      'on tuned 1',
-      'aws-only defaults 1',
-    ]);
+    expect(kept.slice(1).map(({ settings }) => settings)).toEqual(['tuned', 'recommended', 'defaults']);
   });
 
   it('tries a run without a result once more, and then gives up', () => {
     const options = readOptions([]);
     const failed = PLAN.map((run) => ({ ...run, result: null, why: 'it ended with code 1' }));
-    expect(remainingOf(options, [], failed)).toHaveLength(45);
+    expect(remainingOf(options, [], failed)).toHaveLength(PLAN.length);
     expect(remainingOf(options, [], [...failed, ...failed])).toEqual([]);
-    expect(unmet(reportOf(...failed))).toHaveLength(45);
+    expect(unmet(reportOf(failed))).toHaveLength(PLAN.length);
   });
 
   it('refuses to publish a shorter watch', () => {
@@ -121,91 +117,83 @@ describe('the plan of the table', () => {
 });
 
 describe('the table', () => {
-  it('shows only what was measured', () => {
+  it('shows only what was measured, with the users who were logged out first', () => {
     const page = pageOf(
       reportOf(
-        hang('aws-only', { outageMs: null, loggedOut: 2, lockedOut: 19 }),
-        hang('on', { outageMs: 9_240, loggedOut: 54 }),
+        cell('hung-member', 'tuned', [{ outageMs: null, loggedOut: 2, lockedOut: 19 }]),
+        cell('hung-member', 'recommended', failing(100, 130, 220)),
       ),
     );
-    expect(hangCells(page)).toEqual([
-      'not measured',
-      'not measured',
-      'not measured',
-      'not mitigated / **1,234** / 2 (19 locked out)',
-      '9.2 s / **1,234** / 54',
-    ]);
-    expect(page).toContain('Only 2 of 45 cells');
+    expect(linesOf(page, 'Hang')[0]).toEqual(['not measured', '**21 logged out**, 1,234+', '150 (100-220)', 'better']);
+    expect(page).toContain('Only 4 of the 73 planned runs');
     expect(page).toContain('commit abc1234');
   });
 
-  it('shows a later outage apart from the time to mitigation', () => {
-    const run = hang('aws-only', { outageMs: 90_000 });
-    const cellOf = (mitigatedAtMs: number) => {
-      const result = { ...run.result!, faultAtMs: 30_000, mitigatedAtMs };
-      return hangCells(pageOf(reportOf({ ...run, result })))[3];
-    };
-    expect(cellOf(41_400)).toBe('11.4 s (+78.6 s) / **1,234** / 0');
-    expect(cellOf(30_000)).toBe('90.0 s / **1,234** / 0');
+  it.each([
+    [failing(300, 350, 400), failing(390, 450, 500), 'tie'],
+    [failing(300, 350, 400), failing(401, 450, 500), '**worse**'],
+    [failing(300, 350, 400), failing(200, 250, 299), 'better'],
+    [failing(300), failing(350), 'tie'],
+    [failing(300), failing(351), '**worse**'],
+    [failing(3_000), [{ failed: 10, loggedOut: 1 }], '**worse**'],
+  ])('compares %j with tuning and %j with Quorate: %s', (tuned, own, verdict) => {
+    const page = pageOf(reportOf(cell('long-gc', 'tuned', tuned), cell('long-gc', 'recommended', own)));
+    expect(linesOf(page, 'Long pause')[0]?.at(-1)).toBe(verdict);
+  });
+
+  it.each([
+    ['hung-member', 'Hang', { faulty: 1, healthy: 0 }, '42'],
+    ['hung-member', 'Hang', { faulty: 1, healthy: 2 }, '42, **2 needless kills**'],
+    ['long-gc', 'Long pause', { faulty: 1, healthy: 0 }, '42, **1 needless kill**'],
+    ['spot-two', 'Two Spot notices', { faulty: 2, healthy: 0 }, '-'],
+  ])('times the recovery from %s (%s) and counts %j', (scenario, fault, killed, expected) => {
+    const page = pageOf(reportOf(cell(scenario, 'recommended', [{}], { allServingAtMs: 62_000, killed })));
+    expect(linesOf(page, fault)[1]?.at(-1)).toBe(expected);
+  });
+
+  it('does not call members serving while requests fail', () => {
+    const page = pageOf(reportOf(cell('stuck-member', 'tuned', [{ outageMs: null }], { allServingAtMs: 20_000 })));
+    expect(linesOf(page, 'Stuck threads')[1]?.[1]).toMatch(/^never/);
   });
 
   it('names only the commits at which Quorate was measured', () => {
     const session = (commit: string, runs: readonly PlannedRun[]) => ({
       command: 'npm run bench',
       machine: { ...MACHINE, commit },
-      runs: runs.map((run) => played(run, {})),
+      runs: runs.map((run) => played(run)),
     });
     const sessions = [
-      session('0000000', PLAN.slice(0, 1)),
-      session('abc1234', PLAN.slice(5)),
-      session('def5678', PLAN.slice(1, 5)),
+      session('0000000', PLAN.slice(0, 2)),
+      session('abc1234', PLAN.slice(3)),
+      session('def5678', PLAN.slice(2, 3)),
     ];
     expect(pageOf(report([], { sessions }))).toContain('with Quorate at commit abc1234 and def5678.');
   });
 
-  it.each<[Partial<Impact>, Partial<Impact>, string | null]>([
-    [{ failed: 1_000 }, { failed: 1_150 }, null],
-    [{ failed: 1_000 }, { failed: 1_151 }, '1,151 failed requests against 1,000'],
-    [{ failed: 0 }, { failed: 0 }, null],
-    [{ failed: 0 }, { failed: 2 }, '2 failed requests against 0'],
-    [{ outageMs: null }, { outageMs: null }, 'not mitigated'],
-  ])('reports a missed goal automatically: %j against %j', (without, withQuorate, miss) => {
-    const measured = reportOf(pause('aws-only', without), pause('on', withQuorate));
-    const expected = miss === null ? [] : [`Long pause, tuned with Quorate: ${miss}`];
-    expect(unmet(measured)).toEqual(expected);
-    expect(pageOf(measured)).toContain(expected[0] ?? 'Quorate loses in no measured cell.');
-  });
-
-  it('expects a hang with the profile fast to fail a third of the requests at most', () => {
-    const missesAt = (failed: number) => unmet(reportOf(hang('aws-only', { failed: 320 }), hang('on', { failed })));
-    expect(missesAt(106)).toEqual([]);
-    expect(missesAt(107)).toEqual(['Hang, tuned with Quorate: 107 failed requests against a goal of 106']);
-  });
-
-  it('does not show a cell that only misses a goal as lost', () => {
-    const measured = reportOf(hang('aws-only', { failed: 320 }), hang('on', { failed: 107 }));
-    expect(pageOf(measured)).toContain('Quorate loses in no measured cell.');
+  it.each([
+    ['hung-member', { failed: 192 }, {}, []],
+    ['hung-member', { failed: 193 }, {}, ['Hang: 193 failed requests against a goal of 192']],
+    ['long-gc', { failed: 321 }, {}, ['Long pause: 321 failed requests against a goal of 320']],
+    ['busy-hang', { failed: 999 }, {}, []],
+    ['busy-hang', { loggedOut: 1 }, {}, ['Busy hang: 1 users logged out against 0']],
+    ['busy-hang', { outageMs: null }, {}, ['Busy hang: not mitigated']],
+    ['busy-hang', {}, { wronglyKilled: 1 }, ['Busy hang: a member was wrongly killed']],
+    [
+      'quorum-loss',
+      { failed: 1 },
+      { allServingAtMs: 81_000 },
+      ['Two of three lost: not all members served again within 60 s'],
+    ],
+  ])('reports the missed goals of %s with %j and %j, but not on the page', (scenario, own, other, misses) => {
+    const measured = reportOf(cell(scenario, 'tuned', failing(320)), cell(scenario, 'recommended', [own], other));
+    expect(unmet(measured)).toEqual(misses);
     expect(pageOf(measured)).not.toContain('goal');
   });
 
-  it("expects a total loss to end within 12 s of the application's start time", () => {
-    const missesAt = (outageMs: number) => unmet(reportOf(totalLoss('on', { outageMs })));
-    expect(missesAt(27_000)).toEqual([]);
-    expect(missesAt(27_300)).toEqual(['Total loss, tuned with Quorate: 27.3 s against a goal of 27.0 s']);
-  });
-
-  it('misses the goal when a session with a live copy is lost', () => {
-    const run = hang('on', {});
-    const result = { ...run.result!, sessions: { ...run.result!.sessions, lost: 36 } };
-    expect(unmet(reportOf({ ...run, result }))).toEqual([
-      'Hang, tuned with Quorate: 36 sessions with a live copy were lost',
-    ]);
-    expect(pageOf(reportOf({ ...run, result }))).toContain('36 sessions with a live copy were lost');
-  });
-
   it('has no gap once every planned run has a result', () => {
-    const runs = PLAN.map((run) => played(run, { outageMs: run.controller === 'on' ? 0 : null }));
-    expect(pageOf(reportOf(...runs))).not.toMatch(/not measured|Only \d/);
+    const page = pageOf(reportOf(PLAN.map((run) => played(run))));
+    expect(page).not.toMatch(/not measured|Only \d/);
+    expect(page).toMatch(/Where a team starts.*A slower load balancer/s);
   });
 
   it('is published exactly as generated from the stored runs', async () => {
@@ -216,21 +204,26 @@ describe('the table', () => {
 });
 
 describe('the chart', () => {
-  const barsOf = (...runs: PlayedRun[]) =>
-    [...chartOf(runs).matchAll(/<rect x[^>]* width="(\w+)"[^>]*><text[^>]*>(\d[^<]*)/g)].map(([, width, label]) => [
-      Number(width),
-      label,
-    ]);
+  const barsOf = (...runs: PlayedRun[][]) =>
+    [...chartOf(runs.flat()).matchAll(/<rect x[^>]* width="(\w+)"[^>]*><text[^>]*>(.*)<\/text>/g)].map(
+      ([, width, label]) => [Number(width), label?.replaceAll(/<[^>]*>/g, ' ').trim()],
+    );
 
-  it('draws measured cells in proportion, and marks logouts and an outage that lasted', () => {
-    const without = hang('aws-only', { failed: 3_000, outageMs: null });
-    expect(barsOf(without, hang('on', { failed: 1_000, loggedOut: 4 }))).toEqual([
-      [92, '3,000+'],
-      [31, '1,000 (4 logged out)'],
+  it('draws the means on one scale, and marks logouts and an outage that lasted', () => {
+    expect(
+      barsOf(
+        cell('hung-member', 'defaults', [{ failed: 3_000, outageMs: null }]),
+        cell('hung-member', 'tuned', [{ failed: 1_500, loggedOut: 4 }]),
+        cell('hung-member', 'recommended', failing(0, 0)),
+      ),
+    ).toEqual([
+      [74, '3,000+'],
+      [37, '1,500 4 logged out'],
+      [0, '0'],
     ]);
   });
 
-  it('draws a row in which no request failed', () => {
-    expect(barsOf(hang('on', { failed: 0 }))).toEqual([[0, '0']]);
+  it('leaves out a fault that lacks a column', () => {
+    expect(barsOf(cell('hung-member', 'recommended', failing(10)))).toEqual([]);
   });
 });

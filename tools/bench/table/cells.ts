@@ -1,13 +1,62 @@
-/** Finds the run and the figures of a cell. Pure. */
+/** Collects the figures of a cell from its runs. Pure. */
 import type { ScenarioResult } from '../../../lab/measure/result.ts';
+import { findScenario } from '../../../lab/scenarios/all.ts';
+import { thousands } from '../figures.ts';
 import type { PlayedRun } from '../report.ts';
-import type { Cell } from './layout.ts';
+import type { Column, Row } from './layout.ts';
 
-export type Impact = NonNullable<ScenarioResult['impact']>;
+/** A figure over the runs of a cell. */
+export interface Range {
+  readonly mean: number;
+  readonly least: number;
+  readonly most: number;
+}
+
+export interface Cell {
+  readonly results: readonly ScenarioResult[];
+  /** Users who lost their session, or could not read it at the end. */
+  readonly loggedOut: Range;
+  readonly failed: Range;
+  /** Requests still failed at the end of a run. */
+  readonly isUnmitigated: boolean;
+  /** Seconds until all members served again; `Infinity`: not within the run. `null` for a fault that is announced or slow. */
+  readonly recoveryS: Range | null;
+  /** `null`: no run has counted them. */
+  readonly needlessKills: Range | null;
+}
+
+const rangeOf = (values: readonly number[]): Range => ({
+  mean: values.reduce((sum, each) => sum + each, 0) / values.length,
+  least: Math.min(...values),
+  most: Math.max(...values),
+});
+
+const recoverySOf = ({ recoveredAtMs, allServingAtMs = recoveredAtMs, faultAtMs, impact }: ScenarioResult): number =>
+  allServingAtMs === null || impact?.outageMs === null ? Infinity : (allServingAtMs - (faultAtMs ?? 0)) / 1_000;
 
 /** @returns `undefined` when the cell has not been measured */
-export const resultOf = (runs: readonly PlayedRun[], cell: Cell): ScenarioResult | undefined =>
-  runs.findLast(
-    ({ scenario, controller, settings }) =>
-      scenario === cell.scenario && controller === cell.controller && settings === cell.settings,
-  )?.result ?? undefined;
+export const cellOf = (runs: readonly PlayedRun[], row: Row, column: Column): Cell | undefined => {
+  const results = runs
+    .filter((run) => run.scenario === row.scenario)
+    .filter((run) => run.controller === column.controller && run.settings === column.settings)
+    .flatMap(({ result }) => result ?? []);
+  const impacts = results.flatMap(({ impact }) => impact ?? []);
+  if (impacts.length === 0) return undefined;
+  const kills = results.flatMap(({ killed }) => (killed ? killed.healthy + (row.isTransient ? killed.faulty : 0) : []));
+  return {
+    results,
+    loggedOut: rangeOf(impacts.map(({ loggedOut, lockedOut }) => loggedOut + lockedOut)),
+    failed: rangeOf(impacts.map(({ failed }) => failed)),
+    isUnmitigated: impacts.some(({ outageMs }) => outageMs === null),
+    recoveryS: findScenario(row.scenario)?.latentMs === undefined ? rangeOf(results.map(recoverySOf)) : null,
+    needlessKills: kills.length === 0 ? null : rangeOf(kills),
+  };
+};
+
+const whole = (value: number): string => (value === Infinity ? 'never' : thousands(Math.round(value)));
+
+/** Formats a range as `304 (251-355)`, or as one value if the runs agree. A mean above 0 is never shown as 0. */
+export const describeRange = ({ mean, least, most }: Range): string => {
+  if (whole(least) === whole(most)) return whole(mean);
+  return `${mean < 1 ? mean.toFixed(1) : whole(mean)} (${whole(least)}-${whole(most)})`;
+};

@@ -1,74 +1,65 @@
-/** Draws the table's failed requests as SVG: a panel for each fault, with a bar for each column. Pure. */
+/** Draws the table's failed requests as SVG: a line for each fault, and a bar for each column, all on one scale. Pure. */
 import { thousands } from '../figures.ts';
 import type { PlayedRun } from '../report.ts';
-import { type Impact, resultOf } from './cells.ts';
-import { COLUMNS, cellsOf, ROWS, type Row } from './layout.ts';
+import { type Cell, cellOf } from './cells.ts';
+import { COLUMNS, ROWS } from './layout.ts';
 
 // All sizes are in px. The width is that of a README on GitHub.
 const WIDTH = 830;
 const MARGIN = 16;
-const PANELS_LEFT = 182;
-const PANELS_TOP = 60;
-const PANELS_ACROSS = 3;
-const PANEL_WIDTH = 213;
-const PANEL_HEIGHT = 122;
-const TITLE_HEIGHT = 26;
-const BAR_PITCH = 18;
-const BAR_HEIGHT = 13;
-/** From the top of a bar to the baseline of the text beside it. */
-const BASELINE = 11;
+const BARS_LEFT = 156;
+const COLUMN_WIDTH = 224;
+const LINES_TOP = 84;
+const LINE_HEIGHT = 27;
+const BAR_HEIGHT = 15;
+/** From the top of a line to the baseline of its text. */
+const BASELINE = 18;
 /** Leaves room for the longest label beside a bar. */
-const BAR_MAX = 92;
+const BAR_MAX = 74;
 /** The two fills differ in lightness too, for colour-blind readers. */
-const FILL = { without: '#afb8c1', with: '#0969da' };
+const FILL = { without: '#8c959f', with: '#0969da' };
 
-const barTop = (panelTop: number, column: number): number => panelTop + TITLE_HEIGHT + column * BAR_PITCH;
-
-const labelOf = (impact: Impact | undefined): string => {
-  if (impact === undefined) return 'not measured';
-  const { failed, outageMs, loggedOut } = impact;
-  const count = thousands(failed) + (outageMs === null ? '+' : '');
-  return loggedOut === 0 ? count : `${count} (${loggedOut} logged out)`;
+const labelOf = ({ failed, isUnmitigated, loggedOut }: Cell): string => {
+  const count = thousands(Math.round(failed.mean)) + (isUnmitigated ? '+' : '');
+  const users = Math.ceil(loggedOut.mean);
+  return users === 0 ? count : `${count}<tspan dx="6" fill="#cf222e" font-size="12">${users} logged out</tspan>`;
 };
 
-const panelOf = (runs: readonly PlayedRun[], row: Row, left: number, top: number): readonly string[] => {
-  const cells = cellsOf(row).map((cell) => ({ cell, impact: resultOf(runs, cell)?.impact }));
-  const most = Math.max(1, ...cells.map(({ impact }) => impact?.failed ?? 0));
-  return [
-    `<text x="${left}" y="${top + 18}" font-size="13" font-weight="bold">${row.fault}</text>`,
-    ...cells.map(({ cell, impact }, column) => {
-      const y = barTop(top, column);
-      const width = Math.ceil((BAR_MAX * (impact?.failed ?? 0)) / most);
-      const fill = cell.controller === 'on' ? FILL.with : FILL.without;
-      return (
-        `<rect x="${left}" y="${y}" width="${width}" height="${BAR_HEIGHT}" fill="${fill}"/>` +
-        `<text x="${left + width + 5}" y="${y + BASELINE}">${labelOf(impact)}</text>`
-      );
-    }),
-  ];
-};
+const leftOf = (column: number): number => BARS_LEFT + column * COLUMN_WIDTH;
+const fillOf = (column: number): string => (COLUMNS[column]?.controller === 'on' ? FILL.with : FILL.without);
 
-/** A line of panels, with the columns' names at its left. */
-const lineOf = (runs: readonly PlayedRun[], rows: readonly Row[], top: number): readonly string[] => [
+const lineOf = (fault: string, cells: readonly Cell[], top: number, most: number): readonly string[] => [
   `<path d="M${MARGIN} ${top - 0.5}H${WIDTH - MARGIN}" stroke="#d8dee4"/>`,
-  ...COLUMNS.map(
-    ({ head }, column) =>
-      `<text x="${PANELS_LEFT - 10}" y="${barTop(top, column) + BASELINE}" text-anchor="end">${head}</text>`,
-  ),
-  ...rows.flatMap((row, index) => panelOf(runs, row, PANELS_LEFT + index * PANEL_WIDTH, top)),
+  `<text x="${MARGIN}" y="${top + BASELINE}">${fault}</text>`,
+  ...cells.map((cell, column) => {
+    const width = Math.ceil((BAR_MAX * cell.failed.mean) / most);
+    const y = top + (LINE_HEIGHT - BAR_HEIGHT) / 2;
+    return (
+      `<rect x="${leftOf(column)}" y="${y}" width="${width}" height="${BAR_HEIGHT}" fill="${fillOf(column)}"/>` +
+      `<text x="${leftOf(column) + width + 6}" y="${top + BASELINE}">${labelOf(cell)}</text>`
+    );
+  }),
 ];
 
+/** A fault is drawn only if all of its columns have been measured. */
 export const chartOf = (runs: readonly PlayedRun[]): string => {
-  const lines = [...Map.groupBy(ROWS, (_, index) => Math.floor(index / PANELS_ACROSS)).values()];
-  const height = PANELS_TOP + lines.length * PANEL_HEIGHT + MARGIN / 2;
-  const title = 'Failed requests per fault, without and with Quorate';
+  const lines = ROWS.map((row) => ({
+    fault: row.fault,
+    cells: COLUMNS.flatMap((column) => cellOf(runs, row, column) ?? []),
+  })).filter(({ cells }) => cells.length === COLUMNS.length);
+  const most = Math.max(1, ...lines.flatMap(({ cells }) => cells.map(({ failed }) => failed.mean)));
+  const height = LINES_TOP + lines.length * LINE_HEIGHT + MARGIN / 2;
+  const title = 'Failed requests in one fault';
   return [
-    `<svg xmlns="http://www.w3.org/2000/svg" width="${WIDTH}" height="${height}" viewBox="0 0 ${WIDTH} ${height}" font-family="Helvetica, Arial, sans-serif" font-size="11.5" fill="#1f2328">`,
+    `<svg xmlns="http://www.w3.org/2000/svg" width="${WIDTH}" height="${height}" viewBox="0 0 ${WIDTH} ${height}" font-family="Helvetica, Arial, sans-serif" font-size="13" fill="#1f2328">`,
     `<title>${title}</title>`,
     '<rect width="100%" height="100%" rx="6" fill="#fff"/>',
     `<text x="${MARGIN}" y="26" font-size="16" font-weight="bold">${title}</text>`,
-    `<text x="${MARGIN}" y="45" fill="#59636e">Shorter is better. One lab run per bar, and each fault has its own scale. A + means that requests still failed when the run ended.</text>`,
-    ...lines.flatMap((rows, index) => lineOf(runs, rows, PANELS_TOP + index * PANEL_HEIGHT)),
+    `<text x="${MARGIN}" y="45" font-size="12" fill="#59636e">60 users send 60 requests a second. A + means that requests still failed after six minutes.</text>`,
+    ...COLUMNS.map(
+      ({ head }, column) => `<text x="${leftOf(column)}" y="${LINES_TOP - 9}" font-weight="bold">${head}</text>`,
+    ),
+    ...lines.flatMap(({ fault, cells }, index) => lineOf(fault, cells, LINES_TOP + index * LINE_HEIGHT, most)),
     '</svg>\n',
   ].join('\n');
 };

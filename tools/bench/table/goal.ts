@@ -1,34 +1,34 @@
-/** The goals of the table's cells with Quorate. Pure. */
+/** Compares the recommended set-up with tuning alone, and with its goals. Pure. */
 import type { ScenarioResult } from '../../../lab/measure/result.ts';
-import { PRODUCTION } from '../../../lab/run/conditions.ts';
-import { seconds, thousands } from '../figures.ts';
 import type { PlayedRun } from '../report.ts';
-import { type Impact, resultOf } from './cells.ts';
-import { type Cell, COLUMNS, cellOf, ROWS } from './layout.ts';
+import { type Cell, cellOf, describeRange, type Range } from './cells.ts';
+import { ROWS, type Row, SET_UP, TUNED } from './layout.ts';
 
-/** A cell is one run, so failed requests that differ by no more than this are a tie. */
-export const TIE_PERCENT = 15;
-/** With the profile `fast`, a hang fails at most one in this many of the requests that fail without Quorate. */
-const FAST_HANG_FACTOR = 3;
-/** How much longer than the application's start a total loss may last. */
-const TOTAL_LOSS_MARGIN_MS = 12_000;
+/** The health check's timing moves a result by this many requests: half of its 5 s, at 20 requests a second. */
+export const PHASE_REQUESTS = 50;
+/** The mean of the failed requests, at most, as a share of that with tuning alone. */
+const GOAL_SHARES: Readonly<Record<string, number>> = {
+  'hung-member': 0.6,
+  'long-gc': 1,
+  'metaspace-zombie': 1,
+  'host-vanishes': 1,
+  'quorum-loss': 1,
+};
+/** The time within which all members serve again after two of three have hung. */
+const MAJORITY_RECOVERY_S = 60;
 
-const failsMore = (own: Impact, without: Impact | undefined): readonly string[] =>
-  without && own.failed * 100 > without.failed * (100 + TIE_PERCENT)
-    ? [`${thousands(own.failed)} failed requests against ${thousands(without.failed)}`]
-    : [];
+export type Verdict = 'better' | 'tie' | 'worse';
 
-const slowHang = (cell: Cell, own: Impact, without: Impact | undefined): readonly string[] => {
-  if (cell.scenario !== 'hung-member' || cell.settings !== 'tuned' || without === undefined) return [];
-  const goal = Math.floor(without.failed / FAST_HANG_FACTOR);
-  return own.failed > goal ? [`${thousands(own.failed)} failed requests against a goal of ${thousands(goal)}`] : [];
+const compare = (own: Range, other: Range, margin: number): Verdict => {
+  if (own.least > other.most + margin) return 'worse';
+  return own.most + margin < other.least ? 'better' : 'tie';
 };
 
-const slowTotalLoss = ({ scenario }: Cell, { outageMs }: Impact): readonly string[] => {
-  const goalMs = PRODUCTION.appStartMs + TOTAL_LOSS_MARGIN_MS;
-  return scenario === 'total-loss-restart' && outageMs !== null && outageMs > goalMs
-    ? [`${seconds(outageMs)} against a goal of ${seconds(goalMs)}`]
-    : [];
+/** Users logged out decide, and then failed requests. A single run has no range, so it gets a margin. */
+export const verdictOf = (own: Cell, tuned: Cell): Verdict => {
+  const byUsers = compare(own.loggedOut, tuned.loggedOut, 0);
+  const isSingle = own.results.length === 1 || tuned.results.length === 1;
+  return byUsers === 'tie' ? compare(own.failed, tuned.failed, isSingle ? PHASE_REQUESTS : 0) : byUsers;
 };
 
 const harmIn = ({ wronglyKilled, sessions, railsBroken }: ScenarioResult): readonly string[] => [
@@ -37,38 +37,26 @@ const harmIn = ({ wronglyKilled, sessions, railsBroken }: ScenarioResult): reado
   ...railsBroken.map((rule) => `safety rule ${rule} was violated`),
 ];
 
-/** Describes what is wrong with a cell's result, given the impact of the same settings without Quorate. */
-type Check = (cell: Cell, result: ScenarioResult, own: Impact, without: Impact | undefined) => readonly string[];
-
-const losses: Check = (_, result, own, without) => [
-  ...(own.outageMs === null ? ['not mitigated'] : []),
-  ...failsMore(own, without),
-  ...harmIn(result),
-];
-
-const misses: Check = (cell, result, own, without) => [
-  ...losses(cell, result, own, without),
-  ...slowHang(cell, own, without),
-  ...slowTotalLoss(cell, own),
-];
-
-const problemsIn = (runs: readonly PlayedRun[], cell: Cell, check: Check): readonly string[] => {
-  const own = resultOf(runs, cell);
-  if (own?.impact === undefined) return [];
-  const baseline = COLUMNS.find(({ controller, settings }) => controller !== 'on' && settings === cell.settings);
-  return check(cell, own, own.impact, baseline && resultOf(runs, cellOf(cell.scenario, baseline))?.impact);
+const missesIn = ({ scenario }: Row, own: Cell, tuned: Cell | undefined): readonly string[] => {
+  const goal = (tuned?.failed.mean ?? Infinity) * (GOAL_SHARES[scenario] ?? Infinity);
+  const isSlow = scenario === 'quorum-loss' && (own.recoveryS?.mean ?? 0) > MAJORITY_RECOVERY_S;
+  return [
+    ...(own.isUnmitigated ? ['not mitigated'] : []),
+    ...(tuned && own.loggedOut.mean > tuned.loggedOut.mean
+      ? [`${describeRange(own.loggedOut)} users logged out against ${describeRange(tuned.loggedOut)}`]
+      : []),
+    ...(own.failed.mean > goal
+      ? [`${describeRange(own.failed)} failed requests against a goal of ${Math.floor(goal)}`]
+      : []),
+    ...(isSlow ? [`not all members served again within ${MAJORITY_RECOVERY_S} s`] : []),
+    ...new Set(own.results.flatMap(harmIn)),
+  ];
 };
 
-const problemsOf = (runs: readonly PlayedRun[], check: Check): readonly string[] =>
-  ROWS.flatMap(({ fault, scenario }) =>
-    COLUMNS.filter(({ controller }) => controller === 'on').flatMap((column) => {
-      const problems = problemsIn(runs, cellOf(scenario, column), check);
-      return problems.length === 0 ? [] : `${fault}, ${column.settings} with Quorate: ${problems.join('; ')}`;
-    }),
-  );
-
-/** @returns a sentence for each measured cell in which Quorate does harm, is worse than none, or does not end the outage */
-export const lossesOf = (runs: readonly PlayedRun[]): readonly string[] => problemsOf(runs, losses);
-
-/** @returns a sentence for each measured cell with Quorate that loses, or misses another goal */
-export const missesOf = (runs: readonly PlayedRun[]): readonly string[] => problemsOf(runs, misses);
+/** @returns a sentence for each measured row in which the recommended set-up misses a goal, or does harm */
+export const missesOf = (runs: readonly PlayedRun[]): readonly string[] =>
+  ROWS.flatMap((row) => {
+    const own = cellOf(runs, row, SET_UP);
+    const misses = own === undefined ? [] : missesIn(row, own, cellOf(runs, row, TUNED));
+    return misses.length === 0 ? [] : `${row.fault}: ${misses.join('; ')}`;
+  });

@@ -1,24 +1,41 @@
-/** The rows and columns of the comparison table. */
+/** The rows and columns of the comparison tables. */
 
 /** Long enough for Hazelcast's first merge attempt, which comes 300 s after a member starts or splits off. */
 export const WATCH_S = 360;
 /** A run ends this long after recovery, unless a dropped member is left that could still merge (lab/run/settled.ts). */
 export const SETTLE_S = 60;
 
-export const ROWS = [
+export interface Row {
+  readonly fault: string;
+  readonly scenario: string;
+  readonly what: string;
+  /** The result depends much on the timing of the health check, so the cell has a run for each of `PHASES`. */
+  readonly isRepeated?: true;
+  /** The fault ends by itself, so killing its member is needless. */
+  readonly isTransient?: true;
+}
+
+/** Evenly spaced phases of the health check interval, by seed. A cell with a single run has the middle one. */
+export const PHASES: readonly number[] = [3 / 6, 1 / 6, 5 / 6];
+
+export const ROWS: readonly Row[] = [
   {
     fault: 'Hang',
     scenario: 'hung-member',
+    isRepeated: true,
     what: 'One JVM stops for good, with its connections open.',
   },
   {
     fault: 'Long pause',
     scenario: 'long-gc',
+    isRepeated: true,
+    isTransient: true,
     what: 'One JVM runs a real full garbage collection, sized for 20 s. It can take a quarter longer, which costs only the columns without Quorate.',
   },
   {
     fault: 'Out of Metaspace',
     scenario: 'metaspace-zombie',
+    isRepeated: true,
     what: 'One JVM fills its Metaspace within seconds, and keeps trying to load classes.',
   },
   {
@@ -34,12 +51,14 @@ export const ROWS = [
   {
     fault: 'Host vanishes',
     scenario: 'host-vanishes',
+    isRepeated: true,
     what: 'All packets to and from one host are dropped, including those of SSM.',
   },
   {
     fault: 'Two of three lost',
     scenario: 'quorum-loss',
-    what: 'Two JVMs hang, including the master. Quorate may fail over to an empty standby group.',
+    isRepeated: true,
+    what: 'Two JVMs hang, including the master. Quorate has an empty standby group.',
   },
   {
     fault: 'Total loss',
@@ -51,42 +70,88 @@ export const ROWS = [
     scenario: 'spot-two',
     what: 'EC2 terminates two instances after a notice of 2 min, which are watched in addition.',
   },
-] as const;
-export type Row = (typeof ROWS)[number];
+  {
+    fault: 'Busy hang',
+    scenario: 'busy-hang',
+    what: 'One JVM waits for good for a thread that keeps a core busy.',
+  },
+  {
+    fault: 'Pause of 12 s',
+    scenario: 'medium-gc',
+    isTransient: true,
+    what: 'One JVM runs a real full garbage collection, sized for 12 s. Users also log in and out.',
+  },
+  {
+    fault: 'Host offline for 6 s',
+    scenario: 'network-blip',
+    isTransient: true,
+    what: 'All packets to and from one host are dropped for 6 s. Users also log in and out.',
+  },
+  {
+    fault: 'Links down for 6 s',
+    scenario: 'all-links-blip',
+    isTransient: true,
+    what: 'All packets between the members are dropped for 6 s. Users also log in and out.',
+  },
+];
 
-export const SETTINGS = ['defaults', 'tuned', 'recommended'] as const;
+/** `lagging` is `recommended` behind a load balancer that needs `SLOW_LAG_S` to deregister a target. */
+export const SETTINGS = ['defaults', 'tuned', 'recommended', 'lagging'] as const;
 export type Settings = (typeof SETTINGS)[number];
+
+/** Three times the assumed lag, which has not been measured on AWS. */
+export const SLOW_LAG_S = 15;
 
 /** Hazelcast's default since 3.9. The lab's own default is the 300 s of the original incident. */
 export const DEFAULT_HEARTBEAT_S = 60;
 
-export interface Cell {
-  readonly scenario: string;
-  /** Without Quorate, `aws-only` has health check type ELB, and `off` has type EC2. */
-  readonly controller: 'aws-only' | 'off' | 'on';
-  readonly settings: Settings;
-}
-
-export interface Column extends Omit<Cell, 'scenario'> {
+export interface Column {
   readonly head: string;
+  /** Without Quorate, Auto Scaling has health check type ELB. */
+  readonly controller: 'aws-only' | 'on';
+  readonly settings: Settings;
+  readonly profile: 'balanced' | 'fast';
 }
 
-export const COLUMNS: readonly Column[] = [
-  { head: 'Defaults', controller: 'aws-only', settings: 'defaults' },
-  { head: 'Recommended', controller: 'off', settings: 'recommended' },
-  { head: 'Recommended with Quorate', controller: 'on', settings: 'recommended' },
-  { head: 'Tuned', controller: 'aws-only', settings: 'tuned' },
-  { head: 'Tuned with Quorate (fast)', controller: 'on', settings: 'tuned' },
+export const DEFAULTS: Column = { head: 'Defaults', controller: 'aws-only', settings: 'defaults', profile: 'balanced' };
+export const TUNED: Column = { head: 'Tuned alone', controller: 'aws-only', settings: 'tuned', profile: 'balanced' };
+export const SET_UP: Column = {
+  head: 'Recommended with Quorate',
+  controller: 'on',
+  settings: 'recommended',
+  profile: 'fast',
+};
+export const COLUMNS: readonly Column[] = [DEFAULTS, TUNED, SET_UP];
+
+/** Where a team starts: it has deployed Quorate, and has not changed any other setting yet. */
+export const STARTER: Column = { ...DEFAULTS, head: 'Defaults with Quorate', controller: 'on' };
+export const STARTER_ROWS: readonly Row[] = ROWS.filter(({ scenario }) =>
+  ['hung-member', 'stuck-member', 'quorum-loss'].includes(scenario),
+);
+
+export const LAGGING: Column = { ...SET_UP, settings: 'lagging' };
+export const LAGGING_ROWS: readonly Row[] = ROWS.filter(({ scenario }) => scenario === 'hung-member');
+
+/** One run of a table. */
+export interface TableRun extends Omit<Column, 'head'> {
+  readonly scenario: string;
+  /** Counts from 1, and selects the phase. */
+  readonly seed: number;
+}
+
+const runsOf = (rows: readonly Row[], columns: readonly Column[], seed: number): readonly TableRun[] =>
+  rows.flatMap(({ scenario }) => columns.map(({ head: _, ...column }) => ({ scenario, ...column, seed })));
+
+/** Every cell comes before any repetition, so that an interrupted benchmark leaves the fewest gaps. */
+export const TABLE_RUNS: readonly TableRun[] = [
+  ...runsOf(ROWS, COLUMNS, 1),
+  ...runsOf(STARTER_ROWS, [STARTER], 1),
+  ...runsOf(LAGGING_ROWS, [LAGGING], 1),
+  ...PHASES.slice(1).flatMap((_, at) =>
+    runsOf(
+      ROWS.filter(({ isRepeated }) => isRepeated),
+      COLUMNS,
+      at + 2,
+    ),
+  ),
 ];
-
-export const cellOf = (scenario: string, { controller, settings }: Column): Cell => ({
-  scenario,
-  controller,
-  settings,
-});
-
-export const cellsOf = ({ scenario }: Row): readonly Cell[] => COLUMNS.map((column) => cellOf(scenario, column));
-
-export const CELLS: readonly Cell[] = ROWS.flatMap(cellsOf);
-
-export const profileOf = ({ controller }: Cell): 'balanced' | 'fast' => (controller === 'on' ? 'fast' : 'balanced');

@@ -7,8 +7,8 @@ import { ASSUMED_SETTINGS, type RecoverySettings } from '../../../../src/doctor/
 import { worstCase } from '../../../../src/doctor/audit/worst-cases.ts';
 import { RUNS } from '../../../../tools/bench/published.ts';
 import { readReport, runsOf } from '../../../../tools/bench/report.ts';
-import { resultOf } from '../../../../tools/bench/table/cells.ts';
-import { COLUMNS, type Column, cellOf, WATCH_S } from '../../../../tools/bench/table/layout.ts';
+import { cellOf } from '../../../../tools/bench/table/cells.ts';
+import { COLUMNS, type Column, ROWS, STARTER, WATCH_S } from '../../../../tools/bench/table/layout.ts';
 
 const runs = runsOf(await readReport(RUNS));
 
@@ -16,8 +16,6 @@ const FAULTS = { 'hung-member': 'hangs', 'metaspace-zombie': 'metaspace', 'stuck
 
 const { intervalS, timeoutS, unhealthyCount, healthyCount } = RECOMMENDED.checkTiming;
 const QUICK_CHECK = { intervalS, timeoutS, failures: unhealthyCount, successes: healthyCount };
-/** The health check that version 0.4 recommended. Its runs do not record their backups. */
-const EARLIER_CHECK = { intervalS: 10, timeoutS: 5, failures: 3, successes: 2 };
 
 /** The settings of docs/benchmarks.md, "Method". */
 const settingsOf = ({ controller, settings }: Column, result: ScenarioResult): RecoverySettings => {
@@ -32,13 +30,13 @@ const settingsOf = ({ controller, settings }: Column, result: ScenarioResult): R
       ...(result.profile === 'fast' && FAST),
     },
     isDeployed: controller === 'on',
-    usesElbChecks: controller === 'aws-only',
+    usesElbChecks: settings !== 'recommended',
     bootS: (instanceBootMs + appStartMs) / 1000,
     heartbeatS: result.heartbeatS ?? Number.NaN,
     heartbeatIntervalS: settings === 'tuned' ? 1 : 5,
     exitsOnOutOfMemory: !isDefault,
     restartsOnExit: !isDefault,
-    check: settings === 'recommended' && result.backups === undefined ? EARLIER_CHECK : QUICK_CHECK,
+    check: QUICK_CHECK,
     isCheckLocal: false,
     deregistrationS: isDefault ? 300 : RECOMMENDED.drainS,
     deregistrationLagS: deregistrationLagMs / 1000,
@@ -51,16 +49,17 @@ const LEAST_SHARE = 0.5;
 const EARLY_ENDS = new Map([
   // The peers dropped the member by chance, before Auto Scaling's deregistration delay had ended.
   [193_629, 0.48],
-  // The JVM exited just before a health check. Two checks 5 s apart then take 5 s, and in the worst case 10 s.
-  [4_781, 0.47],
-]);
+  ]);
 
-const CELLS = Object.entries(FAULTS).flatMap(([scenario, fault]) =>
-  COLUMNS.map((column) => [scenario, column.head, { scenario, fault, column }] as const),
+const MEASURED = Object.entries(FAULTS).flatMap(([scenario, fault]) =>
+  [...COLUMNS, STARTER].flatMap((column) =>
+    (cellOf(runs, ROWS.find((row) => row.scenario === scenario)!, column)?.results ?? []).map(
+      (result) => [scenario, column.head, { fault, column, result }] as const,
+    ),
+  ),
 );
 
-it.each(CELLS)('predicts the outage of %s in the column %s', (_, __, { scenario, fault, column }) => {
-  const result = resultOf(runs, cellOf(scenario, column))!;
+it.each(MEASURED)('predicts the outage of %s in the column %s', (_, __, { fault, column, result }) => {
   const { outageMs } = result.impact!;
 
   const predictedS = worstCase(settingsOf(column, result), fault).relievedS ?? Number.POSITIVE_INFINITY;
