@@ -72,7 +72,7 @@ describe('the plan of the table', () => {
 
   it('injects the faults of a cell at evenly spaced phases of the health check', () => {
     const runs = PLAN.filter(({ scenario, settings }) => scenario === 'hung-member' && settings === 'tuned');
-    expect(runs.map((run) => labOptionsOf(run).checkPhase).toSorted()).toEqual([1 / 6, 3 / 6, 5 / 6]);
+    expect(runs.map((run) => labOptionsOf(run).checkPhase)).toEqual([3 / 6, 1 / 6, 5 / 6]);
   });
 
   it('measures the settings that the manual recommends', () => {
@@ -145,7 +145,7 @@ describe('the table', () => {
     ['hung-member', 'Hang', { faulty: 1, healthy: 0 }, '42'],
     ['hung-member', 'Hang', { faulty: 1, healthy: 2 }, '42, **2 needless kills**'],
     ['long-gc', 'Long pause', { faulty: 1, healthy: 0 }, '42, **1 needless kill**'],
-    ['spot-two', 'Two Spot notices', { faulty: 2, healthy: 0 }, '-'],
+    ['spot-two', 'Two Spot notices', { faulty: 2, healthy: 0 }, 'does not apply'],
   ])('times the recovery from %s (%s) and counts %j', (scenario, fault, killed, expected) => {
     const page = pageOf(reportOf(cell(scenario, 'recommended', [{}], { allServingAtMs: 62_000, killed })));
     expect(linesOf(page, fault)[1]?.at(-1)).toBe(expected);

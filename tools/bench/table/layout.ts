@@ -140,7 +140,9 @@ export interface TableRun extends Omit<Column, 'head'> {
 }
 
 const runsOf = (rows: readonly Row[], columns: readonly Column[], seed: number): readonly TableRun[] =>
-  rows.flatMap(({ scenario }) => columns.map(({ head: _, ...column }) => ({ scenario, ...column, seed })));
+  rows.flatMap(({ scenario }) =>
+    columns.map(({ controller, settings, profile }) => ({ scenario, controller, settings, profile, seed })),
+  );
 
 /** Every cell comes before any repetition, so that an interrupted benchmark leaves the fewest gaps. */
 export const TABLE_RUNS: readonly TableRun[] = [

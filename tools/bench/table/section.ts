@@ -30,8 +30,8 @@ const costOf = ({ loggedOut, failed, isUnmitigated }: Cell): string => {
 };
 
 const recoveryOf = ({ recoveryS, needlessKills }: Cell): string => {
-  const time = recoveryS === null ? '-' : describeRange(recoveryS);
-  if (needlessKills === null) return `${time}, kills not counted`;
+  const time = recoveryS === null ? 'does not apply' : describeRange(recoveryS);
+  if (needlessKills === null) return `${time} †`;
   const kills = `${describeRange(needlessKills)} needless kill${needlessKills.most === 1 ? '' : 's'}`;
   return needlessKills.most === 0 ? time : `${time}, **${kills}**`;
 };
@@ -65,7 +65,7 @@ const comparison = (runs: Runs, rows: readonly Row[]): readonly string[] => [
   '',
   '### Seconds until all members serve again',
   '',
-  '*Never* means not before the run ended. A kill or termination is needless if the member had no fault, or one that ends by itself.',
+  '*Never* means not before the run ended. A kill or termination is needless if the member had no fault, or one that ends by itself. A † marks runs in which kills were not counted.',
   '',
   ...table(
     headsOf(COLUMNS),
