@@ -1,6 +1,6 @@
 /**
  * Lays out a notification (core/alerting/notifications.ts) from the fleet's briefing. It is short, because it is usually
- * read on a phone, and each command stands alone on its line, so that it can be pasted.
+ * read on a phone, and each command is on a separate line, so that it can be pasted.
  */
 
 import type { Advice } from '../controller/ports.ts';

@@ -27,7 +27,7 @@ export const briefingLines = (
   ...optional('at risk', problem?.risk),
 ];
 
-/** A command stands alone on its line. One of the AWS CLI is not wrapped, so that it can be pasted. */
+/** A command is on a separate line. One of the AWS CLI is not wrapped, so that it can be pasted. */
 export const stepLines = (label: string, step: Step, flags: string, running = ''): readonly string[] => {
   const command = step.aws === undefined ? labelled('', commandOf(step, flags)) : [step.aws];
   return [...labelled(label, step.text), ...(step.command === running && step.aws === undefined ? [] : command)];

@@ -25,7 +25,7 @@ type DisplayedBlock = Pick<StoredBlock, 'rail' | 'reason' | 'untilMs' | 'instanc
 
 /**
  * Lists the safety rules that block an action, one below the other, with the label beside the first. An operator's own
- * decision needs no rule's name, and a command that overrides a rule stands alone on its line.
+ * decision needs no rule's name, and a command that overrides a rule is on a separate line.
  */
 export const safetyBlockLines = (label: string, holds: readonly DisplayedBlock[], nowMs: number): readonly string[] => {
   const descriptions = holds.flatMap((block) => {

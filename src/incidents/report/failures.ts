@@ -138,7 +138,7 @@ const grouped = (failures: readonly Failure[]): readonly Failure[] => {
   return groups;
 };
 
-/** The failures for which no member was to blame, such as a cut link or a broken dependency. */
+/** The failures that no member caused, such as a cut link or a broken dependency. */
 const otherFailures = (context: Context, known: readonly Failure[]): readonly Failure[] => {
   const { moments, incident, endMs, failing, toMs } = context;
   const outages = known.flatMap((each) => each.outages ?? []);

@@ -93,7 +93,7 @@ export interface Timeline extends Period {
 
 /** One failure of an incident. A time is `null` if that step did not happen, has not happened yet, or is not recorded. */
 export interface Failure {
-  /** The members that failed together; empty if no member was to blame. */
+  /** The members that failed together; empty if no member caused the failure. */
   readonly instanceIds: readonly string[];
   /** The members' condition. Without members, the cluster's condition or the kind of impact. */
   readonly condition: string;
