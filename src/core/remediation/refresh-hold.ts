@@ -98,7 +98,8 @@ const mayTakeNextSoon = ({ replacesRootVolume, warmupMs }: ActiveRefresh, added:
   replacesRootVolume === true || nowMs >= added.launchedAtMs + warmupMs - INVENTORY_MAX_AGE_MS;
 
 /**
- * Whether the refresh may still take this instance. A rollback takes those that the refresh has launched. The inventory does not hold the instances' images, so any root volume may still be replaced.
+ * Whether the refresh may still take this instance. A rollback takes those that the refresh has launched. The
+ * inventory does not hold the instances' images, so any root volume may still be replaced.
  */
 const mayBeTaken = (refresh: ActiveRefresh, { launchedAtMs }: Instance): boolean => {
   const { replacesRootVolume, startedAtMs, rollbackAtMs } = refresh;
