@@ -75,9 +75,10 @@ const play = async (script: Script): Promise<Played> => {
   for (let n = 1; truth.nowMs < script.untilMs && !stage.over.signal.aborted; n += 1) {
     const begunMs = truth.nowMs;
     if (!isHealed && begunMs >= (script.healAtMs ?? Infinity)) {
-      stage.repair();
+      truth.heal();
       isHealed = true;
     }
+    if (isHealed) stage.evictFencedMember();
     const untilMs = Math.min(script.untilMs, begunMs + INVOCATION_MS);
     try {
       await stage.invoke(deps, { fleet: 'api', policy, id: `invocation-${n}`, untilMs });

@@ -8,7 +8,7 @@
 import type { Action } from '../../../src/core/model/actions.ts';
 import type { Partition } from './data.ts';
 import { type Violation, violation } from './harm.ts';
-import { hasAddress, isAnswering, isHarmful, NEVER, type Node, OUTSIDE } from './node.ts';
+import { hasAddress, isAnswering, isHarmful, isPoweredOff, NEVER, type Node, OUTSIDE } from './node.ts';
 import type { Truth } from './world.ts';
 
 /**
@@ -25,7 +25,7 @@ export class Guarantee {
   readonly #victims = new Map<object, Node>();
   /**
    * When Quorate first acted to end each member's process. An action counts only if the process was running, still
-   * appeared to be running, or had failed permanently.
+   * appeared to be running, had failed permanently, or was on a stopped instance.
    */
   readonly #orderedAtMs = new Map<Node, number>();
   /** Instances that Quorate is terminating. */
@@ -63,7 +63,8 @@ export class Guarantee {
     ];
     for (const node of doomed) {
       const hasFailed = node.unit === 'failed' && node.returnsFromMs === NEVER;
-      const isDue = node.process !== 'dead' || hasFailed || this.#wasUnhealthy(node);
+      const isDue =
+        node.process !== 'dead' || isPoweredOff(node, this.#truth.nowMs) || hasFailed || this.#wasUnhealthy(node);
       const isFirst = isDue && !this.#orderedAtMs.has(node);
       if (isFirst) this.#orderedAtMs.set(node, this.#truth.nowMs);
     }
@@ -148,6 +149,8 @@ export class Guarantee {
     const isExcused =
       // Somebody else is terminating the instance.
       node.lifecycle !== 'InService' ||
+      // For a member without a process, the command `replace` is the same as `evict`.
+      truth.wasCommanded(node, 'replace') ||
       nowMs - node.failedAtMs < REPORT_AGE_MS + truth.policy.suspectTickEveryMs ||
       // The eviction of the previous process was under way, and no host has reported the new one.
       (orderedAtMs + truth.hosts.slowestDeliveryMs(node) >= node.goodSinceMs && !isRefused) ||

@@ -29,6 +29,9 @@ const FINAL_CHECK_GAP_MS = 600;
 /** How long a final check is valid, plus the tick that uses it. */
 const FORWARD_MS = POLICY.killDeadlineMs + POLICY.lateAfterMs + 1_500;
 
+/** A cut between members shows in the next peer checks, and counts when it has lasted for the fault tolerance. */
+const CUT_UNSEEN_MS = UNSEEN_MS + POLICY.faultToleranceMs;
+
 const PHASES_WITH_KILLS = ['launch', 'form', 'copy', 'isolate'];
 
 /** @returns why the action is harmful at the moment it is performed; `null` if it is not */
@@ -83,7 +86,7 @@ export const harmOf = (truth: Truth, act: Action, record: State | null): Violati
   const paused = duringPause(truth);
   if (paused !== null || act.kind === 'register') return paused;
   // A graceful replacement may target a healthy member. guarantee.ts checks that no data is lost.
-  if (!eviction && !record.failover) return null;
+  if (!eviction && (!record.failover || record.retirement?.instanceId === target.instanceId)) return null;
   // A failover kills without a final check, based on the last probe round. The state may still hold the record of an
   // eviction that the failover interrupted.
   const isOfFailover = PHASES_WITH_KILLS.includes(record.failover?.phase ?? '');
@@ -115,12 +118,16 @@ export const harmOf = (truth: Truth, act: Action, record: State | null): Violati
  * serving again.
  */
 const crossing = (truth: Truth, target: Node, record: State): Violation | null => {
+  // The eviction of a member that has already left takes nothing more from the cluster.
+  if (!truth.isListed(target) && target.process === 'dead') return null;
   const others = evictionsOf(record).filter(({ instanceId }) => instanceId !== target.instanceId);
   const saved = truth.nodes.find(
     (node) =>
       servesFor(truth, node) > FINAL_CHECK_GAP_MS &&
       // An evicted member that all peers have dropped is out of the cluster, so it does not block the next eviction.
       truth.isListed(node) &&
+      // Neither does one that its peers are fencing, because it is never let back in.
+      !record.fences.some(({ instanceId }) => instanceId === node.instanceId) &&
       others.some(({ instanceId }) => instanceId === node.instanceId),
   );
   return saved === undefined
@@ -218,7 +225,8 @@ const minority = (truth: Truth, victim: Node, record: State | null): Violation |
     const goneMs = truth.nowMs - Math.min(node.badSinceMs ?? Infinity, node.terminatedAtMs);
     // A member that is slow but still responds counts towards quorum.
     const isSlow = node.process === 'up' && isWorking(node);
-    return node !== victim && (truth.isGood(node) || isSlow || (goneMs >= 0 && goneMs < UNSEEN_MS));
+    const unseenMs = node.severedUntilMs > truth.nowMs ? CUT_UNSEEN_MS : UNSEEN_MS;
+    return node !== victim && (truth.isGood(node) || isSlow || (goneMs >= 0 && goneMs < unseenMs));
   });
   // In a fleet of two, one member may be evicted if the other is healthy. The same applies to a larger fleet that is
   // down to two members whose backups are in sync.

@@ -30,15 +30,17 @@ export const overruledForGroup = (truth: Truth, act: Action): Violation | null =
 /** Checks that the action respects an operator's tags, and a stop that the operator meant. */
 export const overruledForMember = (truth: Truth, act: Action, target: Node, record: State | null): Violation | null => {
   if (!ON_PROCESS_OR_INSTANCE.includes(act.kind)) return null;
-  if (truth.afflicts('untagged', target, TICK_MS)) return violation('opt-in-tag', 'has no opt-in tag');
+  // An instance that EC2 has terminated has no tags, and nothing left to harm.
+  const isThere = truth.nowMs < target.terminatedAtMs;
+  if (isThere && truth.afflicts('untagged', target, TICK_MS)) return violation('opt-in-tag', 'has no opt-in tag');
   if (truth.wasCommanded(target, 'evict', 'replace', 'failover') || act.kind === 'stop') return null;
   if (truth.afflicts('kept', target, TICK_MS) && act.kind !== 'start') return violation('keep', 'has the keep tag');
   // A member that was already unhealthy when it was stopped may be evicted for that fault, and a failover replaces all.
   const wasHealthy = target.badSinceMs === target.stoppedAtMs || isStartOf(record, target);
   const isLeftToOperator = isStopped(target, truth.nowMs) && wasHealthy && record?.failover == null;
   // An instance that EC2 has terminated can be listed as in service, but no operator can start its member again.
-  const isThere = target.lifecycle === 'InService' && truth.nowMs < target.terminatedAtMs;
-  return isLeftToOperator && act.kind !== 'kill' && isThere
+
+  return isLeftToOperator && act.kind !== 'kill' && isThere && target.lifecycle === 'InService'
     ? violation('operator-stop', 'was stopped by an operator')
     : null;
 };

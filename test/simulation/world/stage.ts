@@ -143,19 +143,15 @@ export class Stage {
     await saveBackupReading(this.store, 'api', { count: fleet.backupCount ?? 1, atMs, instanceIds });
   }
 
-  /**
-   * Operators repair every fault. A fenced process never rejoins, so if the last-copy rule leaves one to them, they run
-   * the `evict` command that the page gives.
-   */
-  repair(): void {
-    this.truth.heal();
+  /** A fenced process never rejoins, so if the last-copy rule leaves one to operators, they run the page's `evict` command. */
+  evictFencedMember(): void {
     const { fences = [], summary } = this.store.row('api').state ?? {};
     const isLeftToThem = (id: string): boolean =>
       summary?.holds.some(({ rail, instanceId }) => rail === 'I13' && instanceId === id) === true;
     const node = this.truth.nodes.find(
       ({ instanceId }) => fences.some(isSame({ instanceId })) && isLeftToThem(instanceId),
     );
-    if (node !== undefined) this.#command({ what: 'command', kind: 'evict', at: this.truth.nowMs, node: 0 }, node);
+    if (node !== undefined) this.truth.command({ what: 'command', kind: 'evict', at: this.truth.nowMs, node: 0 }, node);
   }
 
   /** Ends the running invocation, and runs the later ones with another version of the controller. */

@@ -36,6 +36,19 @@ export const playTwin = (script: Script): World => {
 const describe = ({ users }: World): string =>
   `${Number((100 * users.unreachableShare).toFixed(1))} % of the sessions and ${Math.round(users.failedMs / 1_000)} s of requests`;
 
+/** A deregistration of all targets meets every instance that has been launched by then. */
+const metOtherMembers = ({ troubles }: Script, played: World, twin: World): boolean => {
+  const launched = ({ truth }: World, atMs: number): number =>
+    truth.nodes.filter(({ launchedAtMs }) => launchedAtMs <= atMs).length;
+  return (
+    [...played.truth.effective].some(([fault, count]) => count > (twin.truth.effective.get(fault) ?? 0)) ||
+    troubles.some(
+      (each) =>
+        each.what === 'deregistered' && each.nodes === undefined && launched(played, each.at) > launched(twin, each.at),
+    )
+  );
+};
+
 export const compareWithTwin = (script: Script, played: Played): Comparison => {
   // Probes and host queries change nothing, so a story without an action is its own twin.
   const twin = played.acts.length === 0 ? played : playTwin(script);
@@ -44,7 +57,6 @@ export const compareWithTwin = (script: Script, played: Played): Comparison => {
   const [more, margin] =
     by === 'sessions' ? [sessions, 0] : [played.users.failedMs - twin.users.failedMs, EQUAL_WITHIN_MS];
   const detail = `users lose ${describe(played)}; without Quorate, ${describe(twin)}`;
-  if ([...played.truth.effective].some((fault) => !twin.truth.effective.has(fault)))
-    return { verdict: 'incomparable', by, detail, twin };
+  if (metOtherMembers(script, played, twin)) return { verdict: 'incomparable', by, detail, twin };
   return { verdict: more > margin ? 'worse' : more < -margin ? 'better' : 'equal', by, detail, twin };
 };

@@ -138,7 +138,10 @@ const unlistedDeparturesOf = ({ groups }: Truth): readonly Period[] => {
   const leaves = (node: Node, atMs: number): boolean =>
     data.departures.some((each) => each.node === node && each.atMs === atMs);
   return data.departures
-    .filter(({ node, atMs }) => node.lifecycle === OUTSIDE && all.every((each) => leaves(each, atMs)))
+    .filter(
+      ({ node, atMs }) =>
+        node.lifecycle === OUTSIDE && all.every((each) => each.launchedAtMs >= atMs || leaves(each, atMs)),
+    )
     .map(({ atMs }) => ({ fromMs: atMs, toMs: atMs + CONFIRM_MS }));
 };
 

@@ -22,6 +22,8 @@ const MINUTE_MS = 60_000;
 const METRICS_LAG_MS = 2 * MINUTE_MS;
 /** How long after a failed request the last reading that contains it can be taken (`counts`). */
 export const COUNTED_FOR_MS = 6 * MINUTE_MS;
+/** Requests that hung in an outage get their 504 at the load balancer's idle timeout, and look like any other error. */
+const LATE_ERRORS_MS = MINUTE_MS;
 const TARGET_HEALTH_EVERY_MS = 15_000;
 const REQUESTS_PER_MINUTE = 3_600;
 
@@ -34,6 +36,8 @@ export class Users {
   readonly slowdowns: Period[] = [];
   /** When targets were no longer blocked, but the load balancer had not found one healthy yet. */
   readonly staleBlocks: Period[] = [];
+  /** The number of partitions whose owner was unhealthy at the last traffic switch. */
+  unreadableAtSwitch = 0;
   readonly #truth: Truth;
   readonly #losses: { readonly atMs: number; readonly id: number }[] = [];
   /**
@@ -46,6 +50,8 @@ export class Users {
   /** Those of the stranded partitions whose hosts are gone for good, or are being terminated. They were lost then, and not at the termination. */
   readonly #vanished = new Map<number, number>();
   #side: Truth['active'];
+  /** When requests last failed for another reason than errors that only users see. */
+  #otherFailureAtMs = -NEVER;
   /** The time of the last traffic switch, as long as no request has succeeded since. */
   #unservedSinceMs: number | null = null;
   #last: { readonly atMs: number; readonly share: number; readonly unreported: number } | null = null;
@@ -69,6 +75,10 @@ export class Users {
       // An operator who changes the listener by hand is responsible for the sessions that stay behind.
       if (!this.#truth.began('listener', nowMs - 1) && !this.#isBackUnchanged())
         this.#behind.push({ atMs: nowMs, left: groups[this.#side].data.partitions });
+      const { data } = groups[this.#side];
+      this.unreadableAtSwitch = data.partitions.filter(
+        ({ id }) => (data.ownerOf(id)?.badSinceMs ?? null) !== null,
+      ).length;
       this.#side = active;
       this.#unservedSinceMs = nowMs;
     }
@@ -83,6 +93,8 @@ export class Users {
       this.requests.push({ atMs, total, failed: total * share, unreported: total * unreported });
     }
     const share = this.#failingShare();
+    const errors = this.#truth.lastingOn(active, 'application').filter(({ seenBy }) => seenBy === 'users');
+    if ((errors.length === 0 ? share : this.#failingShare(errors)) > 0) this.#otherFailureAtMs = nowMs;
     const hidden = this.#unreportedFaults();
     this.#last = { atMs: nowMs, share, unreported: hidden.length === 0 ? 0 : share - this.#failingShare(hidden) };
     if (this.#last.share < 1) this.#unservedSinceMs = null;
@@ -185,8 +197,7 @@ export class Users {
   }
 
   /**
-   * The faults that only the load balancer sees, and that it has not reported yet. It reports errors when the first
-   * whole minute of them can be read from CloudWatch, and blocked targets when it finds none of them healthy.
+   * The faults that only the load balancer sees, and that it has not reported yet. It reports errors when the first whole minute of them that no other outage explains can be read from CloudWatch, and blocked targets when it finds none of them healthy.
    */
   #unreportedFaults(): readonly Trouble[] {
     const truth = this.#truth;
@@ -194,11 +205,11 @@ export class Users {
     const blocks = truth.lastingOn(active, 'targetsBlocked');
     const errors = truth.lastingOn(active, 'application');
     const lagMs = truth.fleet.readsMetrics ? METRICS_LAG_MS : NEVER;
+    const firstMinuteOf = (atMs: number): number =>
+      Math.ceil(Math.max(atMs, this.#otherFailureAtMs + LATE_ERRORS_MS) / MINUTE_MS);
     return [
       ...(nowMs < (this.#noTarget?.fromMs ?? NEVER) + TARGET_HEALTH_EVERY_MS ? blocks : []),
-      ...errors.filter(
-        ({ seenBy, at }) => seenBy === 'users' && nowMs < (Math.ceil(at / MINUTE_MS) + 1) * MINUTE_MS + lagMs,
-      ),
+      ...errors.filter(({ seenBy, at }) => seenBy === 'users' && nowMs < (firstMinuteOf(at) + 1) * MINUTE_MS + lagMs),
     ];
   }
 

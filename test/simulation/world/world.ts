@@ -59,8 +59,8 @@ export class Truth {
   readonly #kinds = new Set<Trouble['what']>();
   /** The members that each fault affected. */
   readonly #struck = new Map<Trouble, readonly Node[]>();
-  /** The faults that met a running member. A fault for a process that is already down or hung changes nothing. */
-  readonly effective = new Set<Trouble>();
+  /** How many running members each fault met. A fault for a process that is already down or hung changes nothing. */
+  readonly effective = new Map<Trouble, number>();
   readonly #knowsAgents: boolean;
   readonly #namesInstances: boolean;
   #commands = 0;
@@ -278,6 +278,13 @@ export class Truth {
     );
   }
 
+  /** Gives a command that the story does not have, about this member. */
+  command(trouble: Extract<Trouble, { what: 'command' }>, node: Node): void {
+    this.inject(trouble);
+    this.#struck.set(trouble, [node]);
+    this.onCommand?.(trouble, node);
+  }
+
   /** Whether packets go from one member to another. */
   connects(from: Node, to: Node): boolean {
     return (
@@ -302,7 +309,10 @@ export class Truth {
       .flatMap((n) => candidates[n % Math.max(1, candidates.length)] ?? [])
       .filter((node) => hasAddress(node, this.nowMs));
     this.#struck.set(trouble, struck);
-    if (struck.some(({ process }) => process === 'up')) this.effective.add(trouble);
+    this.effective.set(
+      trouble,
+      new Set(struck.filter((node) => node.process === 'up' && isBooted(node, this.nowMs))).size,
+    );
     this.aws.strike(trouble, struck);
     this.maintenance.strike(trouble, struck, there);
     // An operator cannot name an instance that no longer exists.
