@@ -28,11 +28,11 @@ export interface TradeOff {
   readonly holds: (judged: Judged) => boolean;
 }
 
-/** The time for a booted replacement to pass the load balancer's default health check, and to get its data. */
+/** The least time for a booted replacement to pass the load balancer's health check, and to get its data. */
 const WARM_UP_MS = 60_000;
 
 /**
- * Some data is gone with a member that Quorate took out or was replacing, and a second member that had failed. Quorate may have evicted
+ * Some data is gone with a member that Quorate took out, started or was replacing, and a second member that had failed. Quorate may have evicted
  * that one too, but not a healthy one.
  */
 const isSecondFailure = ({ played, comparison }: Judged): boolean =>
@@ -43,7 +43,11 @@ const isSecondFailure = ({ played, comparison }: Judged): boolean =>
         isByQuorate(played, each) || actionsOn(played, each.node, 'enterStandby').some(({ atMs }) => atMs <= each.atMs),
     );
     const failed = departures.filter((each) => !evicted.includes(each) || wasUnhealthy(each.node, each.atMs - 1));
-    return evicted.some(({ node }) => failed.some((other) => other.node !== node));
+    // A member that Quorate has started again makes Hazelcast plan its migrations anew, which delays the new backups.
+    const started = departures.filter(({ node }) =>
+      actionsOn(played, node, 'start').some(({ atMs }) => atMs <= departures.at(-1)!.atMs),
+    );
+    return [...evicted, ...started].some(({ node }) => failed.some((other) => other.node !== node));
   });
 
 /**
@@ -62,25 +66,26 @@ const failedDuringResync = ({ played }: Judged, { side, badSinceMs }: Node): boo
   return !data.isInSync && data.unsyncedSinceMs < (badSinceMs ?? -Infinity);
 };
 
-/** Quorate neither evicted a running member nor let Auto Scaling replace it, and no session is gone because of that. */
+/** Quorate neither evicted a running or exited member nor let Auto Scaling replace it, and no session is gone because of that. */
 const isReplacementBlocked = (judged: Judged): boolean =>
   goneShareOf(judged.played) <= goneShareOf(judged.comparison!.twin) &&
   blockedReplacements(judged).some(({ member, atMs }) => {
     if (member.waves !== null) return member.waves.pauseMs < judged.played.truth.policy.silenceToleranceMs;
-    if (member.process === 'dead' || member.badSinceMs === null) return false;
+    if ((member.process === 'dead' && !member.hasExited) || member.badSinceMs === null) return false;
     return hasSecondFault(judged, member, member.badSinceMs, atMs) || failedDuringResync(judged, member);
   });
 
-/** Only the requests are worse, and only while a second fault met the fleet with a replacement still booting. */
+/** Only the requests are worse, and only while a second fault met the fleet with a replacement or restart under way. */
 const isReplacementBooting = (judged: Judged): boolean => {
   const { played, comparison, script } = judged;
   // A fault lasts for the load balancer until the targets have passed their health checks again.
   const recheckMs = (script.healthCheck?.intervalMs ?? 0) * (script.healthCheck?.healthyCount ?? 0);
   const periods = played.truth.nodes.flatMap((node) => {
     const [removal] = actionsOn(played, node, 'kill', 'fence', 'replace', 'enterStandby');
-    const [launch] = actionsOn(played, node, 'replace', 'enterStandby');
+    const [launch] = actionsOn(played, node, 'replace', 'enterStandby', 'start');
     if (removal === undefined || launch === undefined) return [];
-    const [fromMs, toMs] = [removal.atMs, launch.atMs + script.bootMs + WARM_UP_MS];
+    const bootMs = launch.act.kind === 'start' ? 0 : script.bootMs;
+    const [fromMs, toMs] = [removal.atMs, launch.atMs + bootMs + Math.max(WARM_UP_MS, recheckMs)];
     return hasSecondFault(judged, node, fromMs - recheckMs, toMs) ? [{ fromMs, toMs }] : [];
   });
   const failedOtherwise = ({ users }: World): number =>
@@ -92,18 +97,14 @@ const isReplacementBooting = (judged: Judged): boolean => {
   );
 };
 
-/** Placement differs a little from equal shares, because the partitions do not divide evenly. */
-const ROUNDING = 2 / PARTITIONS;
-
-/** A failover switched the traffic, and lost no more than the sessions of the unhealthy members that still ran. */
+/** A failover switched the traffic, and lost no more than the sessions whose owners were unhealthy then. */
 const isLeftBehind = ({ played, comparison }: Judged): boolean => {
   const switched = played.acts.find(({ act }) => act.kind === 'switch');
   const lostAtMs = played.users.lossesAtMs.find((atMs) => atMs >= (switched?.atMs ?? Infinity));
   if (comparison!.by !== 'sessions' || lostAtMs === undefined) return false;
   const before = played.users.lostShares.findLast(({ atMs }) => atMs < lostAtMs)?.share ?? 0;
-  const running = played.truth.groups.blue.all.filter((node) => node.hasJoined && lostAtMs < node.terminatedAtMs);
-  const unreadable = running.filter((node) => wasUnhealthy(node, lostAtMs)).length / running.length;
-  return goneShareOf(played) - before <= unreadable + ROUNDING && unreadable > 0;
+  const unreadable = played.users.unreadableAtSwitch;
+  return unreadable > 0 && Math.round((goneShareOf(played) - before) * PARTITIONS) <= unreadable;
 };
 
 export const TRADE_OFFS: readonly TradeOff[] = [
@@ -121,7 +122,12 @@ export const TRADE_OFFS: readonly TradeOff[] = [
       FAULTS.flap(3, 21),
     ]),
   },
-  { holds: isReplacementBooting, story: ordinaryStory('replacement-booting', {}, [FAULTS.poison(2, 16)]) },
+  {
+    holds: isReplacementBooting,
+    story: ordinaryStory('replacement-booting', { nodes: 5 }, [
+      threadFault({ on: 'all', isPartial: true, staggerMs: 40_000 })(1, 28),
+    ]),
+  },
   {
     holds: isLeftBehind,
     story: ordinaryStory('left-behind', { failover: 'standby' }, [
