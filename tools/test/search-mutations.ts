@@ -12,7 +12,7 @@ export const SEARCH_MUTATIONS: readonly SearchMutation[] = [
     name: 'quorum',
     fault: 'quorum protection is off',
     file: 'src/core/safety/quorum.ts',
-    from: 'if (member.isFailedLaunch || (member.isGone && isRepairable)) return [];',
+    from: 'if (member.isFailedLaunch || (member.isGone && (isRepairable || isStalled))) return [];',
     to: 'return [];',
     caughtBy: 'quorum',
   },

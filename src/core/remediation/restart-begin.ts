@@ -9,7 +9,7 @@ import { isRestarting, restartOf, withRestart } from '../model/restarts.ts';
 import { activeGroupState, hostOf, type State } from '../model/state.ts';
 import { type Eviction, evictionStepOf } from '../model/stored/eviction.ts';
 import type { Restart } from '../model/stored/restart.ts';
-import { blocksReplacement, isDeploying } from '../safety/operator-intent.ts';
+import { isDeploying } from '../safety/operator-intent.ts';
 import { harmProblems } from '../safety/ownership.ts';
 import { wasKilledInVain } from '../safety/remedy.ts';
 
@@ -47,10 +47,9 @@ export const isHostFit = ({ observation }: Assessment, instanceId: InstanceId): 
 export const endsInRestart = (situation: Assessment, eviction: Eviction): boolean => {
   const { policy, state, nodes, facts } = situation;
   const { instanceId, condition, begunBy, isRestart } = eviction;
-  // A kill that did not help is made good without `policy.restart` if no other instance can take the member's place.
-  const mayRestart =
-    policy.restart === true ||
-    (wasKilledInVain(situation, instanceId) && blocksReplacement(situation, instanceId).length > 0);
+  // A kill that did not help is made good without `policy.restart`: the instance was not at fault, and its member is back
+  // minutes before a new one would be.
+  const mayRestart = policy.restart === true || wasKilledInVain(situation, instanceId);
   const isWanted = isRestart === true || (mayRestart && begunBy === 'tolerance' && !wasRestarted(state, instanceId));
   return (
     isWanted &&

@@ -3,7 +3,7 @@
  * quorum, nor does a member that failed a moment ago: an unhealthy member may flap, and a memory leak hits all members
  * at the same time.
  *
- * When quorum is already lost, members that are gone may still be replaced, because the serving members lose nothing.
+ * When quorum is already lost, members that are gone may still be replaced, because the serving or stalled members lose nothing.
  * The same holds for a new member that never started. An island (a member that runs outside the majority partition) is
  * not evicted then: Quorate cannot tell which network partition is the real cluster, and partitions merge by
  * themselves. That also covers a cluster that splits before it was stable, when only one partition has member slots
@@ -32,8 +32,8 @@ export const blocksQuorumLoss = (
   { isOrdered = false, hasSpare = false }: Removal = {},
 ): readonly SafetyBlock[] => {
   const { instanceId, condition, slot } = member;
-  const { majority, expected, desired, isRepairable } = facts.cluster;
-  if (member.isFailedLaunch || (member.isGone && isRepairable)) return [];
+  const { majority, expected, desired, isRepairable, isStalled } = facts.cluster;
+  if (member.isFailedLaunch || (member.isGone && (isRepairable || isStalled))) return [];
   if (member.holdsUpSplit || member.droppedBy.length > 0) return [];
   if (condition === 'Island' && slot === null && majority.length < quorumOf(desired)) {
     const reason = `${majority.length} of ${desired} members are together, which is no quorum: the separated members may be the real cluster`;

@@ -42,7 +42,12 @@ const CASES: readonly (readonly [string, string, Partial<Script>, readonly Troub
   ['last-copy-on-a-stalled-member', 'evict', MIGRATING, [FOURTH_JOINS, stall(4, 30)]],
   ['last-copy-on-an-island', 'evict', MIGRATING, [FOURTH_JOINS, { ...SEVERED, at: at(30), nodes: [3] }]],
   ['fault-follows-the-data', 'evict', { nodes: 5 }, [poison(1)]],
-  ['fault-follows-the-data-and-quorum-is-lost', 'explain', { bootMs: 105_000 }, [poison(1)]],
+  [
+    'fault-follows-the-data-and-quorum-is-lost',
+    'explain',
+    { bootMs: 105_000 },
+    [{ at: at(), what: 'answer', act: 'start', as: 'failed', times: 20 }, poison(1)],
+  ],
   ['hung-in-standby', 'evict', {}, [putInStandby(3), hang(3)]],
   ['untagged-group', 'plan', {}, [UNTAGGED, hang(3)]],
   ['hung-in-standby-of-an-untagged-group', 'explain', {}, [UNTAGGED, putInStandby(3), hang(3)]],

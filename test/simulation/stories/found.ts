@@ -10,7 +10,7 @@ import { at } from '../world/faults.ts';
 import { DEFAULT_CHECK, FASTEST_CHECK, type Fleet, HEALTHY_FLEET } from '../world/fleet.ts';
 import { NEVER } from '../world/node.ts';
 import { temptedScript } from '../world/random-stories.ts';
-import { FAULTS, inZone, processFault, serviceFault } from './faults.ts';
+import { FAULTS, inZone, processFault, serviceFault, threadFault } from './faults.ts';
 import type { Story } from './story.ts';
 
 const STRAIN = { what: 'strain', node: 1, isPartial: false, staggerMs: 0, lastsMs: NEVER } as const;
@@ -443,6 +443,18 @@ export const FOUND: readonly Story[] = [
     [
       { at: at(20), what: 'membersUnreadable', lastsMs: 300_000 },
       { at: at(36), what: 'targetsBlocked', lastsMs: 90_000 },
+    ],
+  ),
+  ordinaryStory('a crashed member is replaced beside a stalled one', { hasElbChecks: true, resyncMs: 45_000 }, [
+    threadFault({ on: 'member', isPartial: true })(2, 23),
+    FAULTS.crash(3, 38),
+  ]),
+  ordinaryStory(
+    'a member that fails on and off is spared while the others reach no peer',
+    { healthCheck: FASTEST_CHECK, drainMs: 30_000, policy: { restart: true }, seed: 247228911 },
+    [
+      processFault({ kind: 'zombie', goodIn10: 4 })(3, 10),
+      { at: at(23), what: 'severed', nodes: [0], lastsMs: 65_000 },
     ],
   ),
 ];

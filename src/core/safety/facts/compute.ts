@@ -51,6 +51,7 @@ export const withFacts = (diagnosed: Diagnosed): Assessment => {
         desired: observation.inventory.ok ? observation.inventory.value.desired : 0,
         canServe: canServeWithoutMember(diagnosed),
         isRepairable: isRepairable(diagnosed),
+        isStalled: cluster.isStalled === true,
         synced: syncedMembers(diagnosed, members),
         covered: backupsOf(side).covered,
         hasUnconfirmedLoss: hasUnconfirmedLoss(diagnosed),

@@ -111,14 +111,14 @@ export const holdsUpSplit = (
   );
 };
 
-/** A cut counts once it has lasted a fault tolerance, and not for a member that fails now and then: that misses peer checks too. */
+/** A cut counts once it has lasted a fault tolerance. Members that fail now and then are ignored: they miss peer checks too. */
 export const reachesNoPeer = ({ policy, state, cluster, observation }: Diagnosed, instanceId: InstanceId): boolean => {
   const { cuts, nodes } = activeGroupState(state);
   const cut = disconnectedPeers(instanceId, cuts, observation.nowMs - policy.faultToleranceMs);
-  if (cut.length === 0) return false;
-  const peers = cluster.core.filter((id) => id !== instanceId);
-  if (peers.length === 0 || !peers.every((id) => cut.includes(id))) return false;
-  return ![instanceId, ...peers].some((id) => hasRecentFailures(nodes[id] ?? { owed: {} }));
+  const isSteady = (id: InstanceId): boolean => !hasRecentFailures(nodes[id] ?? { owed: {} });
+  if (cut.length === 0 || !isSteady(instanceId)) return false;
+  const peers = cluster.core.filter((id) => id !== instanceId && isSteady(id));
+  return peers.length > 0 && peers.every((id) => cut.includes(id));
 };
 
 export const hasUnconfirmedLoss = ({ state, cluster: { core } }: Diagnosed): boolean => {
