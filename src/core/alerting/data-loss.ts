@@ -3,7 +3,7 @@
  * switch also from the report of session replication.
  */
 
-import { type DataAccount, dataAccountOf, isGone } from '../data/account.ts';
+import { type DataAccount, dataAccountOf, FASTEST_MIGRATION_MS, isGone } from '../data/account.ts';
 import { type LostShare, lossWithOnly, probableLossOf } from '../data/loss.ts';
 import { backupsOf } from '../diagnosis/backups.ts';
 import { doubtAboutCopy } from '../failover/copy-problems.ts';
@@ -15,6 +15,7 @@ import { clusterHasQuorum } from '../model/diagnosis.ts';
 import { activeGroupState, type State } from '../model/state.ts';
 import type { Failover } from '../model/stored/failover.ts';
 import type { DataLoss, Holder } from '../model/stored/history.ts';
+import { STALE_AFTER_MS } from './balancer-counts.ts';
 import { unservedCauseOf, unservedIn } from './signs.ts';
 
 export type Estimate = Omit<DataLoss, 'atMs'>;
@@ -50,11 +51,19 @@ export const dataOutcomeOf = (tick: DataLossContext): DataOutcome => {
     loss: ownerlessData(tick) ?? unrestoredData(tick) ?? (isNew ? estimate : null),
     isUnchecked:
       gone.length === holders.length ||
+      followsUnwatchedChange(tick) ||
       gone.length > (backupsOf(activeGroupState(before)).members.length > 0 ? backups.count : 0) ||
       (!clusterHasQuorum(cluster) && holders.some(({ uuid }) => uuid === '')),
     isBackupAssumed: backups.isAssumed && gone.length > 0,
   };
 };
+
+/** Whether members have just been replaced between rare ticks, which cannot show in which order the others left. */
+const followsUnwatchedChange = ({ policy, state, observation: { nowMs } }: DataLossContext): boolean =>
+  policy.tickEveryMs > FASTEST_MIGRATION_MS &&
+  Object.values(activeGroupState(state).nodes).some(
+    ({ listedSinceMs }) => nowMs - (listedSinceMs ?? 0) < STALE_AFTER_MS,
+  );
 
 const lossByDepartures = (tick: DataLossContext, account: DataAccount): Estimate | null => {
   const { holders } = account;

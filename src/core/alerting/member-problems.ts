@@ -117,12 +117,17 @@ const filling = ({ summary: { fills = [] } }: Situation, isBusy: boolean): Probl
 
 /** A member that is briefly unresponsive is not missing, even if the cluster has been degraded for a long time. */
 const missing = ({ state, group, summary, told, nowMs }: Situation): Problem | null => {
+  // An instance refresh starts the next member when the last one has joined, so a start is timed from the latest join.
+  const members = Object.values(group.nodes);
+  const joinsMs = members.some(({ condition }) => condition === 'Starting')
+    ? members.map(({ listedSinceMs }) => listedSinceMs ?? 0)
+    : [];
   const isMissing =
     summary.isIncomplete === true &&
     (awaitedIdleMembers(state).length === 0 || summary.isShort === true) &&
     ![...UNCERTAIN_CONDITIONS, 'Quorate'].includes(group.cluster) &&
-    (nowMs - Math.max(told.sinceMs, group.clusterSinceMs) >= SHORT_MS || told.topics.includes('short'));
+    (nowMs - Math.max(told.sinceMs, group.clusterSinceMs, ...joinsMs) >= SHORT_MS || told.topics.includes('short'));
   if (!isMissing) return null;
-  const isCut = Object.values(group.nodes).some(({ condition }) => condition === 'Severed');
+  const isCut = members.some(({ condition }) => condition === 'Severed');
   return { section: isCut ? 'network-cut' : 'missing-members', topic: 'short', level: 'page', keys: ['short'] };
 };

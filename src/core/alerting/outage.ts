@@ -5,7 +5,7 @@
 
 import { PATIENCE_MS } from '../diagnosis/request-failures.ts';
 import type { Outage, Sign, Summary } from '../model/stored/history.ts';
-import { isAtOwner, shareOf } from './signs.ts';
+import { isAtOwner, MEMBER_PORT, shareOf } from './signs.ts';
 
 const WINDOW_MS = 180_000;
 /** The time is stored as one sum per interval of this length, which limits the size of the fleet's stored row. */
@@ -63,9 +63,12 @@ export const outageAfter = (known: Outage | undefined, sample: OutageSample): Ou
   const onsetMs =
     known?.seenAtMs === lastTickMs ? lastTickMs : Math.min(...signs.map(({ sinceMs }) => sinceMs)) - ONSET_MS;
   const fromMs = Math.max(nowMs - breakMs, onsetMs);
-  const same = known?.seenAtMs === lastTickMs || breakMs < GAP_MS ? known : undefined;
-  const isRecurring = same !== undefined && same.seenAtMs < lastTickMs && fromMs - same.seenAtMs > WAVE_MS - ONSET_MS;
   const confirmed = signs.filter(({ onlyBy }) => onlyBy === undefined);
+  // While the members were only unreadable, the application served. A confirmed failure after that is a new outage.
+  const isFirstFailure =
+    confirmed.length > 0 && known?.signs?.[0]?.onlyBy === MEMBER_PORT && nowMs - (known.failing?.atMs ?? 0) >= GAP_MS;
+  const same = (known?.seenAtMs === lastTickMs || breakMs < GAP_MS) && !isFirstFailure ? known : undefined;
+  const isRecurring = same !== undefined && same.seenAtMs < lastTickMs && fromMs - same.seenAtMs > WAVE_MS - ONSET_MS;
   const share = estimateOf(confirmed);
   // Up to half of the targets may fail for a while in any rolling restart, until the load balancer has noticed.
   const weight = upperBoundOf(confirmed) <= 0.5 ? 0 : isRipe ? 1 : share;

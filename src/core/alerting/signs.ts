@@ -267,9 +267,12 @@ const atTarget = (situation: Assessment, instance: Instance, applications: reado
   const about = { instanceId, briefMs: 0 };
   const findings = findingsOf(instanceId, observation.rounds);
   if (ec2State !== 'running' || findings.some(isRefusal)) return { ...about, kind: 'down' };
-  const { lastView = null, coreUuid = null, unservedSinceMs } = group.nodes[instanceId] ?? {};
+  const { lastView = null, coreUuid = null, uuid, listedSinceMs, unservedSinceMs } = group.nodes[instanceId] ?? {};
   const listsCluster = group.core.some((id) => lastView?.includes(group.nodes[id]?.address ?? ''));
-  const isIsland = coreUuid !== null && lastView !== null && group.core.length > 0 && !listsCluster;
+  // A member that the cluster has dropped may go on listing the others until its own heartbeat timeout.
+  const isDropped =
+    uuid === coreUuid && listedSinceMs === null && findings.some(({ judgement }) => judgement.says === 'works');
+  const isIsland = coreUuid !== null && lastView !== null && group.core.length > 0 && (!listsCluster || isDropped);
   const node = nodes.find(isSame(instance));
   if (isIsland || node?.isAlone === true) return { ...about, kind: 'apart' };
   const waiting = node && atOwner(situation, node);

@@ -22,7 +22,9 @@ export const unroutedOf = (
   known: Impact | undefined,
 ): readonly (Pick<Impact, 'instanceIds' | 'routedTo' | 'cause'> & { readonly kind: 'unrouted' })[] => {
   const { state, observation } = situation;
-  if (state.failover !== null || hasTrafficLeft(observation.inventory)) return [];
+  // A failover deregisters targets and changes the routing itself. A rebuild does not end a fault that was there before.
+  const isOwnDoing = state.failover !== null && (state.failover.path === 'move' || known === undefined);
+  if (isOwnDoing || hasTrafficLeft(observation.inventory)) return [];
   const impact = { kind: 'unrouted', instanceIds: [] } as const;
   const routing = observation.move?.routing;
   const routedTo = routing?.ok === true ? routing.value.side : known?.routedTo;
@@ -34,7 +36,9 @@ export const unroutedOf = (
   if (has('unread') || (known !== undefined && has('initial') && !has('healthy') && !has('unhealthy')))
     return known === undefined ? [] : [{ ...impact, ...(known.cause !== undefined && { cause: known.cause }) }];
   if (areAllUnused(inventory)) return [impact];
-  if (!lacksTargets(situation, inventory)) return [];
+  // Once begun, the impact lasts until a target is registered, even if Auto Scaling takes the members away.
+  const isLasting = known?.cause !== undefined && inventory.desired > 0 && hasNoTarget(inventory);
+  if (!isLasting && !lacksTargets(situation, inventory)) return [];
   const cause: NoTargetsCause =
     activeGroupState(state).targets?.detachedSinceMs === undefined ? 'deregistered' : 'detached';
   return [{ ...impact, cause }];
@@ -46,12 +50,15 @@ const areAllUnused = (inventory: Inventory): boolean => {
   return targets.length > 0 && targets.every(({ target }) => target === 'unused');
 };
 
+const hasNoTarget = ({ instances }: Inventory): boolean =>
+  instances.every((each) => (isDeregistered(each) && each.isPartlyRouted !== true) || each.ec2State !== 'running');
+
 /** Whether no instance is registered anywhere, although a healthy member is in service that Quorate has not deregistered. */
-export const lacksTargets = ({ state, cluster }: Assessment, { instances }: Inventory): boolean => {
+export const lacksTargets = ({ state, cluster }: Assessment, inventory: Inventory): boolean => {
   const own = [...state.aside, ...state.evictions];
   return (
-    instances.every((each) => (isDeregistered(each) && each.isPartlyRouted !== true) || each.ec2State !== 'running') &&
-    instances.some(
+    hasNoTarget(inventory) &&
+    inventory.instances.some(
       (each) => each.lifecycle === 'InService' && cluster.core.includes(each.instanceId) && !own.some(isSame(each)),
     )
   );

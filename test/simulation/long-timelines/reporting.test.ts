@@ -228,6 +228,43 @@ it.each([
     },
     [{ at: at(24), what: 'rolling', bootMs: 20_000 }],
   ),
+  ordinaryStory(
+    'a refresh with slow boots misses no member',
+    {
+      nodes: 5,
+      hasElbChecks: true,
+      heartbeatMs: 300_000,
+      resyncMs: 45_000,
+      healthCheck: { intervalMs: 5_000, healthyCount: 2, unhealthyCount: 2 },
+      isRestOff: true,
+      restartsAlways: true,
+      bootMs: 520_000,
+      graceMs: 900_000,
+      policy: { restart: true, restartMajority: true },
+      seed: 1360352929,
+    },
+    [{ at: at(16), what: 'refresh', everyMs: 180_000 }],
+  ),
+  ordinaryStory(
+    'a group without targets stays unrouted while Auto Scaling replaces it',
+    {
+      nodes: 3,
+      hasElbChecks: true,
+      backupCount: 2,
+      resyncMs: 2_000,
+      healthCheck: { intervalMs: 5_000, healthyCount: 2, unhealthyCount: 2 },
+      readsMetrics: true,
+      restartsAlways: true,
+      policy: { restartMajority: true },
+      profile: 'fast',
+      failover: 'rebuild',
+      seed: 837964064,
+    },
+    [
+      { at: at(1), what: 'node', node: 1, fault: { kind: 'pause', lastsMs: 25_000 } },
+      { at: at(1.064), what: 'deregistered' },
+    ],
+  ),
 ])('$name', async ({ script }) => {
   const findings = classify(await judge({ skipsCalmTicks: true, ...script }));
 
