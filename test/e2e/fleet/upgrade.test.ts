@@ -16,7 +16,7 @@ import { RELEASE_COMMITS } from '../../support/package/releases.ts';
 import { isThorough } from '../hazelcast/selection.ts';
 import { startRegion, stopRegion, userEnvironment } from './region.ts';
 
-const PREVIOUS = { version: '0.3.0', commit: RELEASE_COMMITS['0.3.0'] };
+const PREVIOUS = { version: '0.4.0', commit: RELEASE_COMMITS['0.4.0'] };
 /** The definition that docs/getting-started.md gives. */
 const QUORATE = 'quorate() { "$(npm root)/.bin/quorate" "$@"; }';
 const GIT = 'git -c user.name=operator -c user.email=ops@example.com';

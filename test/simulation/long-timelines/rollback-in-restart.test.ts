@@ -1,8 +1,8 @@
-/** A rollback to version 0.3.0 in each step of a restart that it does not know ends no worse than that version alone. */
+/** A change of version in each step of a restart ends no worse than the earlier version alone. */
 import { beforeAll, describe, expect, inject, it } from 'vitest';
-import type { runLoop } from '../../../src/controller/loop.ts';
+import { runLoop } from '../../../src/controller/loop.ts';
 import { activeGroupState } from '../../../src/core/model/state.ts';
-import { hasFirstVersion, watchOfPreviousVersion } from '../failover/first-version.ts';
+import { hasFirstVersion, loopOfLastRelease, watchOfPreviousVersion } from '../failover/first-version.ts';
 import { event, FAULTS, once, serviceFault } from '../stories/faults.ts';
 import { story } from '../stories/story.ts';
 import { drive, type Script } from '../world/drive.ts';
@@ -21,6 +21,8 @@ const STEPS: readonly (readonly [string, Partial<Script>, readonly Trouble[], (s
   ['the result of the kill is awaited', SLOW_SSM, [hang(2)], ({ state }) => state?.evictions[0]?.evictedAtMs != null],
   ['the fence is being lifted', SLOW_SSM, [hang(2)], (stage) => count(stage, 'lift') > 0],
   ["the master's fence is being lifted", SLOW_SSM, [hang(1)], (stage) => count(stage, 'lift') > 0],
+  ['the start is sent', {}, [hang(2)], (stage) => count(stage, 'start') > 0],
+  ['the member joins', {}, [hang(2)], ({ state }) => state?.restarts?.[0]?.phase === 'join'],
   ['the target is awaited', { applicationLagMs: 45_000 }, [crash(2)], (stage) => count(stage, 'register') > 0],
   [
     'a lone member is deregistered',
@@ -30,21 +32,29 @@ const STEPS: readonly (readonly [string, Partial<Script>, readonly Trouble[], (s
   ],
 ];
 
-describe.skipIf(!hasFirstVersion)('a rollback', () => {
+const CHANGES = [
+  ['a rollback to 0.3.0', async (scratch: string) => await watchOfPreviousVersion(scratch, 'ed52cd06'), false],
+  ['a rollback to 0.4.0', loopOfLastRelease, false],
+  ['an upgrade from 0.4.0', loopOfLastRelease, true],
+] as const;
+
+describe.skipIf(!hasFirstVersion).each(CHANGES)('%s', (_name, build, isUpgrade) => {
   let released: typeof runLoop;
   beforeAll(async () => {
-    released = await watchOfPreviousVersion(inject('scratch'), 'ed52cd06');
+    released = await build(inject('scratch'));
   });
 
   /** The world cannot read the reports of an earlier version, so these stories have no messages. */
   const adapt: Script['adapt'] = (deps) => ({ ...deps, reporter: { report: async () => await Promise.resolve() } });
 
   it.each(STEPS)('while %s', async (_, hosts, faults, isDue) => {
-    const deploys = (atS: number): Trouble => event(atS, (stage) => stage.deploy(released));
-    const playWith = async (change: Trouble) =>
-      await drive(story('', 6, { ...FLEET, ...hosts, adapt }, [...faults, change]).script);
+    const deploys = (atS: number, loop = released): Trouble => event(atS, (stage) => stage.deploy(loop));
+    const playWith = async (...changes: readonly Trouble[]) =>
+      await drive(story('', 6, { ...FLEET, ...hosts, adapt }, [...faults, ...changes]).script);
     const alone = await playWith(deploys(-20));
-    const { truth, users, state, wrongs } = await playWith(once(isDue, deploys(0)));
+    const { truth, users, state, wrongs } = isUpgrade
+      ? await playWith(deploys(-20), once(isDue, deploys(0, runLoop)))
+      : await playWith(once(isDue, deploys(0)));
 
     expect(wrongs.length).toBeLessThanOrEqual(alone.wrongs.length);
     expect(users.lostShare).toBeLessThanOrEqual(alone.users.lostShare);
