@@ -160,13 +160,14 @@ describe
     // 0.2.0 has no restart. Later functions show that they understood the command by naming its member.
     if (cli === '0.2.0') return;
     it('restart is decided, or refused by functions that lack it', async () => {
-      const ran = await run(cli, ['restart', member(), ...WHY, '--yes', '--request-id', 'restart']);
+      const request = `restart-${cli.replaceAll('.', '')}`;
+      const ran = await run(cli, ['restart', member(), ...WHY, '--yes', '--request-id', request]);
       const { orders, state } = await loadRow();
-      const detail = state?.orders.find(({ id }) => id === 'restart')?.detail ?? '';
+      const detail = state?.orders.find(({ id }) => id === request)?.detail ?? '';
 
       expect(ran.status).not.toBe(0);
       expect(detail.includes(`last copy (I13): ${member()}`)).toBe(functions !== '0.2.0');
-      expect(orders.filter(({ id }) => id === 'restart' && detail === '')).toEqual([]);
+      expect(orders.filter(({ id }) => id === request && detail === '')).toEqual([]);
     });
   });
 });
