@@ -2,35 +2,39 @@
 
 import { findingsOf, isRefusal } from '../diagnosis/round.ts';
 import type { Assessment } from '../model/actions.ts';
-import { toleratedSuspicion } from '../model/diagnosis.ts';
+import { type Diagnosis, toleratedSuspicion } from '../model/diagnosis.ts';
 import { instanceIn } from '../model/observation.ts';
-import type { InstanceId } from '../model/observed/identity.ts';
 import { isLeaving } from '../model/observed/lifecycle.ts';
 import { activeGroupState } from '../model/state.ts';
 import type { Suspect } from '../model/stored/history.ts';
+import { failedRemedy, symptomOf } from '../safety/remedy.ts';
 
 export const suspectsOf = (situation: Assessment): readonly Suspect[] =>
   situation.nodes.flatMap((node) => {
     const suspicion = toleratedSuspicion(node, situation.observation.nowMs);
     if (suspicion === null) return [];
     const { cause, sinceMs, ripeAtMs } = suspicion;
-    const reprieve = reprieveOf(situation, node.instanceId);
+    const reprieve = reprieveOf(situation, node);
     return [{ instanceId: node.instanceId, cause, sinceMs, ripeAtMs, ...(reprieve !== null && { reprieve }) }];
   });
 
 /**
  * Why the member can stay unhealthy beyond the end of its tolerance without being evicted; `null`: it cannot.
  * - `leaving`: Auto Scaling or an operator is already removing its instance.
+ * - `futile`: its stall has moved to it from a member that was killed, so the remedy check (I14) will block its eviction.
  * - `restart`: its process is gone, so it gets its startup grace (I15).
  * - `unreached`: no prober reaches its host, so a second source must confirm the failure, and it may be rebooting.
  * - `symptoms`: it is also slow or partly stalled, and each symptom has a tolerance of its own.
  * - `partial`: only some of its partitions are stalled. That tolerance is long, and starts again if the symptom changes.
  */
-export type Reprieve = 'leaving' | 'restart' | 'unreached' | 'symptoms' | 'partial';
+export type Reprieve = 'leaving' | 'futile' | 'restart' | 'unreached' | 'symptoms' | 'partial';
 
-const reprieveOf = ({ state, observation }: Assessment, instanceId: InstanceId): Reprieve | null => {
+const reprieveOf = (situation: Assessment, node: Diagnosis): Reprieve | null => {
+  const { state, observation } = situation;
+  const { instanceId } = node;
   const instance = instanceIn(observation, instanceId);
   if (instance !== undefined && isLeaving(instance)) return 'leaving';
+  if (symptomOf(node) === 'stall' && failedRemedy(situation, node) !== null) return 'futile';
   const findings = findingsOf(instanceId, observation.rounds);
   if (findings.some(isRefusal)) return 'restart';
   if (findings.every(({ judgement }) => judgement.says === 'unreached')) return 'unreached';

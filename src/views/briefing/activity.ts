@@ -129,6 +129,7 @@ const blocked = ({ state, summary, nowMs }: Situation): Activity | null => {
 
 const REPRIEVES: Readonly<Record<string, string>> = {
   leaving: 'waiting for @ to leave the group',
+  futile: 'will not evict @, because the fault follows the data: it has moved there from a member that was killed',
   restart: 'waiting for @ to restart, within its startup grace',
   unreached: 'waiting for a second source on @, which no prober reaches',
   symptoms: 'watching @ until one of its symptoms outlasts its tolerance',

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { classify } from '../search/classes.ts';
 import { judge } from '../search/findings.ts';
 import { ordinaryStory } from '../search/stories.ts';
-import { FAULTS, paused, serviceFault } from '../stories/faults.ts';
+import { FAULTS, paused, serviceFault, threadFault } from '../stories/faults.ts';
 import { at } from '../world/faults.ts';
 import { WIDE_STORIES } from './wide-reporting-stories.ts';
 
@@ -290,4 +290,13 @@ it.each([
   const page = played.messages.find(({ briefing }) => briefing.problem?.section === 'no-listener');
 
   expect(page?.briefing.step?.text).toContain('point the listener');
+});
+
+it('a partial stall that has moved from a killed member is named before its tolerance ends', async () => {
+  const troubles = [threadFault({ on: 'partition', isPartial: true })(2, 10)];
+  const { played } = await judge(ordinaryStory('', {}, troubles).script);
+
+  expect(played.statuses.map(({ briefing }) => briefing.activity.text)).toContainEqual(
+    expect.stringMatching(/^will not evict i-\d, because the fault follows the data/),
+  );
 });
