@@ -38,8 +38,6 @@ export const overruledForMember = (truth: Truth, act: Action, target: Node, reco
   // A member that was already unhealthy when it was stopped may be evicted for that fault, and a failover replaces all.
   const wasHealthy = target.badSinceMs === target.stoppedAtMs || isStartOf(record, target);
   const isLeftToOperator = isStopped(target, truth.nowMs) && wasHealthy && record?.failover == null;
-  // An instance that EC2 has terminated can be listed as in service, but no operator can start its member again.
-
   return isLeftToOperator && act.kind !== 'kill' && isThere && target.lifecycle === 'InService'
     ? violation('operator-stop', 'was stopped by an operator')
     : null;

@@ -196,8 +196,9 @@ export class Users {
     return this.requests.reduce((sum, { failed }) => sum + failed, 0);
   }
 
-  /**
-   * The faults that only the load balancer sees, and that it has not reported yet. It reports errors when the first whole minute of them that no other outage explains can be read from CloudWatch, and blocked targets when it finds none of them healthy.
+  /** The faults that only the load balancer sees, and that it has not reported yet. It reports errors when the first
+   * whole minute of them that no other outage explains can be read from CloudWatch, and blocked targets when it finds
+   * none of them healthy.
    */
   #unreportedFaults(): readonly Trouble[] {
     const truth = this.#truth;

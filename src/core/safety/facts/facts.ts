@@ -144,7 +144,7 @@ export interface ClusterFacts extends Pick<ClusterDiagnosis, 'condition' | 'beca
   readonly canServe: boolean;
   /** Quorum is lost, but the remaining members serve, and replacing the missing ones restores it. */
   readonly isRepairable: boolean;
-  /** Quorum is lost only because members are stalled. They and the healthy ones list each other, and hold all data. */
+  /** Quorum is lost only because members are stalled. They and the healthy ones list each other, and are enough for one. */
   readonly isStalled: boolean;
   /**
    * The members that were in the cluster when backups were last in sync. The list is empty if backups were never known
