@@ -45,17 +45,26 @@ export const typeAndWait = async (extraMs: number, args: readonly string[]): Pro
   return { command, exitCode, stdout, stderr, tookMs };
 };
 
+/** The heading, `problem`, `now` and `you`, which a paged operator reads first. */
+const OPENING_ROWS = 4;
+
+/** The first rows of an output. An indented line continues the row above it. */
+const openingOf = ({ stdout, stderr }: Typed): string =>
+  `${stdout}${stderr}`
+    .split(/\n(?! )/)
+    .slice(0, OPENING_ROWS)
+    .join('\n');
+
 /**
  * Checks that each command's output starts with the key information, fits the terminal's width, and is not a bare
  * failure.
- * @param words the pattern that the first lines of each output must match, keyed by the start of the command
+ * @param words the pattern that the first rows of each output must match, keyed by the start of the command
  */
 export const misread = (typed: readonly Typed[], words: Readonly<Record<string, RegExp>>): readonly string[] => [
   ...Object.entries(words).flatMap(([start, expected]) => {
     const one = typed.find(({ command }) => command.startsWith(`quorate ${start}`));
     if (one === undefined) return [`quorate ${start} was not asked`];
-    const begins = `${one.stdout}${one.stderr}`.split('\n').slice(0, FIRST_LINES).join('\n');
-    return expected.test(begins) ? [] : [`${one.command} does not begin with ${expected.source}`];
+    return expected.test(openingOf(one)) ? [] : [`${one.command} does not begin with ${expected.source}`];
   }),
   ...typed.flatMap(({ command, stdout }) =>
     // Scripts in the output are exempt from the width limit, because they are pasted rather than read, and their ARNs
@@ -73,6 +82,3 @@ export const misread = (typed: readonly Typed[], words: Readonly<Record<string, 
     exitCode > 1 && stdout === '' ? [`${command} ended with ${exitCode}`] : [],
   ),
 ];
-
-/** The number of output lines that must contain the key information, because a paged operator reads them first. */
-const FIRST_LINES = 3;
