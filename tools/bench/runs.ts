@@ -10,7 +10,7 @@ import { seconds } from './figures.ts';
 import { watchLoad } from './machine.ts';
 import { GOAL_SCENARIOS, INCIDENT_SCENARIOS, keyOf, nameOf, type PlannedRun, QUORUM_SCENARIOS } from './plan.ts';
 import type { PlayedRun } from './report.ts';
-import { DEFAULT_HEARTBEAT_S, PHASES, SETTLE_S, type Settings, SLOW_LAG_S } from './table/layout.ts';
+import { DEFAULT_HEARTBEAT_S, hasIntendedPause, PHASES, SETTLE_S, type Settings, SLOW_LAG_S } from './table/layout.ts';
 
 /** The time that SSM takes to dispatch a command, and again to report its result. Published with every figure. */
 const SSM_DELAY_MS = 1_500;
@@ -83,6 +83,8 @@ const playOne = async (run: PlannedRun, packages: Packages): Promise<PlayedRun> 
       ...packageOf(scenario),
     });
     const result = await rehearse(scenario, { ...options, build }, 'file');
+    if (run.settings !== undefined && !hasIntendedPause(scenario, result.gcPauseMs))
+      throw new Error(`the collection took ${result.gcPauseMs} ms, which is too far from the intended pause`);
     console.log(`  ${tale(result)}`);
     return { ...run, result, why: null };
   } catch (error) {
@@ -114,9 +116,9 @@ const headlineOf = (run: PlannedRun, done: number, remaining: readonly PlannedRu
 
 const tale = (result: ScenarioResult): string => {
   if (result.impact === undefined) return 'no figures';
-  const { outageMs, failed, loggedOut } = result.impact;
+  const { outageMs, loggedOut } = result.impact;
   const outage = outageMs === null ? 'not mitigated' : `${seconds(outageMs)} of outage`;
-  const figures = `${outage}, ${failed} failed requests, ${loggedOut} users logged out`;
+  const figures = `${outage}, ${result.calls.failed} failed requests, ${loggedOut} users logged out`;
   return [figures, ...shortcomings(result)].join('; ');
 };
 

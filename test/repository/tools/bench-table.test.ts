@@ -11,14 +11,19 @@ import { CHART, PAGE, RUNS } from '../../../tools/bench/published.ts';
 import { type PlayedRun, type Report, readReport, runsOf } from '../../../tools/bench/report.ts';
 import { labOptionsOf } from '../../../tools/bench/runs.ts';
 import { chartOf } from '../../../tools/bench/table/chart.ts';
+import { hasIntendedPause } from '../../../tools/bench/table/layout.ts';
 import { unmet } from '../../../tools/bench/verdict.ts';
 import { MACHINE, remediated, report } from './results.ts';
 
 const PLAN = planRuns(readOptions([]));
 
-const played = (run: PlannedRun, impact = {}, other = {}): PlayedRun => ({
+const played = (run: PlannedRun, { failed = 1_234, ...impact } = {}, other = {}): PlayedRun => ({
   ...run,
-  result: remediated(0, { impact: { outageMs: 0, failed: 1_234, loggedOut: 0, lockedOut: 0, ...impact }, ...other }),
+  result: remediated(0, {
+    calls: { total: 30_000, failed, perSecond: 60 },
+    impact: { outageMs: 0, failed, loggedOut: 0, lockedOut: 0, ...impact },
+    ...other,
+  }),
   why: null,
   load: { mean: run.seed + 0.5, peak: 9 },
 });
@@ -151,6 +156,40 @@ describe('the table', () => {
     expect(linesOf(page, fault)[1]?.at(-1)).toBe(expected);
   });
 
+  it('widens the tie of single runs with the members that fail', () => {
+    const verdicts = [1_650, 1_649].map((own) => {
+      const runs = [
+        cell('total-loss-restart', 'tuned', failing(1_800)),
+        cell('total-loss-restart', 'recommended', failing(own)),
+      ];
+      return linesOf(pageOf(reportOf(...runs)), 'Total loss')[0]?.at(-1);
+    });
+    expect(verdicts).toEqual(['tie', 'better']);
+  });
+
+  it('counts the requests that failed before the fault was complete', () => {
+    const runs = cell('metaspace-zombie', 'tuned', failing(113), {
+      calls: { total: 6_000, failed: 134, perSecond: 60 },
+    });
+    expect(linesOf(pageOf(reportOf(runs)), 'Out of Metaspace')[0]?.[1]).toBe('134');
+  });
+
+  it('shows how long each pause took', () => {
+    const runs = cell('medium-gc', 'tuned', failing(333), { gcPauseMs: 14_527 });
+    expect(linesOf(pageOf(reportOf(runs)), 'Pause of 12 s')[0]?.[1]).toBe('333, paused for 15 s');
+  });
+
+  it('publishes no run whose pause was far from the intended one', async () => {
+    expect([7_620, 9_000, 15_001, undefined].map((ms) => hasIntendedPause('medium-gc', ms))).toEqual([
+      false,
+      true,
+      false,
+      true,
+    ]);
+    const runs = runsOf(await readReport(RUNS));
+    expect(runs.filter(({ scenario, result }) => !hasIntendedPause(scenario, result?.gcPauseMs))).toEqual([]);
+  });
+
   it('does not call members serving while requests fail', () => {
     const page = pageOf(reportOf(cell('stuck-member', 'tuned', [{ outageMs: null }], { allServingAtMs: 20_000 })));
     expect(linesOf(page, 'Stuck threads')[1]?.[1]).toMatch(/^never/);
@@ -205,21 +244,21 @@ describe('the table', () => {
 
 describe('the chart', () => {
   const barsOf = (...runs: PlayedRun[][]) =>
-    [...chartOf(runs.flat()).matchAll(/<rect x[^>]* width="(\w+)"[^>]*><text[^>]*>(.*)<\/text>/g)].map(
-      ([, width, label]) => [Number(width), label?.replaceAll(/<[^>]*>/g, ' ').trim()],
+    [...chartOf(runs.flat()).matchAll(/<path d="[^h]*h(\d+)l(\d+)[^>]*><text[^>]*>(.*)<\/text>/g)].map(
+      ([, width, tip, label]) => [Number(width), tip !== '0', label?.replaceAll(/<[^>]*>/g, ' ').trim()],
     );
 
-  it('draws the means on one scale, and marks logouts and an outage that lasted', () => {
+  it('draws the means on one scale, and marks a bar that is cut off, logouts and an outage that lasted', () => {
     expect(
       barsOf(
         cell('hung-member', 'defaults', [{ failed: 3_000, outageMs: null }]),
-        cell('hung-member', 'tuned', [{ failed: 1_500, loggedOut: 4 }]),
+        cell('hung-member', 'tuned', [{ failed: 300, loggedOut: 4 }]),
         cell('hung-member', 'recommended', failing(0, 0)),
       ),
     ).toEqual([
-      [74, '3,000+'],
-      [37, '1,500 4 logged out'],
-      [0, '0'],
+      [200, true, '3,000+'],
+      [100, false, '300 4 logged out'],
+      [0, false, '0'],
     ]);
   });
 

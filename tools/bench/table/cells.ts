@@ -46,7 +46,8 @@ export const cellOf = (runs: readonly PlayedRun[], row: Row, column: Column): Ce
   return {
     results,
     loggedOut: rangeOf(impacts.map(({ loggedOut, lockedOut }) => loggedOut + lockedOut)),
-    failed: rangeOf(impacts.map(({ failed }) => failed)),
+    // The impact counts from when the fault is complete, but a JVM fails requests while its Metaspace is still filling.
+    failed: rangeOf(results.map(({ calls }) => calls.failed)),
     isUnmitigated: impacts.some(({ outageMs }) => outageMs === null),
     recoveryS: findScenario(row.scenario)?.latentMs === undefined ? rangeOf(results.map(recoverySOf)) : null,
     needlessKills: kills.length === 0 ? null : rangeOf(kills),

@@ -4,7 +4,7 @@ import type { PlayedRun } from '../report.ts';
 import { type Cell, cellOf, describeRange, type Range } from './cells.ts';
 import { ROWS, type Row, SET_UP, TUNED } from './layout.ts';
 
-/** The health check's timing moves a result by this many requests: half of its 5 s, at 20 requests a second. */
+/** The health check's timing moves a result by this many requests for each victim: half of its 5 s, at 20 requests a second. */
 export const PHASE_REQUESTS = 50;
 /** The mean of the failed requests, at most, as a share of that with tuning alone. */
 const GOAL_SHARES: Readonly<Record<string, number>> = {
@@ -25,10 +25,10 @@ const compare = (own: Range, other: Range, margin: number): Verdict => {
 };
 
 /** Users logged out decide, and then failed requests. A single run has no range, so it gets a margin. */
-export const verdictOf = (own: Cell, tuned: Cell): Verdict => {
+export const verdictOf = ({ victims = 1 }: Row, own: Cell, tuned: Cell): Verdict => {
   const byUsers = compare(own.loggedOut, tuned.loggedOut, 0);
   const isSingle = own.results.length === 1 || tuned.results.length === 1;
-  return byUsers === 'tie' ? compare(own.failed, tuned.failed, isSingle ? PHASE_REQUESTS : 0) : byUsers;
+  return byUsers === 'tie' ? compare(own.failed, tuned.failed, isSingle ? victims * PHASE_REQUESTS : 0) : byUsers;
 };
 
 const harmIn = ({ wronglyKilled, sessions, railsBroken }: ScenarioResult): readonly string[] => [

@@ -13,6 +13,10 @@ export interface Row {
   readonly isRepeated?: true;
   /** The fault ends by itself, so killing its member is needless. */
   readonly isTransient?: true;
+  /** How many members the fault hits, if more than one. */
+  readonly victims?: number;
+  /** The intended length of a real garbage collection, which the lab can only approximate. */
+  readonly pauseMs?: number;
 }
 
 /** Evenly spaced phases of the health check interval, by seed. A cell with a single run has the middle one. */
@@ -30,7 +34,8 @@ export const ROWS: readonly Row[] = [
     scenario: 'long-gc',
     isRepeated: true,
     isTransient: true,
-    what: 'One JVM runs a real full garbage collection, sized for 20 s. It can take a quarter longer, which costs only the columns without Quorate.',
+    pauseMs: 20_000,
+    what: 'One JVM runs a real full garbage collection of about 20 s.',
   },
   {
     fault: 'Out of Metaspace',
@@ -57,17 +62,20 @@ export const ROWS: readonly Row[] = [
   {
     fault: 'Two of three lost',
     scenario: 'quorum-loss',
+    victims: 2,
     isRepeated: true,
     what: 'Two JVMs hang, including the master. Quorate has an empty standby group.',
   },
   {
     fault: 'Total loss',
     scenario: 'total-loss-restart',
+    victims: 3,
     what: 'All three JVMs are killed. There is no standby group and no session snapshot. Except with the defaults, systemd restarts them, not Quorate.',
   },
   {
     fault: 'Two Spot notices',
     scenario: 'spot-two',
+    victims: 2,
     what: 'EC2 terminates two instances after a notice of 2 min, which are watched in addition.',
   },
   {
@@ -79,7 +87,8 @@ export const ROWS: readonly Row[] = [
     fault: 'Pause of 12 s',
     scenario: 'medium-gc',
     isTransient: true,
-    what: 'One JVM runs a real full garbage collection, sized for 12 s. Users also log in and out.',
+    pauseMs: 12_000,
+    what: 'One JVM runs a real full garbage collection of about 12 s. Users also log in and out.',
   },
   {
     fault: 'Host offline for 6 s',
@@ -90,10 +99,20 @@ export const ROWS: readonly Row[] = [
   {
     fault: 'Links down for 6 s',
     scenario: 'all-links-blip',
+    victims: 3,
     isTransient: true,
     what: 'All packets between the members are dropped for 6 s. Users also log in and out.',
   },
 ];
+
+/** The columns of a row are comparable only if their pauses are within this fraction of the intended one. */
+export const PAUSE_DEVIATION_MAX = 0.25;
+
+/** Whether the run had the row's fault. A member that is killed during its pause reports no length. */
+export const hasIntendedPause = (scenario: string, measuredMs: number | undefined): boolean => {
+  const { pauseMs } = ROWS.find((row) => row.scenario === scenario) ?? {};
+  return pauseMs === undefined || Math.abs((measuredMs ?? pauseMs) - pauseMs) <= PAUSE_DEVIATION_MAX * pauseMs;
+};
 
 /** `lagging` is `recommended` behind a load balancer that needs `SLOW_LAG_S` to deregister a target. */
 export const SETTINGS = ['defaults', 'tuned', 'recommended', 'lagging'] as const;

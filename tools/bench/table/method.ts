@@ -2,18 +2,28 @@
 import { RECOMMENDED, TUNING } from '../../../lab/hosts/tuning.ts';
 import { PRODUCTION } from '../../../lab/run/conditions.ts';
 import { table } from '../figures.ts';
-import { DEFAULT_HEARTBEAT_S, DEFAULTS, ROWS, SET_UP, SETTLE_S, TUNED, WATCH_S } from './layout.ts';
+import {
+  DEFAULT_HEARTBEAT_S,
+  DEFAULTS,
+  PAUSE_DEVIATION_MAX,
+  ROWS,
+  SET_UP,
+  SETTLE_S,
+  TUNED,
+  WATCH_S,
+} from './layout.ts';
 
 export const METHOD: readonly string[] = [
   '## Method',
   '',
   `\`npm run bench -- --section table\` ends a run ${SETTLE_S} s after recovery. While requests fail, or a dropped member responds and could merge, it continues for up to ${WATCH_S} s.`,
   'Three members of Hazelcast 5.7, with their REST API on, keep the sessions. 60 users send 60 requests a second with a timeout of 2 s. The runs of a cell inject the fault at evenly spaced times between two health checks, except those marked †.',
+  `A run is repeated if its garbage collection misses the intended length by over ${100 * PAUSE_DEVIATION_MAX} %. The length is unknown if the member is killed meanwhile.`,
   '',
   `- **${DEFAULTS.head}**: Hazelcast's heartbeat every 5 s with a timeout of ${DEFAULT_HEARTBEAT_S} s, and one backup. The JVM survives an OutOfMemoryError, and nothing restarts it. The deregistration delay is 300 s.`,
   `- **${SET_UP.head}**: the [recommended settings](tuning.md#recommended-settings), with ${RECOMMENDED.backups} backups and a deregistration delay of ${RECOMMENDED.drainS} s. Quorate is in act mode, with the profile \`fast\` and \`policy.restartMajority\`.`,
   `- **${TUNED.head}**: the same settings without Quorate, but with a heartbeat every second, a timeout of ${TUNING.heartbeatS} s and [the option that prevents its split](tuning.md#the-risk-of-a-short-heartbeat-timeout).`,
-  "- **The health check** reads the application's `/health` every 5 s, with a timeout of 2 s and thresholds of 2. Except with the recommended settings, Auto Scaling has health check type ELB, with a grace period of 60 s more than a boot.",
+  "- **The health check** reads the application's `/health` every 5 s, with a timeout of 2 s and thresholds of 2. In all columns but the recommended set-up, Auto Scaling has health check type ELB, with a grace period of 60 s more than a boot.",
   `- **[Production conditions](../lab/README.md#production-conditions)** are assumed: an instance boots in ${PRODUCTION.instanceBootMs / 1_000} s, the application starts in ${PRODUCTION.appStartMs / 1_000} s, and the load balancer obeys after ${PRODUCTION.deregistrationLagMs / 1_000} s. SSM takes 1.5 s each way.`,
   '',
   ...table(

@@ -29,6 +29,12 @@ const costOf = ({ loggedOut, failed, isUnmitigated }: Cell): string => {
   return loggedOut.most === 0 ? requests : `**${describeRange(loggedOut)} logged out**, ${requests}`;
 };
 
+/** The length of a cell's pauses, which differs from run to run. */
+const pausesOf = ({ results }: Cell): string => {
+  const lengths = results.flatMap(({ gcPauseMs }) => (gcPauseMs === undefined ? [] : Math.round(gcPauseMs / 1_000)));
+  return lengths.length === 0 ? '' : `, paused for ${lengths.join(', ')} s`;
+};
+
 const recoveryOf = ({ recoveryS, needlessKills }: Cell): string => {
   const time = recoveryS === null ? 'does not apply' : describeRange(recoveryS);
   if (needlessKills === null) return `${time} †`;
@@ -49,7 +55,7 @@ const measured = (runs: Runs, rows: readonly Row[], columns: readonly Column[]):
 
 const verdictIn = (runs: Runs, row: Row): string => {
   const [own, tuned] = [SET_UP, TUNED].map((column) => cellOf(runs, row, column));
-  const verdict = own && tuned ? verdictOf(own, tuned) : '';
+  const verdict = own && tuned ? verdictOf(row, own, tuned) : '';
   return verdict === 'worse' ? '**worse**' : verdict;
 };
 
@@ -58,10 +64,10 @@ const comparison = (runs: Runs, rows: readonly Row[]): readonly string[] => [
   '',
   ...table(
     [...headsOf(COLUMNS), 'Against tuning'],
-    rows.map((row) => [...lineOf(runs, row, COLUMNS, costOf), verdictIn(runs, row)]),
+    rows.map((row) => [...lineOf(runs, row, COLUMNS, (cell) => costOf(cell) + pausesOf(cell)), verdictIn(runs, row)]),
   ),
   '',
-  `Users logged out decide the last column, and then failed requests. Ranges that overlap are a tie. So is a difference of up to ${PHASE_REQUESTS} requests for a single run, because the timing of the health check causes that much. [Tuning](tuning.md#what-the-benchmark-shows) explains the results.`,
+  `Users logged out decide the last column, and then failed requests. Ranges that overlap are a tie. For a single run, so is a difference of up to ${PHASE_REQUESTS} requests for each member that fails, because the timing of the health check causes that much. [Tuning](tuning.md#what-the-benchmark-shows) explains the results.`,
   '',
   '### Seconds until all members serve again',
   '',
@@ -90,12 +96,16 @@ const starter = (runs: Runs): readonly string[] => {
 };
 
 const lagging = (runs: Runs): readonly string[] =>
-  LAGGING_ROWS.flatMap((row) => cellOf(runs, row, LAGGING) ?? []).flatMap((cell) => [
-    '',
-    '### A slower load balancer',
-    '',
-    `The tables assume that a deregistered target gets requests for another ${PRODUCTION.deregistrationLagMs / 1_000} s. With ${SLOW_LAG_S} s, the result of a hang with the recommended set-up is ${costOf(cell)} failed requests.`,
-  ]);
+  LAGGING_ROWS.flatMap((row) => {
+    const [slow, usual] = [LAGGING, SET_UP].map((column) => cellOf(runs, row, column));
+    if (slow === undefined || usual === undefined) return [];
+    return [
+      '',
+      '### A slower load balancer',
+      '',
+      `The tables assume that a deregistered target gets requests for another ${PRODUCTION.deregistrationLagMs / 1_000} s. With ${SLOW_LAG_S} s, a hang with the recommended set-up fails ${costOf(slow)} requests instead of ${costOf(usual)} (${verdictOf(row, slow, usual)}).`,
+    ];
+  });
 
 const distinct = (texts: readonly string[]): string => [...new Set(texts)].join('; ');
 
@@ -134,14 +144,13 @@ export const tableSection = (report: Report): readonly string[] => {
   const planned = new Set(TABLE_RUNS.map(keyOf));
   const runs = runsOf(report).filter((run) => planned.has(keyOf(run)) && run.result !== null);
   const heading = ['## With and without Quorate', ''];
-  const rest = '`npm run bench -- --section table --publish --missing` measures';
   if (runs.length === 0) {
-    return [...heading, `**The comparison described under [Method](#method) has not been measured yet.** ${rest} it.`];
+    return [...heading, `**The comparison described under [Method](#method) has not been measured yet.**`];
   }
   return [
     ...heading,
     ...(runs.length < planned.size
-      ? [`**Only ${runs.length} of the ${planned.size} planned runs have been measured.** ${rest} the rest.`, '']
+      ? [`**Only ${runs.length} of the ${planned.size} planned runs have been measured.**`, '']
       : []),
     ...comparison(runs, measured(runs, ROWS, COLUMNS)),
     ...starter(runs),
