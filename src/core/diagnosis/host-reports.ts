@@ -10,6 +10,7 @@ import type { CommandResult } from '../model/observed/commands.ts';
 import { isSame, targetOf } from '../model/observed/identity.ts';
 import { activeGroupState, evictionsOf, hostOf } from '../model/state.ts';
 import { commandInFlight } from '../model/stored/eviction.ts';
+import type { MemberState } from '../model/stored/group.ts';
 import type { HostOutage, HostRecord, HostReport } from '../model/stored/host-record.ts';
 import { isAwaitedByRefresh } from '../remediation/refresh-hold.ts';
 import { isPaused } from '../safety/operator-intent.ts';
@@ -129,6 +130,14 @@ export const isStopUnclear = (host: HostRecord | undefined): boolean =>
 /** The host reports a process that is starting, or that started after the failure. */
 export const isNewProcess = ({ sinceMs }: HostOutage, report: HostReport | undefined): boolean =>
   report?.service === 'starting' || (report?.startedAtMs ?? 0) > sinceMs - DETECTION_DELAY_MS;
+
+/**
+ * The latest time at which the process that failed can have started. A host kills no newer one. A process can crash and
+ * be started again between two probes, so one that started just before the first failed probe is the successor, unless
+ * the probers had already seen it (`uuidSinceMs`).
+ */
+export const latestStartOf = (failingSinceMs: number, member: Pick<MemberState, 'uuidSinceMs'> | undefined): number =>
+  Math.min(failingSinceMs, Math.max(failingSinceMs - DETECTION_DELAY_MS, member?.uuidSinceMs ?? 0));
 
 /**
  * When a host refuses a kill because the process is newer than the failure, this records the refusal as a report that

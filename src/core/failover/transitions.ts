@@ -1,5 +1,6 @@
 /** The phase transitions of a failover: advance, roll back, fail back and finish. */
 
+import { latestStartOf } from '../diagnosis/host-reports.ts';
 import {
   type Action,
   actionPlan,
@@ -11,7 +12,7 @@ import {
 import type { Diagnosis } from '../model/diagnosis.ts';
 import { interrupted } from '../model/evictions.ts';
 import { oppositeGroup, targetOf } from '../model/observed/identity.ts';
-import { INITIAL_STATE, type State, withCommandResult, withGroupState } from '../model/state.ts';
+import { activeGroupState, INITIAL_STATE, type State, withCommandResult, withGroupState } from '../model/state.ts';
 import { type Failover, type ForwardPhase, reasonToUndo, toForwardPhase } from '../model/stored/failover.ts';
 import { blocksFor } from '../safety/permit.ts';
 import { restore, shrinkOneByOne, withRetainedGroup, withStale } from './rollback.ts';
@@ -72,7 +73,7 @@ export const blocksInFailover = (
 
 /** The action that asks an unhealthy member's host to kill the process. */
 export const killActionFor = (
-  { policy, observation: { nowMs } }: PlanContext,
+  { policy, state, observation: { nowMs } }: PlanContext,
   node: Diagnosis,
   { fence }: Failover,
 ): Action => ({
@@ -80,7 +81,7 @@ export const killActionFor = (
   target: targetOf(node),
   fence,
   notAfterMs: nowMs + policy.killDeadlineMs,
-  startedBeforeMs: node.suspicion?.sinceMs ?? nowMs,
+  startedBeforeMs: latestStartOf(node.suspicion?.sinceMs ?? nowMs, activeGroupState(state).nodes[node.instanceId]),
 });
 
 /** Rolls back every recorded change, retrying until AWS shows the earlier state, and then ends the failover. */

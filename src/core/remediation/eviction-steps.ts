@@ -121,6 +121,8 @@ export interface EvictionContext extends Pick<Assessment, 'policy'> {
   readonly isGone: boolean;
   /** The status of the SSM kill command. */
   readonly command: CommandStatus | null;
+  /** The host kills no process that started after this time. */
+  readonly startedBeforeMs: number;
   /** The victim's host cannot run SSM commands. */
   readonly hostSilent: boolean;
   /** The victim is to be started again on its host, once the host has confirmed the kill (restart-begin.ts). */
@@ -180,19 +182,22 @@ export const firstEvictionSteps = (before: Eviction, context: EvictionContext): 
   const opened = beginStep(before, 'deregister', nowMs, nowMs);
   const eviction = beginStep(opened, 'kill', nowMs, nowMs + policy.killDeadlineMs);
   const lastLook = before.begunBy === 'tolerance';
-  const step = { eviction, fence, acts: firstActs(eviction), lastLook, reason: 'evict' };
+  const step = { eviction, fence, acts: firstActs(eviction, context), lastLook, reason: 'evict' };
   // If the host cannot run commands, the kill is expected to fail, so the fence starts at the same time.
   return context.hostSilent ? withFence(step, context) : step;
 };
 
-const firstActs = (eviction: Eviction): readonly Extract<Action, { kind: EvictionStepName }>[] => [
+const firstActs = (
+  eviction: Eviction,
+  { startedBeforeMs }: EvictionContext,
+): readonly Extract<Action, { kind: EvictionStepName }>[] => [
   { kind: 'deregister', target: targetOf(eviction) },
   {
     kind: 'kill',
     target: targetOf(eviction),
     fence: eviction.fence,
     notAfterMs: evictionStepOf(eviction, 'kill')?.deadlineMs ?? eviction.startedAtMs,
-    startedBeforeMs: eviction.failingSinceMs,
+    startedBeforeMs,
   },
 ];
 
@@ -254,7 +259,7 @@ const repeatLateKill = (before: Eviction, context: EvictionContext): EvictionPro
   const deadlineMs = context.nowMs + COMMAND_EXPIRY_MS;
   const killing = withStep(before, 'kill', { deadlineMs, outcome: 'unknown', detail: '', commandId: null });
   const eviction = withStep(killing, 'fence', { deadlineMs });
-  const acts = firstActs(eviction).filter(({ kind }) => kind === 'kill');
+  const acts = firstActs(eviction, context).filter(({ kind }) => kind === 'kill');
   return { ...wait(eviction, context), acts, reason: 'the first kill reached its host too late' };
 };
 
@@ -286,7 +291,7 @@ const retryFirstSteps = (before: Eviction, kill: EvictionStep, context: Eviction
   const isLost = hasNoAnswer(kill) && nowMs < kill.startedAtMs + policy.killDeadlineMs;
   const deadlineMs = nowMs + policy.killDeadlineMs;
   const eviction = isLost ? withStep(before, 'kill', { deadlineMs }) : before;
-  const acts = firstActs(eviction).filter(({ kind }) =>
+  const acts = firstActs(eviction, context).filter(({ kind }) =>
     kind === 'kill' ? isLost : hasNoAnswer(evictionStepOf(eviction, kind)),
   );
   return { eviction, fence, acts, lastLook: false, reason: 'ask again' };

@@ -1,6 +1,6 @@
 /** The life cycle of one eviction: how it begins, is resumed by a later invocation, and ends. */
 
-import { NEWER_PROCESS } from '../diagnosis/host-reports.ts';
+import { latestStartOf, NEWER_PROCESS } from '../diagnosis/host-reports.ts';
 import { NO_ANSWERS } from '../diagnosis/process.ts';
 import { findingsOf } from '../diagnosis/round.ts';
 import { STOPPED_TIMERS } from '../diagnosis/timers.ts';
@@ -431,6 +431,7 @@ const contextOf = (tick: PlanContext, eviction: Eviction): EvictionContext => {
         // The instance has been missing from so many inventories that it is a `Ghost`, or is no longer tracked.
         (instance === null && !isMissing && (known === undefined || known.condition === 'Ghost'))),
     command,
+    startedBeforeMs: latestStartOf(eviction.failingSinceMs, known),
     hostSilent: node?.hostSilent ?? false,
     endsInRestart: endsInRestart(tick, eviction),
     killSign: killSignOf(findingsOf(instanceId, observation.rounds), command),

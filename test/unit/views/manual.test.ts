@@ -182,7 +182,7 @@ describe('the pasted script', () => {
     expect(JSON.parse(calls[2]?.find((word) => word.startsWith('{')) ?? '')).toMatchObject({
       InstanceId: ['i-2'],
       Fence: ['1'],
-      StartedBefore: [`${T0 + 1_000}`],
+      StartedBefore: [`${T0 - 4_000}`],
       NotAfter: [`${T0 + 361_000}`],
     });
   });

@@ -4,6 +4,7 @@
  */
 
 import { describe, expect, it } from 'vitest';
+import { DETECTION_DELAY_MS } from '../../../../src/core/diagnosis/host-reports.ts';
 import { inFlightOf } from '../../../../src/core/model/evictions.ts';
 import type { PeerCheck } from '../../../../src/core/model/observed/probes.ts';
 import type { State } from '../../../../src/core/model/state.ts';
@@ -191,7 +192,7 @@ describe('the failure time', () => {
     });
     const act = until(w.quorate(), [1, 400], shown);
     const kill = act?.plan.kind === 'act' ? act.plan.acts.find(({ kind }) => kind === 'kill') : null;
-    expect(kill).toMatchObject({ startedBeforeMs: atS(300) });
+    expect(kill).toMatchObject({ startedBeforeMs: atS(300) - DETECTION_DELAY_MS });
   });
 
   it('does not include the time before the member was gone, where members report no names', () => {
@@ -267,5 +268,24 @@ describe('ticks', () => {
       nowMs = Math.max(decision.plan.nextCheckAtMs, nowMs + tookMs);
     }
     expect(ticks).toBeLessThan(30);
+  });
+});
+
+describe('the process that a host may kill', () => {
+  const latestStartIn = (shown: (s: number) => w.Scene): number | undefined => {
+    const { plan } = until(w.quorate(), [1, 60], shown)!;
+    return (plan.kind === 'act' ? plan.acts : []).find((act) => act.kind === 'kill')?.startedBeforeMs;
+  };
+
+  it('is not one that systemd started after a crash between two probes', () => {
+    // The new process already accepts connections at the next probe, so the member looks hung and dropped.
+    const lastGoodProbeMs = atS(0);
+    expect(latestStartIn(() => withVictim(w.hung, [1, 2]))).toBeLessThan(lastGoodProbeMs);
+  });
+
+  it('is a young one that the probers have seen working', () => {
+    const young = renamed('new');
+    const shown = (s: number): w.Scene => ({ sights: { 1: young, 2: young, 3: s < 3 ? young : w.hung } });
+    expect(latestStartIn(shown)).toBe(atS(1));
   });
 });

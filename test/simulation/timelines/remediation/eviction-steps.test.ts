@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { DETECTION_DELAY_MS } from '../../../../src/core/diagnosis/host-reports.ts';
 import type { ActionOutcome } from '../../../../src/core/model/actions.ts';
 import { inFlightOf } from '../../../../src/core/model/evictions.ts';
 import { evictionsOf, type State } from '../../../../src/core/model/state.ts';
@@ -37,7 +38,10 @@ describe('the eviction sequence', () => {
     expect(inFlightOf(state)).toMatchObject({ fence: 1, instanceId: 'i-3', confirmedAtMs: null });
     expect(state.fence).toBe(1);
     expect(plan).toMatchObject({
-      acts: [{}, { fence: 1, startedBeforeMs: T0 + 1_000, notAfterMs: T0 + 11_000 + POLICY.killDeadlineMs }],
+      acts: [
+        {},
+        { fence: 1, startedBeforeMs: T0 + 1_000 - DETECTION_DELAY_MS, notAfterMs: T0 + 11_000 + POLICY.killDeadlineMs },
+      ],
     });
   });
 

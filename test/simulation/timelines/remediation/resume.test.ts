@@ -1,6 +1,7 @@
 /** How a later tick handles an interrupted eviction, seconds or days afterwards. */
 
 import { describe, expect, it } from 'vitest';
+import { DETECTION_DELAY_MS } from '../../../../src/core/diagnosis/host-reports.ts';
 import type { PlanOutcome } from '../../../../src/core/model/actions.ts';
 import { inFlightOf } from '../../../../src/core/model/evictions.ts';
 import { activeGroupState, evictionsOf, type State } from '../../../../src/core/model/state.ts';
@@ -31,7 +32,7 @@ describe('an eviction that was committed and perhaps not begun', () => {
     expect(act?.nowMs).toBe(T0 + (DAY_S + 10) * 1_000);
     expect(act?.plan).toMatchObject({
       lastLook: true,
-      acts: [{ kind: 'deregister' }, { fence: 1, startedBeforeMs: T0 + DAY_S * 1_000 }],
+      acts: [{ kind: 'deregister' }, { fence: 1, startedBeforeMs: T0 + DAY_S * 1_000 - DETECTION_DELAY_MS }],
     });
   });
 
@@ -111,7 +112,7 @@ describe('an eviction whose host finds another process', () => {
   it('gives the new process its own tolerance', () => {
     const act = until(heard(), [14, 60], withVictim(w.hung));
     expect(act?.plan).toMatchObject({ lastLook: true, acts: [{ kind: 'deregister' }, {}] });
-    expect(act?.plan).toMatchObject({ acts: [{}, { startedBeforeMs: T0 + 14_000 }] });
+    expect(act?.plan).toMatchObject({ acts: [{}, { startedBeforeMs: T0 + 13_000 }] });
   });
 });
 
