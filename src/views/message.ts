@@ -43,7 +43,8 @@ export const writeMessage = (
   runbookUrl?: string,
 ): RenderedMessage => {
   const { moment, state } = message;
-  const label = state.incident !== undefined && isRehearsal(state.incident) ? ' (rehearsal)' : '';
+  const label =
+    state.incident !== undefined && isRehearsal(state.incident, state.summary?.suspects) ? ' (rehearsal)' : '';
   const subjectOf = (title: string): string =>
     `${fleet}${SUBJECT_SUFFIXES[moment]}: ${title}${state.summary?.mode === 'shadow' ? ' (shadow mode)' : label}`;
   if (moment === 'over') {

@@ -11,7 +11,7 @@ import { isLeaving } from '../model/observed/lifecycle.ts';
 import { isUnfinished, restartOf } from '../model/restarts.ts';
 import { activeGroupState, evictionsOf, type State } from '../model/state.ts';
 import { type Failover, reasonToUndo } from '../model/stored/failover.ts';
-import type { Affected, Episode, Incident, Summary } from '../model/stored/history.ts';
+import type { Affected, Episode, Incident, Summary, Suspect } from '../model/stored/history.ts';
 import { awaitsTermination, remediationsOf } from '../operations.ts';
 import { planNext } from '../plan.ts';
 import type { DataOutcome, Estimate } from './data-loss.ts';
@@ -259,10 +259,14 @@ const affectedIn = (tick: IncidentContext, known: readonly Affected[]): readonly
 /**
  * Whether the incident is only a rehearsal: every affected member is part of one, and there was no loss of quorum,
  * failover or session loss. A real failure during a rehearsal must not be mistaken for part of it.
+ * @param suspects the members within their tolerance, which the incident does not list although a message may name them
  */
-export const isRehearsal = ({ members, cluster, failover, loss }: Incident): boolean =>
-  members.length > 0 &&
-  members.every((member) => member.isRehearsal === true) &&
+export const isRehearsal = (
+  { members, cluster, failover, loss }: Incident,
+  suspects: readonly Suspect[] = [],
+): boolean =>
+  members.length + suspects.length > 0 &&
+  [...members, ...suspects].every((member) => member.isRehearsal === true) &&
   !NO_QUORUM_CONDITIONS.some((each) => each === cluster) &&
   failover === undefined &&
   loss === undefined;

@@ -15,7 +15,18 @@ export const suspectsOf = (situation: Assessment): readonly Suspect[] =>
     if (suspicion === null) return [];
     const { cause, sinceMs, ripeAtMs } = suspicion;
     const reprieve = reprieveOf(situation, node);
-    return [{ instanceId: node.instanceId, cause, sinceMs, ripeAtMs, ...(reprieve !== null && { reprieve }) }];
+    const { instanceId } = node;
+    const isRehearsal = instanceIn(situation.observation, instanceId)?.isRehearsed;
+    return [
+      {
+        instanceId,
+        cause,
+        sinceMs,
+        ripeAtMs,
+        ...(reprieve !== null && { reprieve }),
+        ...(isRehearsal && { isRehearsal }),
+      },
+    ];
   });
 
 /**

@@ -126,6 +126,8 @@ const Suspect = v.looseObject({
   ripeAtMs: Ms,
   /** A `Reprieve`: why no eviction is due at `ripeAtMs`. A later version may write other reasons. */
   reprieve: v.exactOptional(v.string()),
+  /** `quorate rehearse` caused the failure. */
+  isRehearsal: v.exactOptional(v.literal(true)),
 });
 export type Suspect = DataOf<typeof Suspect>;
 
