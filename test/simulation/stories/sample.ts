@@ -17,10 +17,13 @@ const PINNED: ReadonlyMap<string, string> = new Map(
   ),
 );
 
-/** A story's outcome: its kinds of action, and whether data was lost. */
+/** The actions that only undo an earlier one. Whether a story lasts until them makes no other outcome. */
+const UNDOING = ['register', 'unsuspend', 'lift', 'exitStandby', 'endPreview', 'endCarry'];
+
+/** A story's outcome: its other kinds of action, and whether data was lost. */
 const outcomeOf = (line: string): string => {
   const [, actions = '', , , loss = ''] = line.split(' | ');
-  const kinds = new Set(actions.match(/(?<=\d )[a-z]\w+(?= )/g));
+  const kinds = new Set(actions.match(/(?<=\d )[a-z]\w+(?= )/g)?.filter((kind) => !UNDOING.includes(kind)));
   return [...[...kinds].toSorted(), loss.replace(/\d+ %/, '')].join();
 };
 
