@@ -1,7 +1,7 @@
 /** Tests that a rehearsed failure is labelled as a rehearsal, but is otherwise handled like a real failure. */
 import { expect, it } from 'vitest';
-import { tellPeople } from '../../../src/core/alerting/notifications.ts';
 import { isRehearsal } from '../../../src/core/alerting/incident.ts';
+import { tellPeople } from '../../../src/core/alerting/notifications.ts';
 import { writeMessage } from '../../../src/views/message.ts';
 import { actionKindsOf, hung, instance, play, quorate, T0, withVictim } from '../../support/core/observations.ts';
 
