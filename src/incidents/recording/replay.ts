@@ -167,6 +167,9 @@ const decisionOf = (plan: object): TickDecision => ({
   blocks: blocksIn(plan),
 });
 
+/** The field of a kill by which the host recognizes the failed process. Versions differ in its margin, which is no decision. */
+const PROCESS_GUARD = 'startedBeforeMs';
+
 /**
  * Whether two plans have the same actions and the same safety blocks. The comparison ignores wording, the time of the
  * next tick, and action fields that only the recording's version or only the installed version knows.
@@ -180,7 +183,7 @@ const isSameDecision = (recorded: object, replayed: object): boolean => {
     was.length === is.length &&
     was.every((action, index) =>
       Object.entries(is[index] ?? {}).every(
-        ([name, value]) => !(name in action) || isDeepStrictEqual(action[name], value),
+        ([name, value]) => name === PROCESS_GUARD || !(name in action) || isDeepStrictEqual(action[name], value),
       ),
     )
   );
