@@ -17,6 +17,7 @@ export interface UsersClaim {
    */
   readonly state: 'failing' | 'unconfirmed' | 'failed' | 'bypassed' | 'unknown' | 'noFailureSeen';
   readonly signs?: readonly (Sign & { readonly forMs: number })[];
+  /** How long ago the claim was last observed. Absent: now. */
   readonly agoMs?: number;
   readonly isRecurring?: true;
   /** The load balancer's counts for a minute that ended `agoMs` ago. */
@@ -51,6 +52,13 @@ export const usersClaimOf = (summary: Partial<Summary> = {}): UsersClaim => {
     return { state: 'failed', agoMs: atMs - outage.failing.atMs, ...about };
   return signs.length > 0 ? { state: 'unconfirmed', signs } : { state: 'noFailureSeen' };
 };
+
+/** The claim of a tick that ran `ageMs` ago. */
+export const olderBy = (claim: UsersClaim, ageMs: number): UsersClaim => ({
+  ...claim,
+  agoMs: (claim.agoMs ?? 0) + ageMs,
+  ...(claim.counts && { counts: { ...claim.counts, agoMs: claim.counts.agoMs + ageMs } }),
+});
 
 /** A confirmed failure says more than an unconfirmed sign for this long. */
 const RECENT_MS = 10_000;
@@ -118,7 +126,15 @@ const consequenceOf = (sign: Sign): string => {
 };
 
 /** @returns `null` if no check shows a failure */
-export const describeUsers = ({ state, signs = [], agoMs = 0, isRecurring, counts }: UsersClaim): string | null => {
+export const describeUsers = (claim: UsersClaim): string | null => {
+  const { state, agoMs, signs } = claim;
+  const text = describeClaim(claim);
+  // The texts for past failures and for the load balancer's counts already say when they were observed.
+  const isDated = state === 'failed' || (signs === undefined && claim.counts !== undefined);
+  return text === null || agoMs === undefined || isDated ? text : `as of ${wholeSeconds(agoMs)} ago, ${text}`;
+};
+
+const describeClaim = ({ state, signs = [], agoMs = 0, isRecurring, counts }: UsersClaim): string | null => {
   const [first, second] = signs;
   const counted =
     counts &&

@@ -15,6 +15,8 @@ import { type CommandView, commandsReportOf } from './commands.ts';
  * for two, so by then at least two invocations have been missed.
  */
 const STALE_AFTER_MS = 150_000;
+/** A running controller stores its state every 5 s (`RENEW_MS` in controller/tick.ts), and a tick takes up to 3 s. */
+const CURRENT_FOR_MS = 8_000;
 
 export interface FleetStatus {
   readonly fleet: string;
@@ -62,3 +64,12 @@ const withOwnSummary = ({ summary, ...state }: State): State =>
 
 export const isStale = ({ state, nowMs }: Pick<FleetStatus, 'state' | 'nowMs'>): boolean =>
   state === null || nowMs - activeGroupState(state).lastTickMs > STALE_AFTER_MS;
+
+/**
+ * The age of the last tick, if it is too old to describe the present: the controller has stopped, or runs only once a
+ * minute (low-cost mode). Otherwise `null`.
+ */
+export const tickAgeOf = ({ state, nowMs }: Pick<FleetStatus, 'state' | 'nowMs'>): number | null => {
+  const ageMs = state === null ? 0 : nowMs - activeGroupState(state).lastTickMs;
+  return ageMs > CURRENT_FOR_MS ? ageMs : null;
+};

@@ -25,7 +25,7 @@ import { RETIRE } from '../../views/briefing/change-rows.ts';
 import { launchFailureOf } from '../../views/briefing/reasons.ts';
 import type { CommandView } from '../../views/commands.ts';
 
-import { type FleetStatus, isStale } from '../../views/status.ts';
+import { type FleetStatus, isStale, tickAgeOf } from '../../views/status.ts';
 import { statusCaveats } from '../../views/status-report.ts';
 import { labelled, span } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
@@ -101,15 +101,25 @@ const firstLines = (
   const { state, fleet, nowMs } = info;
   const briefing = briefingLines(statusBriefingOf(info), flags, 'status');
   const age = span(nowMs - activeGroupState(state).lastTickMs);
-  const mode = state.summary === undefined ? '' : `, mode ${state.summary.mode}`;
   return [
-    `${paint(terminal, 'bold', fleet)}  ${describeCondition(state, nowMs, terminal)}${mode}`,
+    `${paint(terminal, 'bold', fleet)}  ${describeFleet(info, terminal)}`,
     ...(isStale(info)
       ? [paint(terminal, 'red', `Not watched for ${age}: this status is out of date.`), ...briefing.slice(1)]
       : briefing),
     ...optional('', describeUnserved(state.summary)),
     ...launchFailureOf({ summary: state.summary ?? {} }).flatMap((line) => labelled('launch', line)),
   ];
+};
+
+/** The cluster's condition, the mode, and the age of a tick that is neither current nor reported as stale. */
+const describeFleet = (info: FleetStatus & { readonly state: State }, terminal: Terminal): string => {
+  const { state, nowMs } = info;
+  const ageMs = isStale(info) ? null : tickAgeOf(info);
+  return [
+    describeCondition(state, nowMs, terminal),
+    ...(state.summary === undefined ? [] : [`mode ${state.summary.mode}`]),
+    ...(ageMs === null ? [] : [`as of ${span(ageMs)} ago`]),
+  ].join(', ');
 };
 
 const optional = (label: string, text: string | null): readonly string[] =>
@@ -155,8 +165,7 @@ export const overviewLines = (
     if ('error' in info) return labelled(name, `cannot be read: ${info.error}`, width);
     const { state } = info;
     if (state === null) return labelled(name, describeBriefing(statusBriefingOf(info)), width);
-    const mode = state.summary === undefined ? '' : `, mode ${state.summary.mode}`;
-    const how = `${describeCondition(state, info.nowMs, terminal)}${mode}`;
+    const how = describeFleet({ ...info, state }, terminal);
     return labelled(name, `${how}: ${describeBriefing(statusBriefingOf(info))}`, width);
   });
 };

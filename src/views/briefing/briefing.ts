@@ -9,8 +9,15 @@ import { problemsOf } from '../../core/alerting/problems.ts';
 import { isGone } from '../../core/data/account.ts';
 import type { Pause } from '../../core/model/observed/commands.ts';
 import type { State } from '../../core/model/state.ts';
-import { BYPASSED_DATA, type DataClaim, dataClaimOf, type UsersClaim, usersClaimOf } from '../../text/claims.ts';
-import { type FleetStatus, isStale } from '../status.ts';
+import {
+  BYPASSED_DATA,
+  type DataClaim,
+  dataClaimOf,
+  olderBy,
+  type UsersClaim,
+  usersClaimOf,
+} from '../../text/claims.ts';
+import { type FleetStatus, isStale, tickAgeOf } from '../status.ts';
 import { type Activity, activityOf } from './activity.ts';
 import type { Step } from './row.ts';
 import { SECTIONS } from './sections.ts';
@@ -97,7 +104,11 @@ const leadOf = ({ told, summary }: Situation, problems: readonly Problem[]): Pro
 /** The briefing for `status`. The last tick's is out of date if no controller runs. */
 export const statusBriefingOf = (status: FleetStatus): Briefing => {
   const { state, pause } = status;
-  if (state !== null && !isStale(status)) return briefingOf(state, pause);
+  if (state !== null && !isStale(status)) {
+    const briefing = briefingOf(state, pause);
+    const ageMs = tickAgeOf(status);
+    return ageMs === null ? briefing : { ...briefing, users: olderBy(briefing.users, ageMs) };
+  }
   const [text, hint] =
     state === null ? ['not watched yet', 'check that it is deployed'] : ['is not watched', 'probe it now'];
   const activity = { kind: 'idle', text } as const;
