@@ -31,6 +31,7 @@ import {
   blocksOf,
   idlePlan,
   type MaintenanceActions,
+  type Member,
   type Plan,
   type PlanAndState,
   type PlanContext,
@@ -273,8 +274,10 @@ const planMember = (given: PlanContext): PlanAndState => {
 };
 
 /** Quorate's own stop has ended the member. The operation that requested the stop decides what follows. */
-const hasStoppedOnRequest = ({ policy, state, observation }: PlanContext, node: Diagnosis): boolean =>
-  node.suspicion?.evidence === 'fault' && isBeingStopped(policy, state, node.instanceId, observation.nowMs);
+const hasStoppedOnRequest = ({ policy, state, observation }: PlanContext, node: Member): boolean =>
+  node.suspicion?.evidence === 'fault' &&
+  !node.facts.isListed &&
+  isBeingStopped(policy, state, node.instanceId, observation.nowMs);
 
 const sinceMs = ({ suspicion }: Diagnosis): number => suspicion?.sinceMs ?? 0;
 

@@ -67,15 +67,18 @@ export const diagnoseNode = (judged: ProbedNode, context: ClusterContext): Diagn
 
 /**
  * A member that shuts down gracefully gives wrong answers while it hands its data over, and then refuses connections.
- * Neither is a fault if Quorate has requested the stop. A member that hangs instead is diagnosed like any other.
+ * Neither is a fault if Quorate has requested the stop. A member that hangs instead is diagnosed like any other. So is
+ * one that has run out of memory: its shutdown never ends, and requests for its partitions fail until it is killed.
  */
 const unlessStoppedByQuorate = (found: Diagnosis, context: ClusterContext): Diagnosis => {
   const { policy, observation, listed } = context;
   if (found.suspicion?.evidence !== 'fault' || !isBeingStopped(policy, context, found.instanceId, observation.nowMs))
     return found;
-  return listed.has(found.address)
-    ? { ...found, condition: 'Retiring', suspicion: null, because: 'is being stopped gracefully by Quorate' }
-    : { ...found, because: 'was stopped gracefully by Quorate' };
+  if (!listed.has(found.address)) return { ...found, because: 'was stopped gracefully by Quorate' };
+  // A closed port does not mean a new process here, so every report since the first failed probe counts.
+  return isExhausted(context, observation.commands, found.instanceId, found.suspicion.sinceMs)
+    ? { ...found, because: 'has run out of memory during its graceful stop' }
+    : { ...found, condition: 'Retiring', suspicion: null, because: 'is being stopped gracefully by Quorate' };
 };
 
 const diagnoseByProbes = (judged: ProbedNode, context: ClusterContext): Diagnosis => {

@@ -30,8 +30,8 @@ import { isAwaitedByRefresh } from './refresh-hold.ts';
 /** The shortest interval between two queries. A query is repeated because the JVM's memory may have filled since. */
 const QUERY_INTERVAL_MIN_MS = 4_000;
 /**
- * The interval between queries while a member is being restarted, its host is booting, or an instance refresh waits for it. A failed
- * start is thus noticed within this interval.
+ * The interval between queries while a member is being stopped or restarted, its host is booting, or an instance refresh
+ * waits for it. A failed start is thus noticed within this interval.
  */
 const QUERY_INTERVAL_RESTART_MS = 8_000;
 /** How long a query may stay unanswered. A slow SSM takes 6 s each way (lab, `--ssm-delay 6000`), and a busy host adds to that. */
@@ -81,7 +81,7 @@ const isRecordNeeded = ({ state, nodes }: Assessment, host: HostRecord): boolean
     host.outage !== undefined ||
     host.killDeadlineMs !== undefined ||
     exitsOf(state, host.instanceId).length > 0 ||
-    nodes.some((node) => isSame(host)(node) && isFailing(state, node)));
+    nodes.some((node) => isSame(host)(node) && (isFailing(state, node) || shutdownSinceMs(state, node) !== null)));
 
 /**
  * Notes in the host's record that this tick's plan kills its member. The note is saved before the kill is sent, so that
@@ -97,7 +97,7 @@ const withKill = (host: HostRecord, { plan }: PlanAndState): HostRecord => {
 };
 
 const isDue = (tick: Assessment, node: Member): boolean => {
-  if (awaitsCauseOfExit(tick, node)) return true;
+  if (awaitsCauseOfExit(tick, node) || isShutdownSlow(tick, node)) return true;
   if (!needsHostReport(tick, node)) return false;
   const { nowMs } = tick.observation;
   const host = hostOf(tick.state, node.instanceId);
@@ -135,6 +135,20 @@ const awaitsCauseOfExit = ({ state, observation }: Assessment, { instanceId }: M
     askedAtMs < worksSinceMs &&
     mayQueryHost(observation, instanceId)
   );
+};
+
+/** Since when a member that Quorate is stopping has failed its probes without leaving the cluster. */
+const shutdownSinceMs = (state: State, { instanceId, condition, suspicion }: Diagnosis): number | null =>
+  condition === 'Retiring' && suspicion === null
+    ? (activeGroupState(state).nodes[instanceId]?.failingSinceMs ?? null)
+    : null;
+
+/** A slow shutdown may be handing data over, or may have run out of memory. Only the host can tell. */
+const isShutdownSlow = ({ state, observation }: Assessment, node: Member): boolean => {
+  const { askedAtMs = 0, commandId = null } = hostOf(state, node.instanceId) ?? {};
+  const ageMs = observation.nowMs - Math.max(shutdownSinceMs(state, node) ?? Infinity, askedAtMs);
+  const waitMs = commandId === null ? QUERY_INTERVAL_RESTART_MS : QUERY_GIVEN_UP_MS;
+  return ageMs >= waitMs && mayQueryHost(observation, node.instanceId);
 };
 
 /** Whether the member is failing and the host's answer could change the decision. */

@@ -39,6 +39,31 @@ const answered = (said: CommandStatus, before = HUNG, after = before) => {
   };
 };
 
+describe('a member that stays in the cluster while Quorate stops it', () => {
+  const target = { instanceId: 'i-3', address: w.instance(3).address };
+  const begun = { fence: 1, because: 'a leak', orderId: null, startedAtMs: T0, desired: 3, veterans: [] };
+  const retirement = { ...target, ...begun, phase: 'stop', phaseSinceMs: T0, isAsked: true, commandId: 'stop' };
+
+  it.each([
+    ['is killed as soon as its host reports that its JVM is out of memory', EXHAUSTED, 13, []],
+    ['gets its whole stop deadline otherwise, and its host is queried again', RUNNING, undefined, [17, 25]],
+  ])('%s', (_, said, killedS, askedS) => {
+    const scene = w.withVictim(w.killed);
+    const state = { ...w.quorate(), fence: 1, retirement };
+    const asking = w.play([{ fromMs: T0 + 1_000, scene }], T0 + 12_000, { state }).find(isAsking);
+    const scenes = [
+      { fromMs: asking.nowMs + 1_000, scene },
+      { fromMs: asking.nowMs + 4_000, scene: { ...scene, more: { commands: [w.result(3, 'ask', said)] } } },
+    ];
+
+    const steps = w.play(scenes, T0 + 30_000, { state: withQueryCommandIds(asking.state, { 'i-3': 'ask' }) });
+
+    const killing = steps.find(({ plan }) => w.actionKindsOf(plan).includes('kill'));
+    expect([secondOf(asking), killing && secondOf(killing)]).toEqual([9, killedS]);
+    expect(steps.filter((step) => isAsking(step) && killing === undefined).map(secondOf)).toEqual(askedS);
+  });
+});
+
 describe('a member that does not answer', () => {
   it('is evicted as soon as its host reports that its JVM is out of memory', () => {
     expect(answered(EXHAUSTED)).toEqual({ askedS: [1], killedS: 5 });
