@@ -104,8 +104,8 @@ const retiringInstance: Scenario = {
 };
 
 /**
- * The time until Metaspace is full. Quorate trusts a memory trend after four minutes of growth, and the replacement
- * takes one minute.
+ * The time until Metaspace is full. Quorate trusts a memory trend after four to six minutes of growth, and the
+ * replacement takes one minute.
  */
 const FULL_AFTER_S = 480;
 const leakingMember: Scenario = {

@@ -46,7 +46,7 @@ export const ROWS: readonly Row[] = [
   {
     fault: 'Slow leak',
     scenario: 'leaking-member',
-    what: 'The same over about 6 min. It is watched for 8 min longer. The deregistration delay is 10 s in all columns.',
+    what: 'The same over 8 min. It is watched for 8 min longer. The deregistration delay is 10 s in all columns.',
   },
   {
     fault: 'Stuck threads',

@@ -25,6 +25,9 @@ final class MetaspaceLeak {
   /** How many of the application's threads leak. */
   private static final int THREADS = 64;
 
+  /** The share of its limit at which Metaspace is full, because the rest is fragmented (measured). */
+  private static final double USABLE_SHARE = 0.83;
+
   private final Queue<Object> kept = new ConcurrentLinkedQueue<>();
   private final CountDownLatch exhausted = new CountDownLatch(1);
   private boolean started;
@@ -58,12 +61,13 @@ final class MetaspaceLeak {
     start(this::leakOnceFull);
     MemoryPoolMXBean metaspace = metaspace();
     MemoryUsage before = metaspace.getUsage();
+    long room = (long) (USABLE_SHARE * before.getMax()) - before.getUsed();
     long beganAtMs = System.currentTimeMillis();
     Thread thread =
         new Thread(
             () -> {
               while (true) {
-                long due = (before.getMax() - before.getUsed()) * (System.currentTimeMillis() - beganAtMs);
+                long due = room * (System.currentTimeMillis() - beganAtMs);
                 if (metaspace.getUsage().getUsed() < before.getUsed() + due / (1000L * seconds)) {
                   leakOne();
                 } else {
