@@ -63,20 +63,19 @@ export interface ClusterContext extends Core, Stops, Pick<State, 'asked'> {
 }
 
 export const diagnoseNode = (judged: ProbedNode, context: ClusterContext): Diagnosis =>
-  unlessStoppedByQuorate(diagnoseByProbes(judged, context), context);
+  unlessStoppedByQuorate(diagnoseByProbes(judged, context), judged, context);
 
 /**
  * A member that shuts down gracefully gives wrong answers while it hands its data over, and then refuses connections.
  * Neither is a fault if Quorate has requested the stop. A member that hangs instead is diagnosed like any other. So is
  * one that has run out of memory: its shutdown never ends, and requests for its partitions fail until it is killed.
  */
-const unlessStoppedByQuorate = (found: Diagnosis, context: ClusterContext): Diagnosis => {
+const unlessStoppedByQuorate = (found: Diagnosis, judged: ProbedNode, context: ClusterContext): Diagnosis => {
   const { policy, observation, listed } = context;
   if (found.suspicion?.evidence !== 'fault' || !isBeingStopped(policy, context, found.instanceId, observation.nowMs))
     return found;
   if (!listed.has(found.address)) return { ...found, because: 'was stopped gracefully by Quorate' };
-  // A closed port does not mean a new process here, so every report since the first failed probe counts.
-  return isExhausted(context, observation.commands, found.instanceId, found.suspicion.sinceMs)
+  return isOutOfMemoryWhileLeaving(judged, context)
     ? { ...found, because: 'has run out of memory during its graceful stop' }
     : { ...found, condition: 'Retiring', suspicion: null, because: 'is being stopped gracefully by Quorate' };
 };
@@ -225,6 +224,10 @@ const isHanging = ({ memory, verdict, timers }: ProbedNode): boolean =>
 const isOutOfMemory = ({ instance, memory }: ProbedNode, context: ClusterContext): boolean =>
   isExhausted(context, context.observation.commands, instance.instanceId, memory.uuidSinceMs);
 
+/** A member that leaves is not started again, so a report also counts if its port has closed since. */
+const isOutOfMemoryWhileLeaving = ({ instance, timers }: ProbedNode, context: ClusterContext): boolean =>
+  isExhausted(context, context.observation.commands, instance.instanceId, timers.failingSinceMs ?? Infinity);
+
 /**
  * The suspicion against a member that passes its probes: it runs outside the majority partition, or no peer reaches it.
  */
@@ -303,16 +306,17 @@ const conditionOf = (judged: ProbedNode, context: ClusterContext): NodeAssessmen
 
 /**
  * Whether a member that Auto Scaling is terminating harms the cluster while the load balancer drains it, which can take
- * minutes. A member that leaves gracefully answers until the end. One that hangs or stalls blocks its peers, and one
- * that they have dropped can still merge stale data.
+ * minutes. A member that leaves gracefully answers until the end. One that hangs, stalls or is out of memory blocks
+ * its peers, and one that they have dropped can still merge stale data.
  */
-const endangersClusterWhileDraining = (judged: ProbedNode, { listed }: ClusterContext): boolean => {
+const endangersClusterWhileDraining = (judged: ProbedNode, context: ClusterContext): boolean => {
   const { instance, memory, verdict } = judged;
   if (!isDraining(instance) || !memory.hasWorked) return false;
-  if (!listed.has(instance.address)) return isHanging(judged) || memory.strayingSinceMs !== null;
+  if (!context.listed.has(instance.address)) return isHanging(judged) || memory.strayingSinceMs !== null;
   return (
     verdict.verdict === 'fails' &&
-    verdict.byObserver.every((each) => each.says !== 'fails' || each.evidence !== 'fault')
+    (isOutOfMemoryWhileLeaving(judged, context) ||
+      verdict.byObserver.every((each) => each.says !== 'fails' || each.evidence !== 'fault'))
   );
 };
 

@@ -155,8 +155,8 @@ const takeTurn = (tick: PlanContext, handover: Handover, leavers: readonly Leave
 type Turn = NonNullable<Handover['turn']>;
 
 /**
- * Waits for the graceful stop that was sent to a member. A stop that fails is reported, and never followed by a kill or
- * by another stop.
+ * Waits for the graceful stop that was sent to a member. A stop that fails is reported, and not repeated. The member is
+ * killed only if it hangs or runs out of memory, by an ordinary eviction.
  */
 const followStop = (tick: PlanContext, known: Handover, turn: Turn): PlanAndState => {
   const { turn: _, ...handover } = known;

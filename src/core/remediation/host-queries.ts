@@ -19,6 +19,7 @@ import type { Diagnosis } from '../model/diagnosis.ts';
 import { instanceIn, type Observation } from '../model/observation.ts';
 import { type InstanceId, isSame, targetOf } from '../model/observed/identity.ts';
 import { isLeaving } from '../model/observed/lifecycle.ts';
+import { isBeingStopped } from '../model/own-stops.ts';
 import { isRestarting } from '../model/restarts.ts';
 import { activeGroupState, evictionsOf, hostOf, type State, withNode } from '../model/state.ts';
 import type { HostRecord } from '../model/stored/host-record.ts';
@@ -105,7 +106,9 @@ const isDue = (tick: Assessment, node: Member): boolean => {
   const { outage, askedAtMs, commandId, isExhausted, report } = host;
   const ageMs = nowMs - askedAtMs;
   if (outage === undefined) return commandId === null && !isExhausted && ageMs >= SAMPLE_INTERVAL_MS;
-  if (isExhausted && outage.port === 'open') return false;
+  // A closed port may mean a new process, but not while Quorate's stop is still in progress.
+  const isStopping = node.facts.isListed && isBeingStopped(tick.policy, tick.state, node.instanceId, nowMs);
+  if (isExhausted && (outage.port === 'open' || isStopping)) return false;
   // A new query discards the pending one, so it waits longer for an answer that would still count.
   if (commandId !== null && ageMs < (askedAtMs < outage.changedAtMs ? HOST_ANSWER_MS : QUERY_GIVEN_UP_MS)) return false;
   const countsFromMs = outage.mayRestart ? reportCountsFromMs(tick, outage) : outage.changedAtMs;
