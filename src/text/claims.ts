@@ -17,7 +17,7 @@ export interface UsersClaim {
    */
   readonly state: 'failing' | 'unconfirmed' | 'failed' | 'bypassed' | 'unknown' | 'noFailureSeen';
   readonly signs?: readonly (Sign & { readonly forMs: number })[];
-  /** How long ago the claim was last observed. Absent: now. */
+  /** With `failed`, the time since the last failure. Otherwise the age of the tick, if it is not current. */
   readonly agoMs?: number;
   readonly isRecurring?: true;
   /** The load balancer's counts for a minute that ended `agoMs` ago. */
@@ -130,8 +130,8 @@ export const describeUsers = (claim: UsersClaim): string | null => {
   const { state, agoMs, signs } = claim;
   const text = describeClaim(claim);
   // The texts for past failures and for the load balancer's counts already say when they were observed.
-  const isDated = state === 'failed' || (signs === undefined && claim.counts !== undefined);
-  return text === null || agoMs === undefined || isDated ? text : `as of ${wholeSeconds(agoMs)} ago, ${text}`;
+  const needsNoAge = state === 'failed' || state === 'unknown' || (signs === undefined && claim.counts !== undefined);
+  return text === null || agoMs === undefined || needsNoAge ? text : `as of ${wholeSeconds(agoMs)} ago, ${text}`;
 };
 
 const describeClaim = ({ state, signs = [], agoMs = 0, isRecurring, counts }: UsersClaim): string | null => {

@@ -67,9 +67,9 @@ export const isStale = ({ state, nowMs }: Pick<FleetStatus, 'state' | 'nowMs'>):
 
 /**
  * The age of the last tick, if it is too old to describe the present: the controller has stopped, or runs only once a
- * minute (low-cost mode). Otherwise `null`.
+ * minute (low-cost mode). Otherwise `null`, also for a stale status, which says so itself.
  */
 export const tickAgeOf = ({ state, nowMs }: Pick<FleetStatus, 'state' | 'nowMs'>): number | null => {
   const ageMs = state === null ? 0 : nowMs - activeGroupState(state).lastTickMs;
-  return ageMs > CURRENT_FOR_MS ? ageMs : null;
+  return ageMs > CURRENT_FOR_MS && ageMs <= STALE_AFTER_MS ? ageMs : null;
 };

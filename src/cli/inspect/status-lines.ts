@@ -111,12 +111,12 @@ const firstLines = (
   ];
 };
 
-/** The cluster's condition, the mode, and the age of a tick that is neither current nor reported as stale. */
+/** The cluster's condition, the mode, and the age of a tick that is not current. */
 const describeFleet = (info: FleetStatus & { readonly state: State }, terminal: Terminal): string => {
   const { state, nowMs } = info;
-  const ageMs = isStale(info) ? null : tickAgeOf(info);
+  const ageMs = tickAgeOf(info);
   return [
-    describeCondition(state, nowMs, terminal),
+    describeCondition(state, nowMs - (ageMs ?? 0), terminal),
     ...(state.summary === undefined ? [] : [`mode ${state.summary.mode}`]),
     ...(ageMs === null ? [] : [`as of ${span(ageMs)} ago`]),
   ].join(', ');

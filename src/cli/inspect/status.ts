@@ -8,12 +8,12 @@ import { loadBackupReading } from '../../controller/backup-reading.ts';
 import { StateUnreadable, StoreUnavailable } from '../../controller/errors.ts';
 import { isLive } from '../../controller/lease.ts';
 import { readRecord } from '../../doctor/record.ts';
-import { type Briefing, describeBriefing, statusBriefingOf } from '../../views/briefing/briefing.ts';
-import { type FleetStatus, statusOf, withMemoryCaveats } from '../../views/status.ts';
+import { describeBriefing, statusBriefingOf } from '../../views/briefing/briefing.ts';
+import { type FleetStatus, statusOf, tickAgeOf, withMemoryCaveats } from '../../views/status.ts';
 import { severityOf, statusReport, statusVerdict } from '../../views/status-report.ts';
 import { type ReportVerdict, worstOf } from '../../views/verdict.ts';
 import { printResult } from '../shared/answer.ts';
-import { labelled } from '../shared/layout.ts';
+import { labelled, span } from '../shared/layout.ts';
 import { commandLine, flagsOf, fleetNames, type GlobalOptions, type OpenStore, openStore } from '../shared/options.ts';
 import { withProgress } from '../shared/progress.ts';
 import { EXIT, type Exit, exitOf, type Terminal } from '../shared/terminal.ts';
@@ -77,7 +77,7 @@ const withShadowScore = async (info: FleetStatus, store: OpenStore['store']): Pr
  */
 const reportOf = (info: DetailedStatus) => ({
   ...statusReport(info),
-  ...briefingFields(statusBriefingOf(info)),
+  ...briefingFields(info),
   ...(typeof info.shadow === 'object' && { shadow: info.shadow }),
   ...(info.doctor !== undefined && { doctor: info.doctor }),
 });
@@ -170,10 +170,13 @@ const load = async (
 };
 
 /** `situation` is the short form that scripts have always had. */
-const briefingFields = (briefing: Briefing) => {
+const briefingFields = (info: FleetStatus) => {
+  const briefing = statusBriefingOf(info);
   const { step } = briefing;
+  const ageMs = tickAgeOf(info);
+  const now = `${describeBriefing(briefing)}${ageMs === null ? '' : ` (as of ${span(ageMs)} ago)`}`;
   return {
-    situation: { now: describeBriefing(briefing), you: step && { command: step.command, why: step.text } },
+    situation: { now, you: step && { command: step.command, why: step.text } },
     briefing,
   };
 };

@@ -143,22 +143,23 @@ describe('quorate status', () => {
   });
 
   it.each([
-    [2_000, 'api  Degraded for 2h 00m, mode act', 'users      the load balancer has had no target for 4 s', undefined],
-    [11_000, 'api  Degraded for 2h 00m, mode act, as of 11s ago', 'users      as of 11 s ago, the load', 11_000],
+    [2_000, 'api  Degraded for 6s, mode act', 'users      the load balancer has had no target for 4 s', undefined],
+    [11_000, 'api  Degraded for 4s, mode act, as of 11s ago', 'users      as of 11 s ago, the load', 11_000],
   ])('states a tick of %i ms ago as the present only if it is current', async (ageMs, head, users, agoMs) => {
     const atMs = NOW_MS - ageMs;
     const sinceMs = atMs - 4_000;
     const signs = [{ kind: 'noTarget', instanceIds: [], count: 0, of: 3, sinceMs }];
     const outage = { sinceMs, seenAtMs: atMs, signs, affected: [] };
     const summary = { atMs, mode: 'act', failover: 'tell', because: 'no target', holds: [], suspects: [], outage };
-    const store = await watched({ summary }, { cluster: 'Degraded', lastTickMs: atMs });
+    const store = await watched({ summary }, { cluster: 'Degraded', clusterSinceMs: sinceMs, lastTickMs: atMs });
 
     const lines = (await quorate('status', '--store', store)).out.split('\n');
-    const { briefing } = JSON.parse((await quorate('status', '--store', store, '--json')).out);
+    const { briefing, situation } = JSON.parse((await quorate('status', '--store', store, '--json')).out);
 
     expect(lines[0]).toBe(head);
     expect(lines).toContainEqual(expect.stringContaining(users));
     expect([briefing.users.state, briefing.users.agoMs]).toEqual(['failing', agoMs]);
+    expect(situation.now.endsWith('(as of 11s ago)')).toBe(agoMs !== undefined);
   });
 
   it('answers in JSON', async () => {
