@@ -48,21 +48,21 @@ const BEGUN = {
   phase: 'stop',
   phaseSinceMs: T0,
   commandId: 'stop',
-};
+} as const;
 const TURN = { ...STOPPING, outSinceMs: T0, stop: { fence: 1, atMs: T0, commandId: 'stop' } };
 
 describe.each([
   ['a replacement', { retirement: { ...BEGUN, because: 'a leak', desired: 3, veterans: [], isAsked: true } }, {}],
   ['a restart', { restarts: [{ ...BEGUN, cause: 'commanded' }] }, {}],
   ['a handover', { handover: { sinceMs: T0, leavers: ['i-3'], members: 3, turn: TURN } }, { lifecycle: 'Terminating' }],
-])('a member that stays in the cluster while %s stops it', (_name, operation, third) => {
+] as const)('a member that stays in the cluster while %s stops it', (_name, operation, third) => {
   it.each([
     ['is killed as soon as its host reports that its JVM is out of memory', EXHAUSTED, 13, []],
     ['gets its whole stop deadline otherwise, and its host is queried again', RUNNING, undefined, [17, 25]],
   ])('%s', (_, said, killedS, askedS) => {
     const scene = { ...w.withVictim(w.killed), instances: [w.instance(1), w.instance(2), w.instance(3, third)] };
     const state = { ...w.quorate(), fence: 1, ...operation };
-    const asking = w.play([{ fromMs: T0 + 1_000, scene }], T0 + 12_000, { state }).find(isAsking);
+    const asking = w.play([{ fromMs: T0 + 1_000, scene }], T0 + 12_000, { state }).find(isAsking)!;
     const scenes = [
       { fromMs: asking.nowMs + 1_000, scene },
       { fromMs: asking.nowMs + 4_000, scene: { ...scene, more: { commands: [w.result(3, 'ask', said)] } } },
