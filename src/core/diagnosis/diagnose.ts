@@ -25,9 +25,10 @@ import {
 } from './forecast/memory.ts';
 import { diagnoseGhost, ghostsOf, missingNodes } from './gone.ts';
 import { bootsAfter, graceOf, healthCheckGraceIn, inServiceAfter, learnedGraceOf } from './grace.ts';
+import { islandSince } from './island.ts';
 import { rechecksAfter } from './late-responses.ts';
 import { isReplyDue, lateAfter } from './latency.ts';
-import { type ClusterContext, type Core, diagnoseNode, islandSince, type ProbedNode } from './member.ts';
+import { type ClusterContext, type Core, diagnoseNode, type ProbedNode } from './member.ts';
 import { findMajorityPartition, isMemberListConfirmed, listsAfter, withEc2Addresses } from './membership.ts';
 import { neighbourAfter } from './neighbour.ts';
 import { membersFitForTraffic, noTrafficAfter } from './no-traffic.ts';

@@ -21,6 +21,7 @@ import type { Policy } from '../policy.ts';
 import { seconds } from '../seconds.ts';
 import { isExhausted, shortageOf } from './forecast/memory.ts';
 import { graceBeginsAtMs } from './grace.ts';
+import { isJoining } from './island.ts';
 import { answersLate } from './late-responses.ts';
 import { severeLatencySuspicionOf, slownessOf } from './latency.ts';
 import { type NodeAssessment, neighbourRemark, unlessInstanceIsShared } from './neighbour.ts';
@@ -416,55 +417,6 @@ export const describeImpairment = ({ kind, code, atMs }: Impairment, nowMs: numb
     spotNotice: `its spot request is ${code}`,
   };
   return atMs === null ? words[kind] : `${words[kind]}, in ${seconds(Math.max(0, atMs - nowMs))}`;
-};
-
-interface IslandCandidate {
-  readonly instance: Instance;
-  readonly memory: MemberState;
-  readonly isWorking: boolean;
-}
-
-/**
- * The process was launched or restarted within the startup grace period and has not joined yet. A member that has lost
- * the cluster and runs alone passes every probe, and acknowledges writes that no other member sees. A restarted member
- * looks the same until it joins. The UUID tells them apart, because a new process has a new UUID.
- */
-const isJoining = (
-  policy: Policy,
-  { instance, memory }: Pick<IslandCandidate, 'instance' | 'memory'>,
-  nowMs: number,
-): boolean => {
-  const isSameProcess = memory.coreUuid !== null && memory.coreUuid === memory.uuid;
-  const startedAtMs = Math.max(graceBeginsAtMs(instance, memory, nowMs), memory.uuidSinceMs);
-  return !isSameProcess && nowMs - startedAtMs < policy.startupGraceMs;
-};
-
-/** The time since which the member has run outside the majority partition; `null`: it does not. */
-export const islandSince = (
-  policy: Policy,
-  member: IslandCandidate,
-  { core, addresses, failingOutside }: Core,
-  nowMs: number,
-): number | null => {
-  const { instance, memory, isWorking } = member;
-  const list = memory.view ?? [];
-  // A member that lists itself under another address may be known to its peers by that address.
-  const isItself = list.length === 0 || list.includes(instance.address);
-  const isApart =
-    isWorking &&
-    memory.view !== null &&
-    isItself &&
-    core.length > 0 &&
-    !core.includes(instance.instanceId) &&
-    // A member that lists any member of the majority partition is not an island, even if its list is inconsistent. The
-    // exception is a member that the majority partition does not list and whose application fails.
-    (!list.some((address) => addresses.includes(address)) || failingOutside.includes(instance.instanceId)) &&
-    !isJoining(policy, member, nowMs);
-  // A lone survivor is joined by several members at once. Its new list may be confirmed a round later than theirs.
-  const isJoined =
-    memory.lastView?.some((address) => addresses.includes(address)) === true &&
-    !list.some((address) => addresses.includes(address));
-  return isApart ? (memory.strayingSinceMs ?? (isJoined ? null : nowMs)) : null;
 };
 
 const LATE = { cause: 'answers only after seconds', evidence: 'stuck' } as const;
