@@ -64,6 +64,7 @@ const tryDocuments = async (hypervisor: LabHypervisor, instanceId: string): Prom
       SSM_Service: 'api-server.service',
       SSM_Port: '5701',
       SSM_Reached: 'no',
+      SSM_Cluster: '-',
       SSM_Fence: '1',
       SSM_NotAfter: `${Date.now() + 60_000}`,
     };

@@ -284,6 +284,7 @@ const EVERY_VERSION = {
 
 const EXTRA_NEEDS: Readonly<Record<string, readonly Requirement[]>> = {
   'test/e2e/fleet/by-hand.test.ts': ['awsCli'],
+  'test/e2e/fleet/failover.test.ts': ['filters'],
   'test/e2e/fleet/first-look.test.ts': ['filters'],
   'test/e2e/fleet/getting-started.test.ts': ['filters'],
   'test/e2e/fleet/hosts.test.ts': ['filters'],

@@ -35,7 +35,7 @@ describe.skipIf(!canRun())('manual remediation in shadow mode', { timeout: 600_0
   let region: ChildProcess | undefined;
 
   const quorate = async (...args: readonly string[]) =>
-    await run(process.execPath, [QUORATE, ...args], { cwd: folder, environment });
+    await run(process.execPath, [QUORATE, ...args], { cwd: folder, environment, signal: AbortSignal.timeout(120_000) });
   const paste = async (text: string) => await run('bash', ['-c', text], { cwd: folder, environment });
   const status = async () => JSON.parse((await quorate('status', '--json')).stdout) as ReturnType<typeof statusReport>;
   const healthy = async (): Promise<readonly string[]> =>
