@@ -26,6 +26,17 @@ const alone = (fleet: Settings, ...troubles: readonly Trouble[]) => {
 const ALL = ['i-1', 'i-2', 'i-3'];
 
 describe('without Quorate', () => {
+  it('interrupted migrations lose the same data as with a Quorate that only drains', async () => {
+    const script = ordinaryStory('twin', { nodes: 6, resyncMs: 45_000, profile: 'fast' }, [
+      { at: at(5), what: 'patching', everyMs: 120_000 },
+      processFault({ kind: 'waves', pauseMs: 6_000, everyMs: 15_000 })(6, 6.656),
+    ]).script;
+    const played = await drive(script);
+
+    expect(played.users.lostShare).toBeGreaterThan(0);
+    expect(compareWithTwin(script, played).twin.users.lostShare).toBe(played.users.lostShare);
+  });
+
   it('sessions on a member that stays stalled are out of reach', () => {
     expect(alone({}, FAULTS.stall(2)).unreachable).toBe(33);
     expect(alone({ hasElbChecks: true, drainMs: 30_000 }, FAULTS.stall(2)).unreachable).toBe(0);

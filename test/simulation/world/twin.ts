@@ -22,14 +22,19 @@ export interface Comparison {
   readonly twin: World;
 }
 
-export const playTwin = (script: Script): World => {
+/**
+ * @param timesMs the times at which the world with Quorate was evaluated. A step credits a migration with all of its
+ * time or with none, so different steps alone would move a few partitions sooner in one world.
+ */
+export const playTwin = (script: Script, timesMs: readonly number[] = []): World => {
   const truth = new Truth(script);
   const users = new Users(truth);
   truth.onPass = () => {
     if (truth.nowMs >= script.startAtMs) users.look();
   };
+  const times = timesMs.values();
   while (truth.nowMs < script.untilMs && !(truth.nextFaultAtMs === NEVER && truth.isSteady))
-    truth.advance(Math.min(script.untilMs, truth.nowMs + STEP_MS));
+    truth.advance(Math.min(script.untilMs, times.next().value ?? truth.nowMs + STEP_MS));
   return { truth, users };
 };
 
@@ -50,8 +55,9 @@ const metOtherMembers = ({ troubles }: Script, played: World, twin: World): bool
 };
 
 export const compareWithTwin = (script: Script, played: Played): Comparison => {
+  const timesMs = played.users.requests.map(({ atMs }) => atMs);
   // Probes and host queries change nothing, so a story without an action is its own twin.
-  const twin = played.acts.length === 0 ? played : playTwin(script);
+  const twin = played.acts.length === 0 ? played : playTwin(script, timesMs);
   const sessions = played.users.unreachableShare - twin.users.unreachableShare;
   const by = Math.abs(sessions) > EPSILON ? 'sessions' : 'requests';
   const [more, margin] =
