@@ -194,7 +194,9 @@ const outageOf = (
   const cut = hasLasted('cut').flatMap(({ instanceIds }) => instanceIds);
   const isRipe = members.length + cut.length + hasLasted('unserved').length > 0;
   const { lastTickMs } = activeGroupState(before);
-  const outage = outageAfter(before.summary?.outage, { nowMs, lastTickMs, signs: signs.map(shortened), isRipe });
+  const intervalMs = (before.summary?.suspects ?? []).length > 0 ? policy.suspectTickEveryMs : policy.tickEveryMs;
+  const sample = { nowMs, lastTickMs, intervalMs, signs: signs.map(shortened), isRipe };
+  const outage = outageAfter(before.summary?.outage, sample);
   // An outage ends at the third good tick at the earliest, however far apart the ticks are.
   if (outage === undefined || !(isOngoing(outage, nowMs) || nowMs - outage.seenAtMs < 2.5 * (nowMs - lastTickMs)))
     return { outage, forms: [] };

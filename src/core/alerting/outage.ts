@@ -12,6 +12,10 @@ const WINDOW_MS = 180_000;
 const SLICE_MS = 10_000;
 /** 5 % of the window (9 s), less an allowance for the delay of the probes. */
 const NOTIFY_MS = 7_500;
+/** Raises that allowance to the 2 s of one failure that was too brief to count. */
+const BRIEF_FAILURE_MS = 500;
+/** Probes that time out delay a tick by less than this. */
+const JITTER_MS = 1_000;
 /** Half a minute, less the same allowance and a tick. An eviction ends an outage sooner than that. */
 const PAGE_MS = 26_000;
 const MINUTE_MS = 60_000;
@@ -33,6 +37,8 @@ const PARTIAL_STALL_SHARE = 0.25;
 interface OutageSample {
   readonly nowMs: number;
   readonly lastTickMs: number;
+  /** The time that the policy sets between that tick and this one. */
+  readonly intervalMs: number;
   /** The signs that are not brief. */
   readonly signs: readonly Sign[];
   /** A cause has outlasted its tolerance, so confirmed time counts in full. */
@@ -68,7 +74,8 @@ export const outageAfter = (known: Outage | undefined, sample: OutageSample): Ou
   const isFirstFailure =
     confirmed.length > 0 && known?.signs?.[0]?.onlyBy === MEMBER_PORT && nowMs - (known.failing?.atMs ?? 0) >= GAP_MS;
   const same = (known?.seenAtMs === lastTickMs || breakMs < GAP_MS) && !isFirstFailure ? known : undefined;
-  const isRecurring = same !== undefined && same.seenAtMs < lastTickMs && fromMs - same.seenAtMs > WAVE_MS - ONSET_MS;
+  const isResumed = same !== undefined && same.seenAtMs < lastTickMs && fromMs - same.seenAtMs > WAVE_MS - ONSET_MS;
+  const isRecurring = isResumed && !signs.every((sign) => isAtAnotherTarget(sign, same));
   const share = estimateOf(confirmed);
   // Up to half of the targets may fail for a while in any rolling restart, until the load balancer has noticed.
   const weight = upperBoundOf(confirmed) <= 0.5 ? 0 : isRipe ? 1 : share;
@@ -81,7 +88,7 @@ export const outageAfter = (known: Outage | undefined, sample: OutageSample): Ou
   const isLongDoubt = nowMs - sinceMs >= DOUBT_MS && mostMsOf(affected, nowMs - MINUTE_MS) >= PAGE_MS;
   const rounded = Math.ceil(share * 100) / 100;
   return {
-    ...(mostMsOf(affected) >= NOTIFY_MS && { notifyAtMs: nowMs }),
+    ...(mostMsOf(affected) + unseenMs(sample) >= NOTIFY_MS && { notifyAtMs: nowMs }),
     ...((confirmedMsOf(affected) >= PAGE_MS || isLongDoubt) && { pageAtMs: nowMs }),
     ...same,
     ...(isRecurring && { isRecurring }),
@@ -92,6 +99,22 @@ export const outageAfter = (known: Outage | undefined, sample: OutageSample): Ou
     affected,
   };
 };
+
+/** The time that the ticks can have missed, beyond the usual allowance. */
+const unseenMs = ({ nowMs, lastTickMs, intervalMs, signs }: OutageSample): number => {
+  const share = upperBoundOf(signs);
+  const lateMs = Math.min(nowMs - lastTickMs - intervalMs, ONSET_MS);
+  // While slow AWS calls delay the ticks, a failure was first seen that much later, and the next tick is late too.
+  const delayMs = lateMs > JITTER_MS ? 2 * lateMs : 0;
+  // Targets count with their exact share, which leaves no slack for other failures.
+  return share * delayMs + (share < 1 ? BRIEF_FAILURE_MS : 0);
+};
+
+/** In a rolling restart, each target is down once. That is no reason to expect the failure to return. */
+const isAtAnotherTarget = (sign: Sign, { signs: earlier = [] }: Outage): boolean =>
+  !isAtOwner(sign) &&
+  shareOf(sign) <= 0.5 &&
+  earlier.every(({ instanceIds }) => instanceIds.every((id) => !sign.instanceIds.includes(id)));
 
 /** The time for which new signs were still brief, and so went uncounted, while a narrower outage was in progress. */
 const uncountedMs = ({ signs: counted = [], seenAtMs }: Outage, signs: readonly Sign[]): number => {

@@ -11,7 +11,7 @@ import type { Assessment } from '../model/actions.ts';
 import type { Diagnosis } from '../model/diagnosis.ts';
 import { instanceIn } from '../model/observation.ts';
 import { type InstanceId, isSame } from '../model/observed/identity.ts';
-import type { Instance, Inventory } from '../model/observed/inventory.ts';
+import { INVENTORY_MAX_AGE_MS, type Instance, type Inventory } from '../model/observed/inventory.ts';
 import { isLeaving } from '../model/observed/lifecycle.ts';
 import {
   failingApplications,
@@ -23,6 +23,7 @@ import { getsTraffic, isDeregistered } from '../model/observed/traffic.ts';
 import { activeGroupState } from '../model/state.ts';
 import { hasRecentFailures } from '../model/stored/group.ts';
 import type { Sign } from '../model/stored/history.ts';
+import { RECOVERY_MS } from './unreached-targets.ts';
 import { lacksTargets } from './unrouted.ts';
 
 /** The signs at the members that own data. One request may need several owners, so each of these can fail them all. */
@@ -197,6 +198,11 @@ const atOwner = (situation: Assessment, { instanceId, address, condition, suspic
     return { ...about, kind: 'cut' };
   const failures = findings.flatMap(({ judgement }) => (judgement.says === 'fails' ? [judgement] : []));
   if (failures.some(({ evidence }) => evidence === 'fault')) return witnessed(situation, { ...about, kind: 'faulty' });
+  const before = state.summary?.signs ?? [];
+  // After a gap between ticks, members that still answer wrongly are only called unreadable, which is no recovery.
+  const isUnreadable = findings.some(({ judgement }) => judgement.says === 'unreadable');
+  if (isUnreadable && before.some(({ kind, count, of }) => kind === 'faulty' && count === of))
+    return { ...about, kind: 'faulty' };
   const stalls = failures.filter(({ evidence }) => evidence === 'stuck');
   // A slow member looks stalled until each late reply arrives, so it is judged by how long its last reply took.
   const tookMs = Math.max(
@@ -204,6 +210,12 @@ const atOwner = (situation: Assessment, { instanceId, address, condition, suspic
     stalls[0] ? (late?.tookMs ?? 0) : 0,
   );
   if (tookMs > PATIENCE_MS) return { ...about, kind: 'late', briefMs: 0 };
+  // A reply that comes after users have given up does not show that its partition serves again.
+  const wasPartlyStalled = before.some(
+    (each) => each.kind === 'partlyStalled' && each.instanceIds.includes(instanceId),
+  );
+  if (wasPartlyStalled && late?.seenAtMs === observation.nowMs && late.tookMs > PATIENCE_MS)
+    return { ...about, kind: 'partlyStalled' };
   if (stalls.length > 0 && (late === undefined || stalls.some(({ isPartial }) => isPartial)))
     return { ...about, kind: stalls.every(({ isPartial }) => isPartial) ? 'partlyStalled' : 'stalled' };
   return findings.some(isSilent) ? witnessed(situation, { ...about, kind: 'silent' }) : null;
@@ -262,9 +274,11 @@ const cutLinks = (
 /** Whether the requests that the load balancer sends to the instance fail there. */
 const atTarget = (situation: Assessment, instance: Instance, applications: readonly InstanceId[]): Finding | null => {
   const { state, nodes, observation } = situation;
-  const { instanceId, ec2State, target } = instance;
+  const { instanceId, ec2State, target, launchedAtMs } = instance;
   const group = activeGroupState(state);
-  const about = { instanceId, briefMs: 0 };
+  // A load balancer that fails open sends requests to a new instance before the inventory shows it.
+  const isNew = target === 'initial' && observation.nowMs - launchedAtMs <= INVENTORY_MAX_AGE_MS;
+  const about = { instanceId, briefMs: 0, ...(isNew && { sinceMs: launchedAtMs }) };
   const findings = findingsOf(instanceId, observation.rounds);
   if (ec2State !== 'running' || findings.some(isRefusal)) return { ...about, kind: 'down' };
   const { lastView = null, coreUuid = null, uuid, listedSinceMs, unservedSinceMs } = group.nodes[instanceId] ?? {};
@@ -315,7 +329,11 @@ const routedTargets = (situation: Assessment, inventory: Inventory): readonly In
     !serving.includes(each) &&
     observation.nowMs - (nodes[each.instanceId]?.failingSinceMs ?? nodes[each.instanceId]?.unservedSinceMs ?? 0) <
       AVOIDED_MS;
-  return serving.length > 0 ? [...serving, ...served.filter(isUnnoticed), ...lagging] : served;
+  if (serving.length === 0) return served;
+  // After every target has failed, the load balancer fails open until one has passed its health checks again.
+  const { share, atMs = 0 } = summary?.outage?.failing ?? {};
+  const mayFailOpen = share === 1 && observation.nowMs - atMs < RECOVERY_MS;
+  return [...(mayFailOpen ? staying : [...serving, ...served.filter(isUnnoticed)]), ...lagging];
 };
 
 /** The addresses of the members that the targets send requests to. If no target has answered, its last list counts. */

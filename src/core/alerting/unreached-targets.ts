@@ -17,7 +17,7 @@ import type { Summary } from '../model/stored/history.ts';
  * How long a target can stay unhealthy after its member answers again: by default five health checks 30 s apart, plus
  * one slow check.
  */
-const RECOVERY_MS = 180_000;
+export const RECOVERY_MS = 180_000;
 
 export const unreachedTargetsOf = (
   situation: Assessment,

@@ -179,11 +179,18 @@ const withDeparture = (
     (holder.wasApart === true && !isUnwatched);
   const isNewProcess = uuid !== '' && ![uuid, ''].includes(node?.uuid ?? '') && !wasApart;
   if (!hasEnded && !isNewProcess && !(hasQuorum && node.listedSinceMs === null)) {
-    const { wasApart: _, ...present } = holder;
+    const { wasApart: _, unsteadySinceMs: __, ...present } = holder;
     // A host that cannot be reached may be rebooting, and may never be seen with a closed port.
     const isHostUp = Object.values(node.streaks).every(({ reached }) => reached);
     const isApart = !hasQuorum && (node.failingSinceMs !== null || cluster.condition === 'Split');
-    return { ...present, uuid: node.uuid || uuid, ...(isHostUp && (isApart || holder.wasApart) && { wasApart: true }) };
+    const isSteady = nowMs - (node.worksSinceMs ?? nowMs) >= FASTEST_MIGRATION_MS;
+    const unsteadySinceMs = isSteady ? null : (holder.unsteadySinceMs ?? node.failingSinceMs);
+    return {
+      ...present,
+      uuid: node.uuid || uuid,
+      ...(isHostUp && (isApart || holder.wasApart) && { wasApart: true }),
+      ...(unsteadySinceMs !== null && { unsteadySinceMs }),
+    };
   }
   const isAbrupt = hasFailed || !isOrderly(tick, holder, holders, hasEnded);
   const isUnseen = isUnwatched && !isAbrupt && (node?.failingSinceMs ?? null) === null;
@@ -207,6 +214,7 @@ const isOrderly = (
   // Hazelcast makes no new backups while a member fails.
   const isFailing = (each: Holder): boolean =>
     each !== holder && !isGone(each) && nowMs - (nodes[each.instanceId]?.failingSinceMs ?? nowMs) >= SILENT_MS;
+  const healthyUntilMs = holder.unsteadySinceMs ?? nodes[holder.instanceId]?.failingSinceMs ?? nowMs;
   const isUnwatched = nowMs - lastTickMs > FASTEST_MIGRATION_MS;
   const changedAtMs = Math.max(
     ...holders.map((each) => (each.isBackedUp ? 0 : (each.goneAtMs ?? each.emptySinceMs ?? 0))),
@@ -218,7 +226,7 @@ const isOrderly = (
     before.failover === null &&
     !wasSilent &&
     !holders.some(isFailing) &&
-    (isUnwatched || (nodes[holder.instanceId]?.failingSinceMs ?? nowMs) - changedAtMs >= FASTEST_MIGRATION_MS)
+    (isUnwatched || healthyUntilMs - changedAtMs >= FASTEST_MIGRATION_MS)
   );
 };
 
@@ -232,7 +240,8 @@ export const departed = (state: State, holder: Holder, holders: readonly Holder[
   // Hazelcast makes no new backups while a member is failing. Backups that are out of sync have been so since the last departure.
   const riskSinceMs =
     state.summary?.isOutOfSync === true ? 0 : (group.nodes[holder.instanceId]?.failingSinceMs ?? nowMs);
-  return { ...holder, goneAtMs: nowMs, riskSinceMs, of: sharing.length + outsidersOf(group).length };
+  const { unsteadySinceMs: _, ...known } = holder;
+  return { ...known, goneAtMs: nowMs, riskSinceMs, of: sharing.length + outsidersOf(group).length };
 };
 
 /** Whether any member reported in this tick that backups are out of sync; `null` if none reported on its backups. */

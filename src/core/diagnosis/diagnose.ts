@@ -27,7 +27,7 @@ import { diagnoseGhost, ghostsOf, missingNodes } from './gone.ts';
 import { bootsAfter, graceOf, healthCheckGraceIn, inServiceAfter, learnedGraceOf } from './grace.ts';
 import { islandSince } from './island.ts';
 import { rechecksAfter } from './late-responses.ts';
-import { isReplyDue, lateAfter } from './latency.ts';
+import { answersInTime, isReplyDue, lateAfter } from './latency.ts';
 import { type ClusterContext, type Core, diagnoseNode, type ProbedNode } from './member.ts';
 import { findMajorityPartition, isMemberListConfirmed, listsAfter, withEc2Addresses } from './membership.ts';
 import { neighbourAfter } from './neighbour.ts';
@@ -112,7 +112,8 @@ const diagnoseGroup = (
     .filter(([, { address, listedSinceMs }]) => listedSinceMs === null && listed.has(address))
     .map(([id]) => id);
   const known = withoutLinksOf(joined, state.cuts, nowMs);
-  const cuts = withoutLinksOf(busy, cutsAfter(known, rounds, nowMs), nowMs);
+  const prompt = busy.filter((id) => answersInTime(id, rounds));
+  const cuts = withoutLinksOf(busy, cutsAfter(known, rounds, nowMs), nowMs, prompt);
   const isEachFilling = areMostRunningOutOfMemory(judged, nowMs);
   const context = { ...operations, ...members, policy, observation, cuts, isEachFilling };
   const { nodes, memory } = diagnoseNodes(judged, { ...context, policyOf }, state, inventory);

@@ -67,6 +67,12 @@ const peersAnswerInTime = (
   );
 };
 
+/** Whether every canary read of this round got a prompt reply from the member. */
+export const answersInTime = (instanceId: InstanceId, rounds: Observation['rounds']): boolean =>
+  findingsOf(instanceId, rounds).every(
+    ({ judgement, latency }) => judgement.says === 'works' && latency !== undefined && latency.slowestMs < LATE_MS,
+  );
+
 export const slownessOf = ({ late }: MemberState): Pick<Diagnosis, 'slow'> =>
   late !== undefined && late.seenAtMs - late.sinceMs >= SLOW_AFTER_MS
     ? { slow: { sinceMs: late.sinceMs, tookMs: late.tookMs } }

@@ -83,15 +83,20 @@ export const cutsAfter = (
  * Forgets the broken links to and from these members. A link that TCP may still be recovering after a network partition
  * keeps its record, with a new start time, so that `stalledUntilMs` is not lost. The probers' connections recover at
  * the same time, which makes members look stalled or newly joined just then.
+ * @param prompt those of the members that answer in time again. Their links also keep a record with a new start time:
+ * that is enough to report a cut, but never to act on it.
  */
 export const withoutLinksOf = (
   members: readonly InstanceId[],
   cuts: readonly BrokenLink[],
   nowMs: number,
+  prompt: readonly InstanceId[] = [],
 ): readonly BrokenLink[] =>
   cuts.flatMap((cut) => {
-    if (!members.includes(cut.via) && !members.includes(cut.to)) return [cut];
-    return (cut.stalledUntilMs ?? 0) > nowMs ? [{ ...cut, sinceMs: nowMs }] : [];
+    const ends = [cut.via, cut.to].filter((id) => members.includes(id));
+    if (ends.length === 0) return [cut];
+    const isKept = (cut.stalledUntilMs ?? 0) > nowMs || ends.every((id) => prompt.includes(id));
+    return isKept ? [{ ...cut, sinceMs: nowMs }] : [];
   });
 
 /** A prober cannot reach the member either, which indicates a network partition rather than one broken link. */

@@ -10,6 +10,7 @@ import { actionsOf, play } from '../stories/play.ts';
 import { expectTranscript, kindsOf, sentAt } from '../stories/transcript.ts';
 import type { Script } from '../world/drive.ts';
 import { at, type Trouble } from '../world/faults.ts';
+import { DEFAULT_CHECK } from '../world/fleet.ts';
 import type { Stage } from '../world/stage.ts';
 
 const { hang } = FAULTS;
@@ -37,6 +38,18 @@ describe('the outage clock', () => {
     expect(sentAt(played, 'notice')[0]).toBeLessThan(40);
     expect(sentAt(played, 'closing')[0]).toBeGreaterThan(157);
     await expectTranscript(played, 'repeated-pauses');
+  });
+
+  it.each([
+    ['each member restarts once', [0, 1, 2], false],
+    ['one member restarts again', [0, 0], true],
+  ])('knows whether the failure recurs when %s', async (_, members, isRecurring) => {
+    const restart = { what: 'service', how: 'restart', downMs: 0, bootMs: 8_000 } as const;
+    const restarts = members.map((member, n) => ({ ...restart, at: at(5 + 40 * n), nodes: [member] }));
+    const { reports } = await play(3, { ...TELL, healthCheck: DEFAULT_CHECK }, restarts);
+
+    expect(reports.some(({ sentence }) => sentence.includes('has been down'))).toBe(true);
+    expect(reports.some(({ sentence }) => /not for the first time|on and off/.test(sentence))).toBe(isRecurring);
   });
 
   it('keeps running after an eviction when split-brain protection makes the remaining members refuse reads', async () => {

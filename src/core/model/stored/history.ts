@@ -27,6 +27,8 @@ const Holder = v.looseObject({
   emptySinceMs: v.exactOptional(Ms),
   /** The process, but not its host, was out of contact while the cluster had no quorum, so a merge may give it a new uuid. */
   wasApart: v.exactOptional(v.literal(true)),
+  /** The first of the process's recent failures. Unlike the member's timers, good answers in between do not move it. */
+  unsteadySinceMs: v.exactOptional(Ms),
   goneAtMs: v.exactOptional(Ms),
   /** Since when no new backups could be made before this process left. Replies offer it, and earlier versions read it. */
   riskSinceMs: v.exactOptional(Ms),
