@@ -5,7 +5,7 @@
 
 import { errorLevelOf, MINUTE_MS } from '../core/alerting/balancer-counts.ts';
 import { impactOf, isOutage } from '../core/alerting/impact.ts';
-import { isFailingAgain } from '../core/alerting/outage.ts';
+import { isFailingAgain, isFlapping } from '../core/alerting/outage.ts';
 import { MEMBER_PORT, NO_TARGET_HEALTH, type SignKind, shareOf } from '../core/alerting/signs.ts';
 import type { DataLoss, Incident, Sign, Summary } from '../core/model/stored/history.ts';
 import { seconds } from '../core/seconds.ts';
@@ -35,7 +35,7 @@ export const usersClaimOf = (summary: Partial<Summary> = {}): UsersClaim => {
   const counted = latest && {
     counts: { errors: latest.errors, requests: latest.requests, agoMs: atMs - latest.fromMs - MINUTE_MS },
   };
-  const about = { ...counted, ...(outage?.isRecurring && { isRecurring: true as const }) };
+  const about = { ...counted, ...(isFlapping(outage) && { isRecurring: true as const }) };
   const signs = (outage?.seenAtMs === atMs ? (outage.signs ?? []) : [])
     .slice(0, 2)
     .map((sign) => ({ ...sign, forMs: atMs - sign.sinceMs }));

@@ -1,6 +1,7 @@
 /** The conditions as text shows them. State, JSON, events and metrics keep the stored names. */
 
 import { confirmedImpacts, isOutage } from '../core/alerting/impact.ts';
+import { isFlapping } from '../core/alerting/outage.ts';
 import { activeGroupState, type State } from '../core/model/state.ts';
 import type { ClusterCondition, NodeCondition } from '../core/model/stored/group.ts';
 import type { StepResult } from '../core/step.ts';
@@ -28,6 +29,6 @@ export const clusterLabelOf = (state: State, tick?: TickDiagnosis): ClusterLabel
     (tick?.symptoms.length ?? 0) > 0 ||
     Object.values(nodes).some((member) => !SOUND.includes(member.condition) || member.unservedSinceMs != null) ||
     outage?.seenAtMs === atMs ||
-    confirmedImpacts(impacts, atMs).some((each) => !isOutage(each) || outage?.isRecurring);
+    confirmedImpacts(impacts, atMs).some((each) => !isOutage(each) || isFlapping(outage));
   return hasFault ? 'Degraded' : 'Healthy';
 };

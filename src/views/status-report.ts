@@ -1,6 +1,6 @@
 /** The machine-readable form of `status`, and its verdict. */
 
-import { confirmedImpacts, impactOf } from '../core/alerting/impact.ts';
+import { confirmedImpacts, impactOf, isOutage } from '../core/alerting/impact.ts';
 import { knownBackupCountOf } from '../core/model/backup-count.ts';
 import { clusterHasQuorum } from '../core/model/diagnosis.ts';
 import { oppositeGroup } from '../core/model/observed/identity.ts';
@@ -22,8 +22,10 @@ export const statusVerdict = (status: FleetStatus): ReportVerdict => {
   const { summary } = state;
   const verdict = isOnlyDraining(state) ? 'fine' : verdictOfCluster(activeGroupState(state).cluster);
   const impacts = confirmedImpacts(summary?.impacts ?? [], nowMs);
+  // A deployment may wait for this verdict before it restarts the next member.
+  const isBetweenRestarts = summary?.outage?.isRolling === true && summary.signs === undefined;
   const hasImpact =
-    impacts.some(({ kind }) => kind !== 'blind') ||
+    impacts.some((each) => each.kind !== 'blind' && !(isBetweenRestarts && isOutage(each))) ||
     (impactOf(summary, 'quorum') !== undefined && impactOf(summary, 'blind') === undefined);
   const isBusy = remediationsOf(state).some((each) => !(awaitsTermination(each) && isOnlyDraining(state)));
   return hasImpact || (verdict === 'fine' && isBusy) ? 'unhealthy' : verdict;

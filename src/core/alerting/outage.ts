@@ -12,8 +12,8 @@ const WINDOW_MS = 180_000;
 const SLICE_MS = 10_000;
 /** 5 % of the window (9 s), less an allowance for the delay of the probes. */
 const NOTIFY_MS = 7_500;
-/** Raises that allowance to the 2 s of one failure that was too brief to count. */
-const BRIEF_FAILURE_MS = 500;
+/** Failures at targets count with their exact share, so their allowance must also cover a brief sign of 2 s. */
+const TARGET_MARGIN_MS = 500;
 /** Probes that time out delay a tick by less than this. */
 const JITTER_MS = 1_000;
 /** Half a minute, less the same allowance and a tick. An eviction ends an outage sooner than that. */
@@ -74,8 +74,7 @@ export const outageAfter = (known: Outage | undefined, sample: OutageSample): Ou
   const isFirstFailure =
     confirmed.length > 0 && known?.signs?.[0]?.onlyBy === MEMBER_PORT && nowMs - (known.failing?.atMs ?? 0) >= GAP_MS;
   const same = (known?.seenAtMs === lastTickMs || breakMs < GAP_MS) && !isFirstFailure ? known : undefined;
-  const isResumed = same !== undefined && same.seenAtMs < lastTickMs && fromMs - same.seenAtMs > WAVE_MS - ONSET_MS;
-  const isRecurring = isResumed && !signs.every((sign) => isAtAnotherTarget(sign, same));
+  const isRecurring = same !== undefined && same.seenAtMs < lastTickMs && fromMs - same.seenAtMs > WAVE_MS - ONSET_MS;
   const share = estimateOf(confirmed);
   // Up to half of the targets may fail for a while in any rolling restart, until the load balancer has noticed.
   const weight = upperBoundOf(confirmed) <= 0.5 ? 0 : isRipe ? 1 : share;
@@ -91,7 +90,7 @@ export const outageAfter = (known: Outage | undefined, sample: OutageSample): Ou
     ...(mostMsOf(affected) + unseenMs(sample) >= NOTIFY_MS && { notifyAtMs: nowMs }),
     ...((confirmedMsOf(affected) >= PAGE_MS || isLongDoubt) && { pageAtMs: nowMs }),
     ...same,
-    ...(isRecurring && { isRecurring }),
+    ...(isRecurring && { isRecurring, isRolling: isRollingOn(same, signs) }),
     ...(share > 0 && { failing: { atMs: nowMs, share: rounded, peak: Math.max(rounded, same?.failing?.peak ?? 0) } }),
     sinceMs,
     seenAtMs: nowMs,
@@ -106,15 +105,19 @@ const unseenMs = ({ nowMs, lastTickMs, intervalMs, signs }: OutageSample): numbe
   const lateMs = Math.min(nowMs - lastTickMs - intervalMs, ONSET_MS);
   // While slow AWS calls delay the ticks, a failure was first seen that much later, and the next tick is late too.
   const delayMs = lateMs > JITTER_MS ? 2 * lateMs : 0;
-  // Targets count with their exact share, which leaves no slack for other failures.
-  return share * delayMs + (share < 1 ? BRIEF_FAILURE_MS : 0);
+  return share * delayMs + (share < 1 ? TARGET_MARGIN_MS : 0);
 };
 
-/** In a rolling restart, each target is down once. That is no reason to expect the failure to return. */
-const isAtAnotherTarget = (sign: Sign, { signs: earlier = [] }: Outage): boolean =>
-  !isAtOwner(sign) &&
-  shareOf(sign) <= 0.5 &&
-  earlier.every(({ instanceIds }) => instanceIds.every((id) => !sign.instanceIds.includes(id)));
+/** Whether the failures return only at other targets than last time, and have done so each time. */
+const isRollingOn = (outage: Outage, signs: readonly Sign[]): boolean => {
+  const earlier = (outage.signs ?? []).flatMap(({ instanceIds }) => instanceIds);
+  const areOthers = signs.flatMap(({ instanceIds }) => instanceIds).every((id) => !earlier.includes(id));
+  return !isFlapping(outage) && upperBoundOf(signs) <= 0.5 && areOthers;
+};
+
+/** Whether failures keep returning in a way that no rolling restart explains. */
+export const isFlapping = (outage: Outage | undefined): boolean =>
+  outage?.isRecurring === true && outage.isRolling !== true;
 
 /** The time for which new signs were still brief, and so went uncounted, while a narrower outage was in progress. */
 const uncountedMs = ({ signs: counted = [], seenAtMs }: Outage, signs: readonly Sign[]): number => {

@@ -330,10 +330,12 @@ const routedTargets = (situation: Assessment, inventory: Inventory): readonly In
     observation.nowMs - (nodes[each.instanceId]?.failingSinceMs ?? nodes[each.instanceId]?.unservedSinceMs ?? 0) <
       AVOIDED_MS;
   if (serving.length === 0) return served;
-  // After every target has failed, the load balancer fails open until one has passed its health checks again.
-  const { share, atMs = 0 } = summary?.outage?.failing ?? {};
-  const mayFailOpen = share === 1 && observation.nowMs - atMs < RECOVERY_MS;
-  return [...(mayFailOpen ? staying : [...serving, ...served.filter(isUnnoticed)]), ...lagging];
+  // After a long outage of every target, the load balancer fails open until one has passed its health checks again. It
+  // then also uses the instances that were launched during the outage.
+  const { failing: last, pageAtMs } = summary?.outage ?? {};
+  const mayFailOpen = last?.share === 1 && pageAtMs !== undefined && observation.nowMs - last.atMs < RECOVERY_MS;
+  const booting = mayFailOpen ? staying.filter((each) => !served.includes(each) && each.launchedAtMs <= last.atMs) : [];
+  return [...new Set([...serving, ...served.filter(isUnnoticed), ...booting, ...lagging])];
 };
 
 /** The addresses of the members that the targets send requests to. If no target has answered, its last list counts. */

@@ -84,7 +84,7 @@ export const cutsAfter = (
  * keeps its record, with a new start time, so that `stalledUntilMs` is not lost. The probers' connections recover at
  * the same time, which makes members look stalled or newly joined just then.
  * @param prompt those of the members that answer in time again. Their links also keep a record with a new start time:
- * that is enough to report a cut, but never to act on it.
+ * that is enough to report a cut, but such a cut never reaches its tolerance.
  */
 export const withoutLinksOf = (
   members: readonly InstanceId[],

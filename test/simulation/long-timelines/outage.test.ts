@@ -4,6 +4,8 @@
  */
 import { describe, expect, it } from 'vitest';
 import { describeData } from '../../../src/text/claims.ts';
+import { statusOf } from '../../../src/views/status.ts';
+import { statusVerdict } from '../../../src/views/status-report.ts';
 import type { Round } from '../../support/members/evaluated.ts';
 import { event, FAULTS, processFault, terminating, threadFault } from '../stories/faults.ts';
 import { actionsOf, play } from '../stories/play.ts';
@@ -50,6 +52,30 @@ describe('the outage clock', () => {
 
     expect(reports.some(({ sentence }) => sentence.includes('has been down'))).toBe(true);
     expect(reports.some(({ sentence }) => /not for the first time|on and off/.test(sentence))).toBe(isRecurring);
+  });
+
+  it('lets status pass between the members of a rolling restart, but closes only after the last', async () => {
+    const restart = { what: 'service', how: 'restart', downMs: 0, bootMs: 15_000 } as const;
+    const restarts = [0, 1, 2, 3].map((n) => ({ ...restart, at: at(5 + 58 * n), nodes: [n] }));
+    const verdicts: string[] = [];
+    const readStatus = event(175, ({ store, truth }) => {
+      verdicts.push(statusVerdict(statusOf('api', store.row('api'), truth.nowMs)));
+    });
+    const played = await play(8, { ...TELL, nodes: 4, healthCheck: DEFAULT_CHECK }, [...restarts, readStatus]);
+
+    expect(kindsOf(played)).toEqual(['notice', 'closing']);
+    expect(sentAt(played, 'notice')[0]).toBeLessThan(175);
+    expect(verdicts).toEqual(['fine']);
+    expect(sentAt(played, 'closing')[0]).toBeGreaterThan(194);
+  });
+
+  it('ignores a scale-out after a short failure of all links, without target health', async () => {
+    const played = await play(5, { ...TELL, lacksTargetHealth: true, bootMs: 105_000 }, [
+      { at: at(20), what: 'allLinks', lastsMs: 6_000 },
+      { at: at(60), what: 'scaleOut', size: 6 },
+    ]);
+
+    expect(kindsOf(played)).not.toContain('page');
   });
 
   it('keeps running after an eviction when split-brain protection makes the remaining members refuse reads', async () => {

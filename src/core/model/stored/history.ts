@@ -88,6 +88,8 @@ const Outage = v.looseObject({
   notifyAtMs: v.exactOptional(Ms),
   pageAtMs: v.exactOptional(Ms),
   isRecurring: v.exactOptional(v.literal(true)),
+  /** The failures have moved from target to target, as in a rolling restart. */
+  isRolling: v.exactOptional(v.boolean()),
 });
 export type Outage = DataOf<typeof Outage>;
 
