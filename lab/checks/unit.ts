@@ -87,15 +87,17 @@ const tryDocuments = async (hypervisor: LabHypervisor, instanceId: string): Prom
 
 const [logs = '', resultFile = ''] = process.argv.slice(2);
 // A stub replaces the JVM, which takes seconds of CPU time to start. systemd treats all processes alike.
-await mkdir(join(logs, 'bin'));
-await writeFile(join(logs, 'bin/java'), '#!/bin/sh\nexec sleep infinity\n', { mode: 0o755 });
+// It is in the lab's private /var/lib, because the logs may be under /tmp, which each host replaces.
+const javaHome = '/var/lib/stub-jdk';
+await mkdir(join(javaHome, 'bin'), { recursive: true });
+await writeFile(join(javaHome, 'bin/java'), '#!/bin/sh\nexec sleep infinity\n', { mode: 0o755 });
 const idOf = (index: number): string => `i-0000000000000000${index}`;
 const units = new Map(Object.values(HOSTS).map((unit, index) => [idOf(index), { stopTimeoutMs: 1_000, ...unit }]));
 const REBOOTED = idOf(9);
 units.set(REBOOTED, { stopTimeoutMs: 1_000, restart: 'always' });
 const hypervisor = createHypervisor({
   network: await createNetwork(),
-  javaHome: logs,
+  javaHome,
   logs,
   unit: ({ instanceId }) => units.get(instanceId) ?? {},
   delays: (instanceId) => ({ ...NO_DELAYS, unitMs: instanceId === REBOOTED ? 5_000 : 0 }),
