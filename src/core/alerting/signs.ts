@@ -331,11 +331,11 @@ const routedTargets = (situation: Assessment, inventory: Inventory): readonly In
       AVOIDED_MS;
   if (serving.length === 0) return served;
   // After a long outage of every target, the load balancer fails open until one has passed its health checks again. It
-  // then also uses the instances that were launched during the outage.
+  // then uses every instance that it had during the outage, including those that are still starting.
   const { failing: last, pageAtMs } = summary?.outage ?? {};
   const mayFailOpen = last?.share === 1 && pageAtMs !== undefined && observation.nowMs - last.atMs < RECOVERY_MS;
-  const booting = mayFailOpen ? staying.filter((each) => !served.includes(each) && each.launchedAtMs <= last.atMs) : [];
-  return [...new Set([...serving, ...served.filter(isUnnoticed), ...booting, ...lagging])];
+  const unchecked = mayFailOpen ? staying.filter(({ launchedAtMs }) => launchedAtMs <= last.atMs) : [];
+  return [...new Set([...serving, ...served.filter(isUnnoticed), ...unchecked, ...lagging])];
 };
 
 /** The addresses of the members that the targets send requests to. If no target has answered, its last list counts. */

@@ -490,7 +490,7 @@ export const FOUND: readonly Story[] = [
   ]),
   wideStory(
     'without target health, a booting member may get traffic after a total outage',
-    { healthCheck: DEFAULT_CHECK, ssmMs: [5000, 5000], lacksTargetHealth: true },
+    { healthCheck: DEFAULT_CHECK, ssmMs: [5000, 5000], applicationLagMs: 60_000, lacksTargetHealth: true },
     [
       { at: at(20), what: 'agentDown', nodes: [2], lastsMs: 300_000 },
       { at: at(51), what: 'application', seenBy: 'everyone', lastsMs: 90_000 },
