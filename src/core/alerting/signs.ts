@@ -21,7 +21,7 @@ import {
 } from '../model/observed/probes.ts';
 import { getsTraffic, isDeregistered } from '../model/observed/traffic.ts';
 import { activeGroupState } from '../model/state.ts';
-import { hasRecentFailures } from '../model/stored/group.ts';
+import { hasRecentFailures, type MemberState } from '../model/stored/group.ts';
 import type { Sign } from '../model/stored/history.ts';
 import { RECOVERY_MS } from './unreached-targets.ts';
 import { lacksTargets } from './unrouted.ts';
@@ -184,9 +184,9 @@ const atOwner = (situation: Assessment, { instanceId, address, condition, suspic
   const { state, observation } = situation;
   const { nodes, core } = activeGroupState(state);
   const findings = findingsOf(instanceId, observation.rounds);
-  const { late, failingSinceMs, listedSinceMs, hasWorked } = nodes[instanceId] ?? {};
+  const { late, failingSinceMs, listedSinceMs, hasWorked, streaks = {} } = nodes[instanceId] ?? {};
   // A new member fails its probes while it boots, but no request waits for it until it has joined.
-  const sinceMs = Math.max(failingSinceMs ?? observation.nowMs, listedSinceMs ?? 0);
+  const sinceMs = Math.max(failingSinceMs ?? observation.nowMs, listedSinceMs ?? 0, reachedSinceMs(streaks));
   const about = { instanceId, sinceMs, briefMs: PATIENCE_MS };
   if (condition === 'Ghost' || (findings.length === 0 && condition === 'Dead')) return { ...about, kind: 'silent' };
   // A new instance has the address of a terminated member, for which the peers still wait.
@@ -219,6 +219,17 @@ const atOwner = (situation: Assessment, { instanceId, address, condition, suspic
   if (stalls.length > 0 && (late === undefined || stalls.some(({ isPartial }) => isPartial)))
     return { ...about, kind: stalls.every(({ isPartial }) => isPartial) ? 'partlyStalled' : 'stalled' };
   return findings.some(isSilent) ? witnessed(situation, { ...about, kind: 'silent' }) : null;
+};
+
+/**
+ * Since when the member has failed for a prober that reaches its host; 0 if none does. An earlier time without a
+ * connection may have been a fault of the probers' own path, and counts only if it was a sign itself.
+ */
+const reachedSinceMs = (streaks: MemberState['streaks']): number => {
+  const starts = Object.values(streaks)
+    .filter(({ reached }) => reached)
+    .map(({ sinceMs, stuckSinceMs }) => Math.min(sinceMs, stuckSinceMs ?? sinceMs));
+  return starts.length === 0 ? 0 : Math.min(...starts);
 };
 
 /** A failed probe may be the fault of the prober's own path. A peer's read denies that, and a second source confirms it. */

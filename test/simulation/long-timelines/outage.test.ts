@@ -78,6 +78,21 @@ describe('the outage clock', () => {
     expect(kindsOf(played)).not.toContain('page');
   });
 
+  it('does not count the time in which only the probers were cut off, when a read is late afterwards', async () => {
+    const timeout = { answer: 'silent', cause: 'connectTimeout', tookMs: 500 } as const;
+    const canary = { answer: 'silent', partition: 7, forMs: 500 } as const;
+    const adapt = probersFind((round, { truth: { nowMs } }) => {
+      if (nowMs < at(5) || nowMs > at(46.2) || !('i-2' in round.sights)) return round;
+      const unreached = nowMs < at(45) && { tcp: timeout, health: timeout, view: timeout, application: timeout };
+      return { ...round, sights: { ...round.sights, 'i-2': { ...round.sights['i-2']!, canary, ...unreached } } };
+    });
+    const played = await play(2, { ...TELL, adapt }, [event(50, () => {})]);
+
+    expect(played.reports.some(({ sentence }) => sentence.includes('is Unreachable'))).toBe(true);
+    expect(played.reports.some(({ sentence }) => sentence.includes('partition 7 is stalled'))).toBe(true);
+    expect(kindsOf(played)).toEqual([]);
+  });
+
   it('keeps running after an eviction when split-brain protection makes the remaining members refuse reads', async () => {
     const unserved = { share: 1, cause: 'refused', names: ['sessions'] } as const;
     const adapt = probersFind((round, { truth }) => (truth.find('i-3')!.hasJoined ? round : { ...round, unserved }));
