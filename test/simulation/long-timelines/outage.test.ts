@@ -84,7 +84,7 @@ describe('the outage clock', () => {
     const adapt = probersFind((round, { truth: { nowMs } }) => {
       if (nowMs < at(5) || nowMs > at(46.2) || !('i-2' in round.sights)) return round;
       const unreached = nowMs < at(45) && { tcp: timeout, health: timeout, view: timeout, application: timeout };
-      return { ...round, sights: { ...round.sights, 'i-2': { ...round.sights['i-2']!, canary, ...unreached } } };
+      return { ...round, sights: { ...round.sights, 'i-2': { ...round.sights['i-2'], canary, ...unreached } } };
     });
     const played = await play(2, { ...TELL, adapt }, [event(50, () => {})]);
 
