@@ -6,6 +6,8 @@
 import { errorLevelOf, MINUTE_MS } from '../core/alerting/balancer-counts.ts';
 import { impactOf, isOutage } from '../core/alerting/impact.ts';
 import { isFailingAgain, isFlapping } from '../core/alerting/outage.ts';
+import type { Situation } from '../core/alerting/problem.ts';
+import { repeatedSilencesOf } from '../core/alerting/repeated-silences.ts';
 import { MEMBER_PORT, NO_TARGET_HEALTH, type SignKind, shareOf } from '../core/alerting/signs.ts';
 import type { DataLoss, Incident, Sign, Summary } from '../core/model/stored/history.ts';
 import { seconds } from '../core/seconds.ts';
@@ -51,6 +53,14 @@ export const usersClaimOf = (summary: Partial<Summary> = {}): UsersClaim => {
   )
     return { state: 'failed', agoMs: atMs - outage.failing.atMs, ...about };
   return signs.length > 0 ? { state: 'unconfirmed', signs } : { state: 'noFailureSeen' };
+};
+
+/** Repeated silences are failed checks too, although each is too brief to count as an outage. */
+export const withRepeatedSilences = (claim: UsersClaim, { state, nowMs }: Situation): UsersClaim => {
+  const last = repeatedSilencesOf(state, nowMs).findLast(({ isConfirmed }) => isConfirmed);
+  return claim.state === 'noFailureSeen' && last !== undefined
+    ? { state: 'failed', agoMs: nowMs - last.endedAtMs, isRecurring: true }
+    : claim;
 };
 
 /** The claim of a tick that ran `ageMs` ago. */

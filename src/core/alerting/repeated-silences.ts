@@ -8,6 +8,7 @@
 
 import type { InstanceId } from '../model/observed/identity.ts';
 import { activeGroupState, type State } from '../model/state.ts';
+import type { Silences } from '../model/stored/restart.ts';
 
 const WINDOW_MS = 60_000;
 /** In the lab, eight pauses of 2.5 s a minute failed about 5 % of the requests, and the probes saw five of six. */
@@ -15,13 +16,17 @@ const SILENCES_MIN = 3;
 /** Silences that all ended within this time are one event, such as a brief network failure. */
 const SPREAD_MIN_MS = 5_000;
 
-/** The members that were silent in the last minute, if such silences were frequent. Ended processes do not count. */
-export const repeatedlySilentMembers = (state: State, nowMs: number): readonly InstanceId[] => {
+/** The silences of the last minute, oldest first, if they were frequent. Those of ended processes do not count. */
+export const repeatedSilencesOf = (state: State, nowMs: number): Silences['recent'] => {
   const { nodes } = activeGroupState(state);
   const silences = (state.silences?.recent ?? []).filter(
     ({ instanceId, endedAtMs }) => endedAtMs > Math.max(nowMs - WINDOW_MS, nodes[instanceId]?.uuidSinceMs ?? Infinity),
   );
   const ends = silences.map(({ endedAtMs }) => endedAtMs);
   const isFrequent = ends.length >= SILENCES_MIN && Math.max(...ends) - Math.min(...ends) >= SPREAD_MIN_MS;
-  return isFrequent ? [...new Set(silences.map(({ instanceId }) => instanceId))] : [];
+  return isFrequent ? silences : [];
 };
+
+export const repeatedlySilentMembers = (state: State, nowMs: number): readonly InstanceId[] => [
+  ...new Set(repeatedSilencesOf(state, nowMs).map(({ instanceId }) => instanceId)),
+];

@@ -33,9 +33,10 @@ export const withSilences = (before: State, diagnosed: Diagnosed): Diagnosed => 
       ({ faultSinceMs, stall }) => faultSinceMs === null && stall === undefined,
     );
     const isBack = hasWorked === true && node.worksSinceMs !== null && node.uuid === uuid;
-    return failingSinceMs !== null && wasSilent && isBack
-      ? [{ instanceId, endedAtMs: nowMs, lastedMs: Math.round(startedAtMs - failingSinceMs) }]
-      : [];
+    if (failingSinceMs === null || !wasSilent || !isBack) return [];
+    const lastedMs = Math.round(startedAtMs - failingSinceMs);
+    const isConfirmed = Object.values(streaks).filter(({ reached }) => reached).length > 1;
+    return [{ instanceId, endedAtMs: nowMs, lastedMs, ...(isConfirmed && { isConfirmed }) }];
   });
   const within = (list: Silences['recent'] = [], ms: number): Silences['recent'] => [
     ...list.filter(({ endedAtMs }) => nowMs - endedAtMs < ms),

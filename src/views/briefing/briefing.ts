@@ -16,6 +16,7 @@ import {
   olderBy,
   type UsersClaim,
   usersClaimOf,
+  withRepeatedSilences,
 } from '../../text/claims.ts';
 import { type FleetStatus, isStale, tickAgeOf } from '../status.ts';
 import { type Activity, activityOf } from './activity.ts';
@@ -57,7 +58,7 @@ export const briefingOf = (state: State, pause: Pause | null, about?: Problem): 
   const unchecked = gone > 1 ? ({ state: 'unchecked', because } as const) : null;
   return {
     problem: problem === undefined ? null : describeProblem(situation, problem),
-    users: usersClaimOf(situation.summary),
+    users: withRepeatedSilences(usersClaimOf(situation.summary), situation),
     data:
       loss === undefined
         ? impactOf(situation.summary, 'unrouted')?.routedTo

@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { EMPTY_TALLY, metricsOf, tallied } from '../../../src/aws/telemetry/report-metrics.ts';
 import type { TickReport } from '../../../src/controller/ports.ts';
+import { briefingOf } from '../../../src/views/briefing/briefing.ts';
 import { statusVerdict } from '../../../src/views/status-report.ts';
 import { BLOCKED } from '../../support/aws/reports.ts';
 import { event, FAULTS, failingAction, paused, processFault, serviceFault, threadFault } from '../stories/faults.ts';
@@ -238,6 +239,13 @@ describe('brief silences', () => {
 
     expect(topicsOf(played)).toEqual(['silences']);
     expect(actionsOf(played, 'kill', 'replace')).toEqual([]);
+  });
+
+  it('show in the status as failed checks', async () => {
+    const { reports } = await play(1.5, TELL, [waves(2_500, 7_000)(2)]);
+    const { state } = reports.find(({ message }) => message)!.message!;
+
+    expect(briefingOf(state, null).users).toMatchObject({ state: 'failed', isRecurring: true });
   });
 
   it('add up over all members', async () => {

@@ -54,7 +54,13 @@ export const WitnessedKill = v.looseObject({
 });
 export type WitnessedKill = DataOf<typeof WitnessedKill>;
 
-const Silence = v.looseObject({ instanceId: InstanceId, endedAtMs: Ms, lastedMs: v.number() });
+const Silence = v.looseObject({
+  instanceId: InstanceId,
+  endedAtMs: Ms,
+  lastedMs: v.number(),
+  /** Several probers reached the host and got no answer, so the cause was not their own path. */
+  isConfirmed: OptionalTrue,
+});
 
 /**
  * The silences that ended by themselves: periods in which a member did not answer, such as GC pauses
