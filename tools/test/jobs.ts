@@ -47,14 +47,6 @@ const QUICK: readonly Job[] = [
 
 const TEST: readonly Job[] = [
   {
-    name: 'timelines',
-    title: 'diagnosis and eviction in simulated time',
-    tier: 'test',
-    project: 'simulation',
-    paths: ['test/simulation/timelines'],
-    group: 'computing',
-  },
-  {
     name: 'story-sample',
     title: 'one pinned story for each outcome',
     tier: 'test',
@@ -100,7 +92,7 @@ const TEST: readonly Job[] = [
     name: 'eviction',
     title: 'a hung member of real Hazelcast, evicted by the packaged functions',
     tier: 'test',
-    needs: ['lab', 'functions'],
+    needs: ['lab'],
     project: 'lab',
     paths: ['test/e2e/fleet/hung-member.test.ts'],
   },
@@ -123,6 +115,14 @@ const CI: readonly Job[] = [
     environment: { STORIES: 'rest' },
   },
   {
+    name: 'timelines',
+    title: 'diagnosis and eviction in simulated time',
+    tier: 'ci',
+    project: 'simulation',
+    paths: ['test/simulation/timelines'],
+    group: 'computing',
+  },
+  {
     name: 'search-tests',
     title: "the random search's own tests",
     tier: 'ci',
@@ -140,14 +140,17 @@ const CI: readonly Job[] = [
     name: 'failover',
     title: 'a failover with sessions on real Hazelcast',
     tier: 'ci',
-    needs: ['lab', 'filters', 'functions'],
+    needs: ['lab', 'filters'],
     project: 'lab',
     paths: ['test/e2e/fleet/quorum-loss.test.ts'],
   },
+];
+
+const FULL: readonly Job[] = [
   {
     name: 'fences',
     title: 'fences with routes, nftables and iptables',
-    tier: 'ci',
+    tier: 'full',
     needs: ['linux', 'filters'],
     project: 'fence',
     paths: ['test/integration/fence'],
@@ -155,14 +158,11 @@ const CI: readonly Job[] = [
   {
     name: 'installed',
     title: 'the tarball, installed and deployed',
-    tier: 'ci',
+    tier: 'full',
     needs: ['lab'],
     project: 'lab',
     paths: ['test/e2e/fleet/installed.test.ts'],
   },
-];
-
-const FULL: readonly Job[] = [
   {
     name: 'simulations',
     title: 'property tests, and the long simulated timelines',
