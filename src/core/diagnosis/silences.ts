@@ -47,7 +47,9 @@ export const withSilences = (before: State, diagnosed: Diagnosed): Diagnosed => 
   );
   const silences = {
     watchedSinceMs: known === undefined || nowMs - lastTickMs > GAP_MS ? nowMs : known.watchedSinceMs,
-    longest: longest.filter((_, at) => at < ENTRIES_MAX - 1 || at === longest.length - 1),
+    longest: longest
+      .filter((_, at) => at < ENTRIES_MAX - 1 || at === longest.length - 1)
+      .map(({ isConfirmed: _, ...silence }) => silence),
     recent: within(known?.recent, RECENT_MS).slice(-ENTRIES_MAX),
   };
   return { ...diagnosed, state: { ...state, silences } };

@@ -58,7 +58,7 @@ const Silence = v.looseObject({
   instanceId: InstanceId,
   endedAtMs: Ms,
   lastedMs: v.number(),
-  /** Several probers reached the host and got no answer, so the cause was not their own path. */
+  /** Several probers reached the host and got no answer, so the cause was not their own path. Only in `recent`. */
   isConfirmed: OptionalTrue,
 });
 
