@@ -91,7 +91,7 @@ const FIELDS: Readonly<Record<PolicyKey, readonly [Range, help: string]>> = {
   fenceMs: [DURATION, 'How long a fence lasts unless it is renewed or lifted.'],
   safetyDeadlineMs: [
     DURATION,
-    'How long the next kill waits for backups to be in sync. A graceful stop has no such limit while the members report that they are out of sync.',
+    'How long the next kill waits for backups to be in sync, unless the member is silent, stalled or cut off. A graceful stop has no such limit while the members report that they are out of sync.',
   ],
   spareDeadlineMs: [
     DURATION,
