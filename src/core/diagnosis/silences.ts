@@ -49,7 +49,7 @@ export const withSilences = (before: State, diagnosed: Diagnosed): Diagnosed => 
     watchedSinceMs: known === undefined || nowMs - lastTickMs > GAP_MS ? nowMs : known.watchedSinceMs,
     longest: longest
       .filter((_, at) => at < ENTRIES_MAX - 1 || at === longest.length - 1)
-      .map(({ isConfirmed: _, ...silence }) => silence),
+      .map(({ instanceId, endedAtMs, lastedMs }) => ({ instanceId, endedAtMs, lastedMs })),
     recent: within(known?.recent, RECENT_MS).slice(-ENTRIES_MAX),
   };
   return { ...diagnosed, state: { ...state, silences } };
