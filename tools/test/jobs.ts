@@ -47,6 +47,14 @@ const QUICK: readonly Job[] = [
 
 const TEST: readonly Job[] = [
   {
+    name: 'timelines',
+    title: 'diagnosis and eviction in simulated time',
+    tier: 'test',
+    project: 'simulation',
+    paths: ['test/simulation/timelines'],
+    group: 'computing',
+  },
+  {
     name: 'story-sample',
     title: 'one pinned story for each outcome',
     tier: 'test',
@@ -115,14 +123,6 @@ const CI: readonly Job[] = [
     environment: { STORIES: 'rest' },
   },
   {
-    name: 'timelines',
-    title: 'diagnosis and eviction in simulated time',
-    tier: 'ci',
-    project: 'simulation',
-    paths: ['test/simulation/timelines'],
-    group: 'computing',
-  },
-  {
     name: 'search-tests',
     title: "the random search's own tests",
     tier: 'ci',
@@ -144,13 +144,10 @@ const CI: readonly Job[] = [
     project: 'lab',
     paths: ['test/e2e/fleet/quorum-loss.test.ts'],
   },
-];
-
-const FULL: readonly Job[] = [
   {
     name: 'fences',
     title: 'fences with routes, nftables and iptables',
-    tier: 'full',
+    tier: 'ci',
     needs: ['linux', 'filters'],
     project: 'fence',
     paths: ['test/integration/fence'],
@@ -158,11 +155,14 @@ const FULL: readonly Job[] = [
   {
     name: 'installed',
     title: 'the tarball, installed and deployed',
-    tier: 'full',
+    tier: 'ci',
     needs: ['lab'],
     project: 'lab',
     paths: ['test/e2e/fleet/installed.test.ts'],
   },
+];
+
+const FULL: readonly Job[] = [
   {
     name: 'simulations',
     title: 'property tests, and the long simulated timelines',

@@ -60,7 +60,7 @@ it('test:quick needs no installed tools, and npm test and CI need no browser', (
 describe('jobs that share a run', () => {
   it('make npm test three runs, with the real eviction alone', () => {
     expect(batchesOf(jobsUpTo('test')).map((batch) => batch.map(({ name }) => name))).toEqual([
-      ['unit', 'story-sample'],
+      ['unit', 'timelines', 'story-sample'],
       ['aws-calls', 'state-table', 'host-scripts', 'package'],
       ['eviction'],
     ]);
