@@ -163,16 +163,19 @@ const runsOf = (rows: readonly Row[], columns: readonly Column[], seed: number):
     columns.map(({ controller, settings, profile }) => ({ scenario, controller, settings, profile, seed })),
   );
 
-/** Every cell comes before any repetition, so that an interrupted benchmark leaves the fewest gaps. */
+const REPEATED_ROWS: readonly Row[] = ROWS.filter(({ isRepeated }) => isRepeated);
+
+const repetitionsOf = (columns: readonly Column[]): readonly TableRun[] =>
+  PHASES.slice(1).flatMap((_, at) => runsOf(REPEATED_ROWS, columns, at + 2));
+
+/**
+ * The order makes the most of an interrupted benchmark: first every cell, and then the repetitions that decide whether
+ * Quorate beats tuning.
+ */
 export const TABLE_RUNS: readonly TableRun[] = [
   ...runsOf(ROWS, COLUMNS, 1),
   ...runsOf(STARTER_ROWS, [STARTER], 1),
   ...runsOf(LAGGING_ROWS, [LAGGING], 1),
-  ...PHASES.slice(1).flatMap((_, at) =>
-    runsOf(
-      ROWS.filter(({ isRepeated }) => isRepeated),
-      COLUMNS,
-      at + 2,
-    ),
-  ),
+  ...repetitionsOf([TUNED, SET_UP]),
+  ...repetitionsOf([DEFAULTS]),
 ];
