@@ -251,15 +251,22 @@ describe('the chart', () => {
   it('draws the means on one scale, and marks a bar that is cut off, logouts and an outage that lasted', () => {
     expect(
       barsOf(
-        cell('hung-member', 'defaults', [{ failed: 3_000, outageMs: null }]),
-        cell('hung-member', 'tuned', [{ failed: 300, loggedOut: 4 }]),
-        cell('hung-member', 'recommended', failing(0, 0)),
+        cell('hung-member', 'tuned', [{ failed: 3_000, outageMs: null, loggedOut: 4 }]),
+        cell('hung-member', 'recommended', failing(200, 400)),
       ),
     ).toEqual([
-      [200, true, '3,000+'],
-      [100, false, '300 4 logged out'],
-      [0, false, '0'],
+      [620, true, '3,000, still failing at the end (bar cut off) 4 logged out'],
+      [310, false, '300'],
     ]);
+  });
+
+  it('draws losses as well as wins, and counts the ties', () => {
+    const runs = Object.entries({ 'hung-member': 500, 'long-gc': 310, 'stuck-member': 100 }).flatMap(([name, own]) => [
+      ...cell(name, 'tuned', failing(300)),
+      ...cell(name, 'recommended', failing(own)),
+    ]);
+    expect(barsOf(runs).map(([, , label]) => label)).toEqual(['300', '100', '300', '500']);
+    expect(chartOf(runs)).toContain('in 1 of 3 faults, ties in 1 and loses in 1');
   });
 
   it('leaves out a fault that lacks a column', () => {
