@@ -31,7 +31,7 @@ describe('the manual', () => {
   });
 
   it("states each of the judge's limits, and no other", () => {
-    const stated = [...read('docs/notifications.md').matchAll(/<!--limit:([\w-]+)-->/g)];
+    const stated = [...read('docs/safety.md').matchAll(/<!--limit:([\w-]+)-->/g)];
     expect(new Set(stated.map(([, id]) => id))).toEqual(new Set(Object.keys(LIMITS)));
   });
 
