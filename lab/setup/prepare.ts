@@ -137,7 +137,9 @@ const stampOf = async (files: readonly string[]): Promise<string> => {
 
 const runMaven = async ({ source, folder, properties = [] }: MavenProject, signal: AbortSignal): Promise<void> => {
   const jdk = findJdk();
-  const environment = { ...ownEnvironment(), ...(jdk && { JAVA_HOME: jdk.home }) };
+  // Maven exits before the JVM's optimizing compiler would pay off.
+  const MAVEN_OPTS = `-XX:TieredStopAtLevel=1 ${process.env['MAVEN_OPTS'] ?? ''}`;
+  const environment = { ...ownEnvironment(), MAVEN_OPTS, ...(jdk && { JAVA_HOME: jdk.home }) };
   const options = { cwd: source, environment, signal };
   const goals = ['-B', '-q', '-ntp', 'package', `-Dlab.output=${folder}`, ...properties];
   // Maven runs offline first, because a change of the sources alone needs no new downloads.
@@ -165,7 +167,8 @@ const makeVenv = async (signal: AbortSignal): Promise<void> => {
   const python = findPython();
   if (python === null) throw new Error('no suitable Python: see the missing tools');
   await mustRun(python, ['-m', 'venv', PATHS.venv], { signal });
-  const pip = ['-m', 'pip', 'install', '--quiet', '--disable-pip-version-check'];
+  // Python compiles a module on its first import. The lab imports only a few of moto's services.
+  const pip = ['-m', 'pip', 'install', '--quiet', '--no-compile', '--disable-pip-version-check'];
   const options = [...pip, '-r', REQUIREMENTS];
   const { exitCode, stderr } = await run(join(PATHS.venv, 'bin/python'), options, { signal });
   if (exitCode === 0) return;

@@ -47,7 +47,7 @@ export type Requirement = keyof typeof REQUIREMENTS;
  */
 export type Provide = (needs: readonly Requirement[]) => Promise<readonly MissingTool[]>;
 
-/** Each requirement is provided once, when the first job needs it. */
+/** Each requirement is provided once, when it is first requested. */
 export const createProvider = (): Provide => {
   const provided = new Map<Requirement, Promise<readonly MissingTool[]>>();
   return async (needs) => {

@@ -49,12 +49,24 @@ export const runJobs = async (
       process.stdout.write(text);
     };
     const startedAtMs = performance.now();
-    const outcomes = await runBatch(batch, { provide, isStrict, signal, onOutput });
+    const [outcomes] = await Promise.all([
+      runBatch(batch, { provide, isStrict, signal, onOutput }),
+      isGrouped && prepareBeside(batch, jobs, provide),
+    ]);
     if (signal.aborted) return null;
     const seconds = (performance.now() - startedAtMs) / 1_000;
     results.push(...outcomes.map((outcome) => store({ ...outcome, seconds }, log)));
   }
   return results;
+};
+
+/**
+ * Downloads and builds leave a core idle, so they run beside a batch that has no real-time deadlines. The provider keeps
+ * each outcome, and the job that needs it reports a failure.
+ */
+const prepareBeside = async (batch: readonly Job[], jobs: readonly Job[], provide: Provide): Promise<void> => {
+  if (!batch.every((job) => isVitestJob(job) && job.group === 'computing')) return;
+  await Promise.allSettled(jobs.map(async ({ needs = [] }) => await provide(needs)));
 };
 
 /** Prints the table. @returns the exit code */

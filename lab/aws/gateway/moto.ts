@@ -11,10 +11,12 @@ import type { Reply } from './wire.ts';
 
 /**
  * This program starts moto with a single thread. moto's own command line uses several threads, which makes conditional
- * writes non-atomic and loses updates.
+ * writes non-atomic and loses updates. Bytecode is cached whatever the environment says, because pip has compiled none
+ * (lab/setup/prepare.ts).
  */
 const PROGRAM = `
 import sys
+sys.dont_write_bytecode = False
 from werkzeug.serving import run_simple
 from moto.moto_server.werkzeug_app import DomainDispatcherApplication, create_backend_app
 run_simple('127.0.0.1', int(sys.argv[1]), DomainDispatcherApplication(create_backend_app), threaded=False)
