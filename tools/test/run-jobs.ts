@@ -36,7 +36,7 @@ export const runJobs = async (
   const interruption = new AbortController();
   for (const name of ['SIGINT', 'SIGTERM']) process.on(name, () => interruption.abort());
   const { signal } = interruption;
-  signal.addEventListener('abort', () => console.log('\nStopping. A download or build that has begun ends first.'));
+  signal.addEventListener('abort', () => console.log('\nStopping. Pending downloads and builds end first.'));
   const provide = createProvider();
   const results: JobResult[] = [];
   const batches = isGrouped ? batchesOf(jobs) : jobs.map((job) => [job]);
@@ -62,7 +62,7 @@ export const runJobs = async (
 
 /**
  * Downloads and builds leave a core idle, so they run beside a batch that has no real-time deadlines. The provider keeps
- * each outcome, and the job that needs it reports a failure.
+ * each outcome, and the job that needs it reports a failure. The batch's time includes them.
  */
 const prepareBeside = async (batch: readonly Job[], jobs: readonly Job[], provide: Provide): Promise<void> => {
   if (!batch.every((job) => isVitestJob(job) && job.group === 'computing')) return;
