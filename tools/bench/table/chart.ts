@@ -72,14 +72,14 @@ const savedBy = ({ tuned, own }: Pair): number => tuned.failed.mean - own.failed
 export const chartOf = (runs: readonly PlayedRun[]): string => {
   const pairs = pairsOf(runs);
   const count = (wanted: Verdict): number => pairs.filter(({ verdict }) => verdict === wanted).length;
-  const title = `Quorate beats tuning alone in ${count('better')} of ${pairs.length} faults, ties in ${count('tie')} and loses in ${count('worse')}`;
+  const title = `By logouts and failed requests, Quorate beats tuning in ${count('better')} of ${pairs.length} faults, ties in ${count('tie')} and loses in ${count('worse')}`;
   const drawn = pairs.filter(({ verdict }) => verdict !== 'tie').toSorted((a, b) => savedBy(b) - savedBy(a));
   const height = PAIRS_TOP + drawn.length * PAIR_HEIGHT;
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" width="${WIDTH}" height="${height}" viewBox="0 0 ${WIDTH} ${height}" font-family="Helvetica, Arial, sans-serif" font-size="13" fill="#1f2328">`,
     `<title>${title}</title>`,
     '<rect width="100%" height="100%" rx="6" fill="#fff"/>',
-    `<text x="${MARGIN}" y="30" font-size="18" font-weight="bold">${title}</text>`,
+    `<text x="${MARGIN}" y="30" font-size="17" font-weight="bold">${title}</text>`,
     `<text x="${MARGIN}" y="${LEGEND_TOP + BASELINE}" font-weight="bold">Failed requests</text>`,
     keyOf(TUNED.head, FILL.tuned, BARS_LEFT),
     keyOf(SET_UP.head, FILL.own, BARS_LEFT + LEGEND_STEP),

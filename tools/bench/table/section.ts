@@ -119,7 +119,7 @@ const datesOf = (sessions: readonly Session[]): string => {
 /** Only the cells with Quorate depend on its version. */
 const commitsOf = (sessions: readonly Session[]): string => {
   const commits = new Set(sessions.filter(ranQuorate).map(({ machine }) => machine.commit ?? 'unknown'));
-  return commits.size === 0 ? '' : `, with Quorate at commit ${[...commits].join(' and ')}`;
+  return commits.size === 0 ? '' : `, with Quorate at commit ${new Intl.ListFormat('en-GB').format(commits)}`;
 };
 
 const provenanceOf = (report: Report, runs: readonly PlayedRun[]): readonly string[] => {
