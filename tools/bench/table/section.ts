@@ -35,9 +35,10 @@ const pausesOf = ({ results }: Cell): string => {
   return lengths.length === 0 ? '' : `, paused for ${lengths.join(', ')} s`;
 };
 
-const recoveryOf = ({ recoveryS, needlessKills }: Cell): string => {
-  const time = recoveryS === null ? 'does not apply' : describeRange(recoveryS);
-  if (needlessKills === null) return `${time} †`;
+const recoveryOf = ({ results, recoveryS, needlessKills }: Cell): string => {
+  const mark = results.every(({ killed }) => killed) ? '' : ' †';
+  const time = (recoveryS === null ? 'does not apply' : describeRange(recoveryS)) + mark;
+  if (needlessKills === null) return time;
   const kills = `${describeRange(needlessKills)} needless kill${needlessKills.most === 1 ? '' : 's'}`;
   return needlessKills.most === 0 ? time : `${time}, **${kills}**`;
 };
@@ -71,7 +72,7 @@ const comparison = (runs: Runs, rows: readonly Row[]): readonly string[] => [
   '',
   '### Seconds until all members serve again',
   '',
-  '*Never* means not before the run ended. A kill or termination is needless if the member had no fault, or one that ends by itself. A † marks runs in which kills were not counted.',
+  '*Never* means not before the run ended. A kill or termination is needless if the member had no fault, or one that ends by itself. A † marks a cell with a run in which kills were not counted.',
   '',
   ...table(
     headsOf(COLUMNS),
