@@ -64,7 +64,7 @@ export const runJobs = async (
  * Downloads and builds leave a core idle, so they run beside a batch that has no real-time deadlines. The provider keeps
  * each outcome, and the job that needs it reports a failure. The batch's time includes them.
  */
-const prepareBeside = async (batch: readonly Job[], jobs: readonly Job[], provide: Provide): Promise<void> => {
+export const prepareBeside = async (batch: readonly Job[], jobs: readonly Job[], provide: Provide): Promise<void> => {
   if (!batch.every((job) => isVitestJob(job) && job.group === 'computing')) return;
   await Promise.allSettled(jobs.map(async ({ needs = [] }) => await provide(needs)));
 };
