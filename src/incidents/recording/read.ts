@@ -17,7 +17,7 @@ export class RecordingRefused extends QuorateError {
 }
 
 /**
- * The size limit of an uncompressed recording. It is enough for nearly three hours of an incident with 20 members, or
+ * The size limit of an uncompressed recording. It is enough for about two hours of an incident with 20 members, or
  * half an hour with 200.
  */
 export const UNPACKED_MAX_BYTES = 1024 ** 3;
