@@ -10,6 +10,7 @@ import { keyOf, type PlannedRun, planRuns, remainingOf } from '../../../tools/be
 import { CHART, PAGE, RUNS } from '../../../tools/bench/published.ts';
 import { type PlayedRun, type Report, readReport, runsOf } from '../../../tools/bench/report.ts';
 import { labOptionsOf } from '../../../tools/bench/runs.ts';
+import { describeRange } from '../../../tools/bench/table/cells.ts';
 import { chartOf } from '../../../tools/bench/table/chart.ts';
 import { hasIntendedPause } from '../../../tools/bench/table/layout.ts';
 import { unmet } from '../../../tools/bench/verdict.ts';
@@ -272,4 +273,8 @@ describe('the chart', () => {
   it('leaves out a fault that lacks a column', () => {
     expect(barsOf(cell('hung-member', 'recommended', failing(10)))).toEqual([]);
   });
+});
+
+it('shows no mean if only some runs of a cell recovered', () => {
+  expect(describeRange({ least: 310, mean: Infinity, most: Infinity })).toBe('310 to never');
 });

@@ -59,5 +59,6 @@ const whole = (value: number): string => (value === Infinity ? 'never' : thousan
 /** Formats a range as `304 (251-355)`, or as one value if the runs agree. A mean above 0 is never shown as 0. */
 export const describeRange = ({ mean, least, most }: Range): string => {
   if (whole(least) === whole(most)) return whole(mean);
+  if (most === Infinity) return `${whole(least)} to never`;
   return `${mean < 1 ? mean.toFixed(1) : whole(mean)} (${whole(least)}-${whole(most)})`;
 };

@@ -45,10 +45,13 @@ const settingsOf = ({ controller, settings }: Column, result: ScenarioResult): R
 
 /** A measured outage must be at least this share of the prediction, or the prediction says little. */
 const LEAST_SHARE = 0.5;
-/** The stored runs that miss that share, by their outage in ms. docs/audit.md states the lowest share. */
+/** The stored runs that miss that share, by their outage in ms. docs/audit.md states them. */
 const EARLY_ENDS = new Map([
-  // The peers dropped the member by chance, before Auto Scaling's deregistration delay had ended.
+  // Out of Metaspace, with the defaults: the peers dropped the member before Auto Scaling's deregistration delay had
+  // ended. A worst case cannot count on that, because such a JVM may keep sending heartbeats.
   [191_619, 0.47],
+  [74_785, 0.18],
+  [68_348, 0.17],
 ]);
 
 /** The stored runs that outlast the prediction, by their outage in ms, and by how many seconds. docs/audit.md states it. */
