@@ -139,8 +139,8 @@ describe('the table', () => {
     [failing(300, 350, 400), failing(390, 450, 500), 'tie'],
     [failing(300, 350, 400), failing(401, 450, 500), '**worse**'],
     [failing(300, 350, 400), failing(200, 250, 299), 'better'],
-    [failing(300), failing(350), 'tie'],
-    [failing(300), failing(351), '**worse**'],
+    [failing(300), failing(400), 'tie'],
+    [failing(300), failing(401), '**worse**'],
     [failing(3_000), [{ failed: 10, loggedOut: 1 }], '**worse**'],
   ])('compares %j with tuning and %j with Quorate: %s', (tuned, own, verdict) => {
     const page = pageOf(reportOf(cell('long-gc', 'tuned', tuned), cell('long-gc', 'recommended', own)));
@@ -157,8 +157,15 @@ describe('the table', () => {
     expect(linesOf(page, fault)[1]?.at(-1)).toBe(expected);
   });
 
+  it('does not mix a first recovery with one that lasted', () => {
+    const [older] = cell('long-gc', 'defaults', [{}], { recoveredAtMs: 158_000 });
+    const [, newer] = cell('long-gc', 'defaults', [{}, {}], { recoveredAtMs: 158_000, allServingAtMs: 330_000 });
+    expect(linesOf(pageOf(reportOf([older!])), 'Long pause')[1]?.[0]).toBe('138 †');
+    expect(linesOf(pageOf(reportOf([older!, newer!])), 'Long pause')[1]?.[0]).toBe('310 †');
+  });
+
   it('widens the tie of single runs with the members that fail', () => {
-    const verdicts = [1_650, 1_649].map((own) => {
+    const verdicts = [1_500, 1_499].map((own) => {
       const runs = [
         cell('total-loss-restart', 'tuned', failing(1_800)),
         cell('total-loss-restart', 'recommended', failing(own)),

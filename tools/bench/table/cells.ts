@@ -34,6 +34,12 @@ const rangeOf = (values: readonly number[]): Range => ({
 const recoverySOf = ({ recoveredAtMs, allServingAtMs = recoveredAtMs, faultAtMs, impact }: ScenarioResult): number =>
   allServingAtMs === null || impact?.outageMs === null ? Infinity : (allServingAtMs - (faultAtMs ?? 0)) / 1_000;
 
+/** Older runs have only the first recovery, which may not have lasted. A range must not mix the two measures. */
+const recoveryRangeOf = (results: readonly ScenarioResult[]): Range => {
+  const newer = results.filter(({ allServingAtMs }) => allServingAtMs !== undefined);
+  return rangeOf((newer.length > 0 ? newer : results).map(recoverySOf));
+};
+
 /** @returns `undefined` when the cell has not been measured */
 export const cellOf = (runs: readonly PlayedRun[], row: Row, column: Column): Cell | undefined => {
   const results = runs
@@ -49,7 +55,7 @@ export const cellOf = (runs: readonly PlayedRun[], row: Row, column: Column): Ce
     // The impact counts from when the fault is complete, but a JVM fails requests while its Metaspace is still filling.
     failed: rangeOf(results.map(({ calls }) => calls.failed)),
     isUnmitigated: impacts.some(({ outageMs }) => outageMs === null),
-    recoveryS: findScenario(row.scenario)?.latentMs === undefined ? rangeOf(results.map(recoverySOf)) : null,
+    recoveryS: findScenario(row.scenario)?.latentMs === undefined ? recoveryRangeOf(results) : null,
     needlessKills: kills.length === 0 ? null : rangeOf(kills),
   };
 };

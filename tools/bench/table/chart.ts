@@ -72,7 +72,7 @@ const savedBy = ({ tuned, own }: Pair): number => tuned.failed.mean - own.failed
 export const chartOf = (runs: readonly PlayedRun[]): string => {
   const pairs = pairsOf(runs);
   const count = (wanted: Verdict): number => pairs.filter(({ verdict }) => verdict === wanted).length;
-  const title = `In user impact, Quorate beats tuning in ${count('better')} of ${pairs.length} faults, ties in ${count('tie')} and loses in ${count('worse')}`;
+  const title = `Logouts and failed requests: Quorate wins in ${count('better')} of ${pairs.length} faults, ties in ${count('tie')} and loses in ${count('worse')}`;
   const drawn = pairs.filter(({ verdict }) => verdict !== 'tie').toSorted((a, b) => savedBy(b) - savedBy(a));
   const height = PAIRS_TOP + drawn.length * PAIR_HEIGHT;
   return [

@@ -4,8 +4,11 @@ import type { PlayedRun } from '../report.ts';
 import { type Cell, cellOf, describeRange, type Range } from './cells.ts';
 import { ROWS, type Row, SET_UP, TUNED } from './layout.ts';
 
-/** The health check's timing moves a result by this many requests for each victim: half of its 5 s, at 20 requests a second. */
-export const PHASE_REQUESTS = 50;
+/**
+ * Timing alone can set two runs this many requests apart for each victim: a health check interval of 5 s, at 20 requests
+ * a second. Repeated runs with tuning alone spread by about as much (docs/benchmarks.md).
+ */
+export const PHASE_REQUESTS = 100;
 /** The mean of the failed requests, at most, as a share of that with tuning alone. */
 const GOAL_SHARES: Readonly<Record<string, number>> = {
   'hung-member': 0.6,

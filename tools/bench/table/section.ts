@@ -72,7 +72,9 @@ const comparison = (runs: Runs, rows: readonly Row[]): readonly string[] => [
   '',
   '### Seconds until all members serve again',
   '',
-  '*Never* means not before the run ended. A kill or termination is needless if the member had no fault, or one that ends by itself. A † marks a cell with a run in which kills were not counted.',
+  'A recovery counts only if it lasted until the run ended; *never* means that none did. A kill or termination is needless if the member had no fault, or one that ends by itself.',
+  '',
+  'A † marks a cell with an older run, whose fault was not timed against the health check. Such a run has only its first recovery and no count of kills, so this table uses it only if the cell has no other.',
   '',
   ...table(
     headsOf(COLUMNS),
