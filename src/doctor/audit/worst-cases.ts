@@ -46,7 +46,7 @@ export interface WorstCase {
   readonly weakest: RecoveryStage | null;
 }
 
-/** SSM's delivery time for a command, as measured in the lab (docs/benchmarks.md). */
+/** SSM's delivery time for a command, as the lab assumes it (docs/benchmarks.md). */
 const DISPATCH_S = 1.5;
 /**
  * Seconds from when a member is killed or fenced (cut off from the network) until the other members stop waiting for
