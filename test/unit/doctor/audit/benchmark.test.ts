@@ -54,12 +54,6 @@ const EARLY_ENDS = new Map([
   [68_348, 0.17],
 ]);
 
-/** The stored runs that outlast the prediction, by their outage in ms, and by how many seconds. docs/audit.md states it. */
-const LATE_ENDS = new Map([
-  // Requests timed out for another 3 s after the peers had dropped the stuck member.
-  [13_281, 0.3],
-]);
-
 const MEASURED = Object.entries(FAULTS).flatMap(([scenario, fault]) =>
   [...COLUMNS, STARTER].flatMap((column) =>
     (cellOf(runs, ROWS.find((row) => row.scenario === scenario)!, column)?.results ?? []).map(
@@ -80,6 +74,6 @@ it.each(MEASURED)('predicts the outage of %s in the column %s', (_, __, { fault,
     outageMs === null
       ? [WATCH_S, Number.POSITIVE_INFINITY]
       : [outageMs / 1000, outageMs / 1000 / (EARLY_ENDS.get(outageMs) ?? LEAST_SHARE)];
-  expect(predictedS + (LATE_ENDS.get(outageMs ?? 0) ?? 0)).toBeGreaterThanOrEqual(leastS);
+  expect(predictedS).toBeGreaterThanOrEqual(leastS);
   expect(predictedS).toBeLessThanOrEqual(mostS);
 });
