@@ -14,7 +14,7 @@ export interface RecoveryWatch {
   readonly victims: readonly FleetMember[];
   /** A victim may count towards recovery, because it keeps serving or recovers by itself. */
   readonly isPassing: boolean;
-  /** A victim that Quorate has restarted counts towards recovery too. */
+  /** A victim that was restarted on its host counts towards recovery too. */
   readonly restarts: boolean;
   readonly faultAtMs: number;
   /** The duration of a transient fault; 0 for a permanent one. */
@@ -135,14 +135,21 @@ const isGone = ({ truth }: Stage, { victims }: RecoveryWatch): boolean =>
 const isRelieved = ({ calls, faultAtMs }: RecoveryWatch): boolean =>
   mitigatedAt(calls, faultAtMs, Date.now() - CALLS_BACK_MS) !== null;
 
-const isRecovered = (stage: Stage, cure: RecoveryWatch): boolean =>
+export const isRecovered = (stage: Stage, cure: RecoveryWatch): boolean =>
   hasPassed(cure) &&
   isFullyHealthy(stage, cure.size) &&
   (cure.isPassing ||
-    cure.victims.every((victim) => hasLeft(stage, victim) || (cure.restarts && isRestarted(stage, victim))));
+    cure.victims.every((victim) => hasLeft(stage, victim) || (cure.restarts && isRestarted(stage, victim, cure))));
 
-const isRestarted = ({ region }: Stage, { instanceId }: FleetMember): boolean =>
-  wasStarted(actionsOf(region.journal.find()), instanceId);
+/**
+ * Whether a member that is healthy now is a new process. A restart by systemd is not in the journal, and shows only as
+ * a port that was closed meanwhile.
+ */
+const isRestarted = (
+  { region, truth }: Stage,
+  { instanceId, address }: FleetMember,
+  { faultAtMs }: RecoveryWatch,
+): boolean => wasStarted(actionsOf(region.journal.find()), instanceId) || (truth.refusedAtMs(address) ?? 0) > faultAtMs;
 
 const hasPassed = ({ faultAtMs, lastsMs }: RecoveryWatch): boolean => Date.now() - faultAtMs > lastsMs;
 

@@ -216,8 +216,8 @@ export interface Scenario {
   readonly whenTuned?: Partial<Pick<Scenario, 'removesItself' | 'expect'>>;
   /** What differs with `--recommended`, where the profile is `fast` and a hung majority is restarted in place. */
   readonly whenRecommended?: Partial<Pick<Scenario, 'restarts' | 'isOver' | 'expect'>>;
-  /** What differs with `--tuned` or `--recommended`, where a JVM that is out of memory exits and systemd restarts it. */
-  readonly whenJvmExits?: Partial<Pick<Scenario, 'removesItself' | 'mayStay' | 'passes' | 'expect'>>;
+  /** What differs with `--tuned` or `--recommended`, where systemd restarts a JVM that crashes or runs out of memory. */
+  readonly whenJvmExits?: Partial<Pick<Scenario, 'removesItself' | 'mayStay' | 'expect'>>;
 }
 
 /** Scenarios of one theme. */

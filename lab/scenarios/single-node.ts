@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { actionsOf } from '../run/stage/controller-actions.ts';
 import type { Stage } from '../run/stage/stage.ts';
-import { commandsOfKind, kills, named, once } from './evidence.ts';
+import { commandsOfKind, DEREGISTRATION_ACTIONS, kills, named, once, onlyActions } from './evidence.ts';
 import { fullCollection } from './real-gc.ts';
 import { at, type Cast, KILL_GOAL_MS, type Played, type Scenario } from './scenario.ts';
 
@@ -19,6 +19,8 @@ const killedMember: Scenario = {
   restarts: true,
   strike: async ({ faults }, { victim }) => await at(faults.killProcess(victim.instanceId)),
   expect: (played) => named(played, 'Dead: refuses connections, and no other member lists it'),
+  // systemd can have the member back before it is diagnosed as dead, and Quorate must not interfere.
+  whenJvmExits: { mayStay: true, expect: (played) => onlyActions(played, DEREGISTRATION_ACTIONS) },
 };
 
 /** The base fault of many scenarios, which differ in what else fails. */
@@ -154,12 +156,7 @@ const metaspaceZombie: Scenario = {
   strike: async ({ faults }, { victim }) => await faults.exhaustMetaspace(victim.instanceId),
   expect: (played) => named(played, 'Zombie: '),
   // A member whose JVM exits never becomes a zombie.
-  whenJvmExits: {
-    removesItself: true,
-    mayStay: true,
-    passes: { afterMs: 0, end: async () => await Promise.resolve() },
-    expect: () => [],
-  },
+  whenJvmExits: { removesItself: true, mayStay: true, expect: () => [] },
 };
 
 const stuckMember: Scenario = {

@@ -4,6 +4,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import * as v from 'valibot';
 import { PLAN } from '../interfaces.ts';
 import type { Lists } from './departures.ts';
 import { createDepartures } from './departures.ts';
@@ -12,6 +13,8 @@ import { addressesIn } from './member-list.ts';
 const POLL_EVERY_MS = 200;
 /** A healthy member answers in 1-4 ms. */
 const ANSWER_WITHIN_MS = 500;
+/** The error of `fetch` when nothing listens on the port. */
+const Refusal = v.object({ cause: v.object({ code: v.literal('ECONNREFUSED') }) });
 
 export interface Truth {
   /** The result of the last poll: each member's list, by its address. */
@@ -27,6 +30,8 @@ export interface Truth {
   goneAtMs(address: string): number | null;
   /** Returns when the address first disappeared from all other members' lists, even if it has rejoined since. */
   firstGoneAtMs(address: string): number | null;
+  /** Returns when the address last refused a connection, which shows that no member was running there. */
+  refusedAtMs(address: string): number | null;
   stop(): Promise<void>;
 }
 
@@ -45,12 +50,14 @@ export const watchTruth = (hosts: () => readonly PolledHost[], port: number = PL
   let lists: Lists = new Map();
   let groups: ReadonlyMap<string, string | null> = new Map();
   const departures = createDepartures();
+  const refusals = new Map<string, number>();
   const stopping = new AbortController();
   const loop = async (): Promise<void> => {
     while (!stopping.signal.aborted) {
       const asked = hosts();
-      const answers = await Promise.all(asked.map(({ address }) => listOf(address, port)));
-      lists = new Map(asked.map(({ address }, index) => [address, answers[index] ?? null]));
+      const answers = await Promise.all(asked.map(({ address }) => answerOf(address, port)));
+      lists = new Map(answers.map(({ address, list }) => [address, list]));
+      for (const { address } of answers.filter(({ isRefused }) => isRefused)) refusals.set(address, Date.now());
       groups = new Map(asked.map(({ address, group }) => [address, group]));
       departures.note(lists, groups);
       await sleep(POLL_EVERY_MS, undefined, { signal: stopping.signal }).catch(() => {});
@@ -67,6 +74,7 @@ export const watchTruth = (hosts: () => readonly PolledHost[], port: number = PL
       ),
     goneAtMs: (address) => departures.of(address),
     firstGoneAtMs: (address) => departures.firstOf(address),
+    refusedAtMs: (address) => refusals.get(address) ?? null,
     stop: async () => {
       stopping.abort();
       await looping;
@@ -85,13 +93,19 @@ const agreed = (lists: Lists): readonly string[] => {
   return shared.length === first.length ? first : [];
 };
 
-const listOf = async (address: string, port: number): Promise<readonly string[] | null> => {
+interface Answer {
+  readonly address: string;
+  readonly list: readonly string[] | null;
+  readonly isRefused: boolean;
+}
+
+const answerOf = async (address: string, port: number): Promise<Answer> => {
   try {
     const response = await fetch(`http://${address}:${port}/hazelcast/rest/cluster`, {
       signal: AbortSignal.timeout(ANSWER_WITHIN_MS),
     });
-    return addressesIn(await response.text());
-  } catch {
-    return null;
+    return { address, list: addressesIn(await response.text()), isRefused: false };
+  } catch (error) {
+    return { address, list: null, isRefused: v.is(Refusal, error) };
   }
 };
