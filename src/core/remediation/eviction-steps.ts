@@ -36,9 +36,9 @@ import {
   commandBatchesOf,
   FENCE_EFFECT_DUE_MS,
   fenceAct,
-  isApplied,
   isOnItsWay,
   isPartialMasterFence,
+  mayBeApplied,
   type Peers,
   refusalForFence,
   rollBackFence,
@@ -137,8 +137,6 @@ export interface EvictionContext extends Pick<Assessment, 'policy'> {
   readonly peers: Peers;
   /** The fence (firewall rules on the peers that block the victim's address); `null` if none was started. */
   readonly fence: Fence | null;
-  /** A command's result could not be read for a host of the fence, so the fence may be in place there. */
-  readonly isFenceUnread?: boolean;
   readonly seats: number;
   readonly nowMs: number;
 }
@@ -430,8 +428,7 @@ const followFence = (eviction: Eviction, rung: EvictionStep, context: EvictionCo
   // The next round may confirm that the victim has left.
   if (fence !== null && !context.listedLast && nowMs < rung.startedAtMs + FENCE_EFFECT_DUE_MS)
     return wait(eviction, context);
-  const isInPlace = fence !== null && (isApplied(fence) || context.isFenceUnread === true);
-  const isStaying = fence !== null && (isPartialMasterFence(fence) || (isInPlace && !context.isHealthy));
+  const isStaying = fence !== null && (isPartialMasterFence(fence) || (mayBeApplied(fence) && !context.isHealthy));
   const detail = `${fenceFailureReason(fence)}; ${isStaying ? describeStaying(fence) : 'undone'}`;
   return wait(withStepOutcome(eviction, 'fence', 'failed', detail), {
     fence: fence === null || isStaying ? fence : rollBackFence(fence),

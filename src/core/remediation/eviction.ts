@@ -438,7 +438,6 @@ const contextOf = (tick: PlanContext, eviction: Eviction): EvictionContext => {
     probedAtMs: observation.startedAtMs,
     peers: peersOf(tick, eviction, (other) => mayBeEvicted(tick, other)),
     fence,
-    isFenceUnread: commands.some((each) => each.status === 'unknown' && fence?.hosts.some(isSame(each))),
     seats: activeGroupState(state).seats.length,
     nowMs,
   };

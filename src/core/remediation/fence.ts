@@ -205,7 +205,11 @@ export const isPartialMasterFence = (fence: Fence): boolean =>
   isApplied(fence) &&
   fence.hosts.some(({ wanted, status }) => wanted === 'fence' && status !== 'done');
 
-export const isApplied = ({ hosts }: Fence): boolean =>
+/** A host may have applied the fence unless its command has failed, because a result can be late, lost or unreadable. */
+export const mayBeApplied = ({ hosts }: Fence): boolean =>
+  hosts.some(({ wanted, status }) => wanted === 'fence' && status !== 'failed');
+
+const isApplied = ({ hosts }: Fence): boolean =>
   hosts.some(({ wanted, status }) => wanted === 'fence' && status === 'done');
 
 /** Once the master has applied the fence, the other peers are added, because any of them may become the master. */
@@ -273,10 +277,10 @@ const maintainFence = (tick: PlanContext, asked: Fence, inventory: Inventory): F
     mayRun: present.includes(asked.instanceId) || outside.includes(asked.instanceId),
     isHealthy: tick.facts.members.get(asked.instanceId)?.isHealthy === true,
   };
-  const isNeeded = evictionsOf(state).some(
-    (each) => isNeededFor(each, asked, victim) || (each.fence === asked.fence && hasUnrecordedFence(tick, each)),
-  );
   const before = withResults(asked, commands);
+  const isNeeded = evictionsOf(state).some(
+    (each) => isNeededFor(each, before, victim) || (each.fence === asked.fence && hasUnrecordedFence(tick, each)),
+  );
   const isLifting = !isNeeded || before.hosts.some((host) => host.wanted === 'lift');
   // The fence is neither renewed nor extended while all actions are blocked, or if the victim's instance is outside the
   // group. The opt-in tag rule (I11) forbids acting on such an instance.
@@ -353,12 +357,12 @@ const isNeededFor = (
   if (eviction.fence !== standing.fence || eviction.confirmedAtMs === null) return false;
   const rung = evictionStepOf(eviction, 'fence');
   const isTried = rung !== undefined && rung.outcome !== 'failed' && rung.outcome !== 'skipped';
-  // A fence whose step has failed without a rollback is in place on some host. It stays, unless it has proved useless
-  // against an ordinary member that is healthy again.
+  // A fence whose step has failed without a rollback may be in place on some host, so it stays while its victim fails.
+  // Its retries would cut off a victim that has recovered, which is right only for a master that a peer has dropped.
   const isKept =
     rung?.outcome === 'failed' &&
     standing.hosts.some(({ wanted }) => wanted === 'fence') &&
-    (standing.isMaster || !victim.isHealthy);
+    (!victim.isHealthy || (standing.isMaster && isApplied(standing)));
   return (isTried || isKept) && (victim.mayRun || eviction.evictedAtMs === null);
 };
 

@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { inFlightOf } from '../../../../src/core/model/evictions.ts';
 import type { FencedHost } from '../../../../src/core/model/stored/eviction.ts';
-import { commandBatchesOf } from '../../../../src/core/remediation/fence.ts';
+import { commandBatchesOf, FENCE_EFFECT_DUE_MS } from '../../../../src/core/remediation/fence.ts';
 import * as w from '../../../support/core/observations.ts';
 import { settle } from '../../../support/core/settle.ts';
 import { afterAction, command, FAULTS, failingAction, paused, processFault } from '../../stories/faults.ts';
@@ -85,6 +85,19 @@ describe('the fence by peers', () => {
     expect(actionsOf(played, 'replace')).toHaveLength(1);
     expect(secondOf(played, 'lift')).toBeGreaterThan(secondOf(played, 'replace')! + 5);
     expect(commandsOf(played)).toEqual(expect.arrayContaining(['lift i-1', 'lift i-2']));
+  });
+
+  it.each([
+    ['the master', 'pending', 1],
+    ['the master', 'unknown', 1],
+    ['a member', 'pending', 3],
+    ['a member', 'unknown', 3],
+  ] as const)('of %s stays until the instance is gone, while its result is %s', async (_, status, victim) => {
+    const unanswered = reporting({ command: ({ kind }) => kind === 'fence' && { status, detail: '' } });
+    // The deadline is noticed only after the command has expired, as it is after a slow tick.
+    const settings = { drainMs: 20_000, policy: { fenceDeadlineMs: FENCE_EFFECT_DUE_MS }, ...unanswered };
+    const played = await play(1.5, settings, [failingAction('fence', 'useless'), hostGone(victim)]);
+    expect(secondOf(played, 'lift')).toBeGreaterThan(secondOf(played, 'terminate')!);
   });
 
   it('stays on its way while the hosts are silent, and is lifted when the instance is gone', async () => {
@@ -199,4 +212,16 @@ describe('a victim without an agent that an operator detaches after the kill', (
     // The harm check rejects every action on a detached instance, even one that an operator has asked for.
     expect(failuresOf(played)).toMatchObject([{ detail: expect.stringContaining('replace i-3: is no member') }]);
   });
+});
+
+it('an unanswered fence is not sent again once the master has recovered', async () => {
+  const policy = { fenceDeadlineMs: FENCE_EFFECT_DUE_MS, replaceUnprovenDeadlineMs: 120_000 };
+  const played = await play(1.2, { drainMs: 300_000, policy }, [
+    { ...agentsDown([1]), isReported: true },
+    agentsDown([2, 3], 55),
+    processFault({ kind: 'pause', lastsMs: 30_000 })(1),
+  ]);
+  const fences = played.acts.filter(({ act }) => act.kind === 'fence');
+  expect(fences.at(-1)?.atMs).toBeLessThan(T0 + 35_000);
+  expect(played.truth.fenced()).toEqual([]);
 });
