@@ -284,7 +284,7 @@ const maintainFence = (tick: PlanContext, asked: Fence, inventory: Inventory): F
   const isLifting = !isNeeded || before.hosts.some((host) => host.wanted === 'lift');
   // The fence is neither renewed nor extended while all actions are blocked, or if the victim's instance is outside the
   // group. The opt-in tag rule (I11) forbids acting on such an instance.
-  const isFrozen = tick.holds.length > 0 || outside.includes(asked.instanceId);
+  const isFrozen = tick.holds.length > 0 || outside.includes(asked.instanceId) || isInDoubt(tick, before);
   const wide = isFrozen
     ? before
     : extendedToPeers(renewed(policy, before, nowMs), reachablePeers(tick, asked.instanceId));
@@ -314,6 +314,12 @@ const maintainFence = (tick: PlanContext, asked: Fence, inventory: Inventory): F
     : inBatches(ids).map((few) => fenceAct(fence, few, nowMs, seats));
   return { fences: [fence], acts };
 };
+
+/** Once its step has failed, a fence that no host has confirmed is sent again only while its victim is seen to fail. */
+const isInDoubt = ({ state, facts }: PlanContext, fence: Fence): boolean =>
+  !isApplied(fence) &&
+  facts.members.get(fence.instanceId)?.suspicion == null &&
+  evictionsOf(state).some((each) => each.fence === fence.fence && evictionStepOf(each, 'fence')?.outcome === 'failed');
 
 /**
  * SSM rejects a whole command if one of its hosts is gone. So hosts share a lift command only if there are many, and
@@ -358,7 +364,7 @@ const isNeededFor = (
   const rung = evictionStepOf(eviction, 'fence');
   const isTried = rung !== undefined && rung.outcome !== 'failed' && rung.outcome !== 'skipped';
   // A fence whose step has failed without a rollback may be in place on some host, so it stays while its victim fails.
-  // Its retries would cut off a victim that has recovered, which is right only for a master that a peer has dropped.
+  // After a recovery, it stays only for a master that a peer has dropped (docs/adr/0006).
   const isKept =
     rung?.outcome === 'failed' &&
     standing.hosts.some(({ wanted }) => wanted === 'fence') &&
