@@ -9,3 +9,14 @@ export const createQueue = (): Queue => {
     return await mine;
   };
 };
+
+/** Runs tasks one at a time, and lets their keys take turns. Tasks of one key keep their order. */
+export const createFairQueue = (): ((key: string) => Queue) => {
+  const shared = createQueue();
+  const queues = new Map<string, Queue>();
+  return (key) => {
+    const own = queues.get(key) ?? createQueue();
+    queues.set(key, own);
+    return async (task) => await own(async () => await shared(task));
+  };
+};

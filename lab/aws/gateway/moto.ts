@@ -5,7 +5,7 @@ import { request } from 'node:http';
 import { createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AS_A_MACHINE } from '../../sandbox/own-session.ts';
-import { createQueue } from '../queue.ts';
+import { createFairQueue } from '../queue.ts';
 import type { HttpRequest } from './http-request.ts';
 import type { Reply } from './wire.ts';
 
@@ -55,12 +55,16 @@ export const startMoto = async (python: string, logFile: string): Promise<Moto> 
 
 /** A client for a moto that is already running. */
 export const motoAt = (port: number, stop: Moto['stop']): Moto => {
-  const oneAtATime = createQueue();
+  // On AWS, one service does not delay another. In a single queue, doctor's EC2 calls held up a DynamoDB read for 1.5 s.
+  const queueOf = createFairQueue();
   return {
-    send: async (message) => await oneAtATime(async () => await forward(port, message)),
+    send: async (message) => await queueOf(signingNameOf(message))(async () => await forward(port, message)),
     stop,
   };
 };
+
+const signingNameOf = ({ headers }: HttpRequest): string =>
+  /([^/]+)\/aws4_request/.exec(headers['authorization'] ?? '')?.[1] ?? '';
 
 const freePort = async (): Promise<number> =>
   await new Promise((resolve, reject) => {
