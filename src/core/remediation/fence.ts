@@ -209,8 +209,8 @@ export const isPartialMasterFence = (fence: Fence): boolean =>
 export const mayBeApplied = ({ hosts }: Fence): boolean =>
   hosts.some(({ wanted, status }) => wanted === 'fence' && status !== 'failed');
 
-const isApplied = ({ hosts }: Fence): boolean =>
-  hosts.some(({ wanted, status }) => wanted === 'fence' && status === 'done');
+const isApplied = ({ hosts, wasApplied = false }: Fence): boolean =>
+  hosts.some(({ wanted, status }) => wanted === 'fence' && (wasApplied || status === 'done'));
 
 /** Once the master has applied the fence, the other peers are added, because any of them may become the master. */
 const extendedToPeers = (fence: Fence, peers: readonly InstanceId[]): Fence => {
@@ -423,6 +423,7 @@ const renewed = ({ fenceMs }: Assessment['policy'], fence: Fence, nowMs: number)
     : {
         ...fence,
         untilMs: nowMs + fenceMs,
+        wasApplied: isApplied(fence),
         hosts: fence.hosts.map((host) =>
           host.status === 'failed' ? host : { ...pendingHost(host.instanceId, 'fence', nowMs), askedAtMs: 0 },
         ),

@@ -34,6 +34,8 @@ export const Fence = v.looseObject({
   /** When the hosts remove the rule by themselves. */
   untilMs: Ms,
   hosts: v.array(FencedHost),
+  /** A host had confirmed the fence before a renewal, which resets the status of the hosts. */
+  wasApplied: v.exactOptional(v.boolean()),
 });
 export type Fence = DataOf<typeof Fence>;
 

@@ -225,3 +225,18 @@ it('an unanswered fence is not sent again once the master has recovered', async 
   expect(fences.at(-1)?.atMs).toBeLessThan(T0 + 35_000);
   expect(played.truth.fenced()).toEqual([]);
 });
+
+it.each([
+  ['confirmed', []],
+  ['unanswered', [{ ...agentsDown([2, 3]), at: at(30) }]],
+])('an applied fence of a master that has recovered stays when its renewal is %s', async (_, faults) => {
+  const policy = { ...SHORT_FENCE, fenceDeadlineMs: FENCE_EFFECT_DUE_MS, replaceUnprovenDeadlineMs: 120_000 };
+  const played = await play(1.1, { drainMs: 300_000, policy }, [
+    { ...agentsDown([1]), isReported: true },
+    failingAction('fence', 'useless'),
+    processFault({ kind: 'pause', lastsMs: 30_000 })(1),
+    ...faults,
+  ]);
+  const renewals = Array(1 + faults.length).fill('fence i-2 i-3');
+  expect(commandsOf(played)).toEqual(['fence i-2', 'fence i-3', ...renewals]);
+});
