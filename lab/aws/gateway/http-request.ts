@@ -8,3 +8,12 @@ export interface HttpRequest {
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Buffer;
 }
+
+/** The access key and the service in a request's signature; `null` if the request is not signed. */
+export const credentialOf = ({
+  headers,
+}: HttpRequest): { readonly accessKeyId: string; readonly service: string } | null => {
+  const scope = /Credential=([^,\s]+)/.exec(headers['authorization'] ?? '')?.[1];
+  const [accessKeyId, , , service] = scope?.split('/') ?? [];
+  return accessKeyId === undefined || service === undefined ? null : { accessKeyId, service };
+};

@@ -6,7 +6,7 @@ import { createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AS_A_MACHINE } from '../../sandbox/own-session.ts';
 import { createFairQueue } from '../queue.ts';
-import type { HttpRequest } from './http-request.ts';
+import { credentialOf, type HttpRequest } from './http-request.ts';
 import type { Reply } from './wire.ts';
 
 /**
@@ -58,13 +58,11 @@ export const motoAt = (port: number, stop: Moto['stop']): Moto => {
   // On AWS, one service does not delay another. In a single queue, doctor's EC2 calls held up a DynamoDB read for 1.5 s.
   const queueOf = createFairQueue();
   return {
-    send: async (message) => await queueOf(signingNameOf(message))(async () => await forward(port, message)),
+    send: async (message) =>
+      await queueOf(credentialOf(message)?.service ?? '')(async () => await forward(port, message)),
     stop,
   };
 };
-
-const signingNameOf = ({ headers }: HttpRequest): string =>
-  /([^/]+)\/aws4_request/.exec(headers['authorization'] ?? '')?.[1] ?? '';
 
 const freePort = async (): Promise<number> =>
   await new Promise((resolve, reject) => {

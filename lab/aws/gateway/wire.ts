@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import { gunzipSync } from 'node:zlib';
 import { AwsError } from './aws-error.ts';
-import type { HttpRequest } from './http-request.ts';
+import { credentialOf, type HttpRequest } from './http-request.ts';
 import { asRecord, type Parameters, unflatten } from './parameters.ts';
 import { readObjectCall } from './wire-s3.ts';
 import { buildXml } from './xml.ts';
@@ -86,12 +86,9 @@ const REST_ACTIONS: readonly RestAction[] = [
 /** @throws AwsError with status 403, as on AWS, when the request is not signed. */
 export const parseCall = (raw: HttpRequest): Call => {
   const request = inflate(raw);
-  const scope = /Credential=([^,\s]+)/.exec(request.headers['authorization'] ?? '')?.[1];
-  const [accessKeyId, , , service] = scope?.split('/') ?? [];
-  if (accessKeyId === undefined || service === undefined) {
-    throw new AwsError('MissingAuthenticationToken', 'The request is not signed.', 403);
-  }
-  return { ...readAction(request, service), service, accessKeyId, request };
+  const credential = credentialOf(request);
+  if (credential === null) throw new AwsError('MissingAuthenticationToken', 'The request is not signed.', 403);
+  return { ...readAction(request, credential.service), ...credential, request };
 };
 
 const readAction = (request: HttpRequest, service: string): Pick<Call, 'action' | 'protocol' | 'parameters'> => {
