@@ -198,7 +198,7 @@ export const isOnItsWay = (fence: Fence): boolean =>
 
 /**
  * Whether only some peers have fenced the master. Such a peer has dropped the master and claims mastership. Lifting the
- * fence would not stop that claim, so the other peers must follow.
+ * fence would not stop that claim, so the other peers must follow. A renewal also counts until all have confirmed it.
  */
 export const isPartialMasterFence = (fence: Fence): boolean =>
   fence.isMaster &&
