@@ -180,10 +180,15 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
         await fleet.ask({ kind: 'plan' });
         return fleet.bench.journal.find({ who: `${PREFIX}-query`, action: 'ListCommandInvocations' }).length > 0;
       });
+      const restoreCapacity = fleet.bench.capacity.exhaust();
       release();
       const answers: unknown[] = [];
       for (const query of QUERIES) answers.push(await fleet.ask(query));
       const result = await Promise.all(given);
+      // The query reads scaling activities only while the group lacks an instance, so no successor may launch before.
+      await untilTerminated(victim);
+      await fleet.ask({ kind: 'plan' });
+      restoreCapacity();
       await resumeController();
 
       expect(result.map(({ status }) => status)).toEqual([0, 0]);
