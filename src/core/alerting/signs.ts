@@ -21,6 +21,7 @@ import {
 } from '../model/observed/probes.ts';
 import { getsTraffic, isDeregistered } from '../model/observed/traffic.ts';
 import { activeGroupState } from '../model/state.ts';
+import { type Eviction, evictionStepOf } from '../model/stored/eviction.ts';
 import { hasRecentFailures, type MemberState } from '../model/stored/group.ts';
 import type { Sign } from '../model/stored/history.ts';
 import { RECOVERY_MS } from './unreached-targets.ts';
@@ -320,8 +321,8 @@ const routedTargets = (situation: Assessment, inventory: Inventory): readonly In
     summary?.signs?.some(({ kind }) => kind === 'down') === true &&
     aside.some((each) => isSame(instance)(each) && observation.nowMs - (each.outAtMs ?? 0) < DEREGISTRATION_LAG_MS);
   const isOut = (instance: Instance): boolean =>
-    aside.some((each) => isSame(instance)(each) && each.isOut) ||
-    evictions.some((each) => isSame(instance)(each) && each.confirmedAtMs !== null);
+    aside.some((each) => isSame(instance)(each) && each.isOut && each.isRefused !== true) ||
+    evictions.some((each) => isSame(instance)(each) && hasDeregistered(each));
   const present = inventory.instances.filter((each) => !isOut(each));
   const routed = present.filter((each) => each.target !== 'unknown' && getsTraffic(each, present) === 'yes');
   const lagging = inventory.instances.filter((each) => isOut(each) && isLagging(each));
@@ -348,6 +349,10 @@ const routedTargets = (situation: Assessment, inventory: Inventory): readonly In
   const unchecked = mayFailOpen ? staying.filter(({ launchedAtMs }) => launchedAtMs <= last.atMs) : [];
   return [...new Set([...serving, ...served.filter(isUnnoticed), ...unchecked, ...lagging])];
 };
+
+/** An eviction continues if its deregistration fails. Only the target health then shows whether the victim gets requests. */
+const hasDeregistered = (eviction: Eviction): boolean =>
+  eviction.confirmedAtMs !== null && evictionStepOf(eviction, 'deregister')?.outcome === 'done';
 
 /** The addresses of the members that the targets send requests to. If no target has answered, its last list counts. */
 const listedBy = ({ state }: Assessment, targets: readonly Instance[]): ReadonlySet<string> => {

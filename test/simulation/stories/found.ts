@@ -542,4 +542,12 @@ export const FOUND: readonly Story[] = [
       { at: at(82), what: 'refresh', everyMs: 180_000 },
     ],
   ),
+  wideStory(
+    'a restarting member gets requests because its deregistration has failed',
+    { healthCheck: DEFAULT_CHECK, policy: { restart: true } },
+    [
+      { at: at(-0.137), what: 'answer', act: 'deregister', as: 'failed', times: Infinity },
+      { at: at(235), nodes: [5], lastsMs: 90_000, what: 'severed' },
+    ],
+  ),
 ];

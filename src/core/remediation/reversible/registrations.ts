@@ -273,7 +273,8 @@ const recordsAfter = (
     const isFirst = !aside.isOut && aside.deregistrations === 1;
     const wasOut = isFirst && own.some(({ wasUnregistered }) => wasUnregistered);
     const out = isOut && !aside.isOut && !wasOut && { outAtMs: atMs };
-    return [{ ...aside, isOut, ...out, ...(wasOut && { wasOut }) }];
+    const isRefused = !aside.isOut && own.some(({ kind, outcome }) => kind === 'deregister' && outcome === 'failed');
+    return [{ ...aside, isOut, ...out, ...(wasOut && { wasOut }), ...(isRefused && { isRefused }) }];
   });
 
 /** Whether a register call succeeded or failed permanently. A call that was lost or throttled is retried. */
