@@ -141,10 +141,14 @@ export const describeOutsiders = (state: State): readonly string[] => {
     : [`the cluster has members outside the group, which Quorate does not probe: ${outsiders.join(', ')}`];
 };
 
+/** A terminated instance has no address, because EC2 has released it. */
+export const describeInstance = (instanceId: string, address: string): string =>
+  address === '' ? instanceId : `${instanceId} (${address})`;
+
 const QUIET: readonly string[] = ['Healthy'];
 
 const describeMember = ({ instanceId, address, condition, suspicion, because }: Diagnosis, nowMs: number): string => {
-  const who = `${instanceId} (${address})`;
+  const who = describeInstance(instanceId, address);
   if (suspicion === null) return `${who} is ${condition}: ${because}`;
   const forMs = nowMs - suspicion.sinceMs;
   const left = suspicion.ripeAtMs - nowMs;
@@ -196,15 +200,16 @@ const describePlan = (facts: TickFacts): string => {
 };
 
 export const describeDeregistered = (
-  { instanceId, service, untilMs, isOut, isEarly }: DeregisteredMember,
+  { instanceId, service, untilMs, isOut, isRefused, isEarly }: DeregisteredMember,
   nowMs: number,
 ): string => {
+  const refusal = isRefused === true ? `${instanceId} could not be deregistered from the load balancer` : null;
   if (isEarly === true && (service ?? 'running') === 'running')
-    return `${instanceId} ${isOut ? 'is out of' : 'is about to leave'} the load balancer until it is stable`;
+    return refusal ?? `${instanceId} ${isOut ? 'is out of' : 'is about to leave'} the load balancer until it is stable`;
   const leftMs = untilMs - nowMs;
   const place = isOut ? `${instanceId} is out of the load balancer` : `${instanceId} is outside the cluster`;
   const left = leftMs > 0 ? `, ${seconds(leftMs)} left to rejoin` : '';
-  return `${place}${left} (${SERVICE_STATE_TEXTS[service ?? ''] ?? SERVICE_STATE_UNKNOWN})`;
+  return `${refusal ?? place}${left} (${SERVICE_STATE_TEXTS[service ?? ''] ?? SERVICE_STATE_UNKNOWN})`;
 };
 
 /** The keys are the values that infra/host/ask-host.sh prints. */

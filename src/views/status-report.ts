@@ -6,6 +6,7 @@ import { clusterHasQuorum } from '../core/model/diagnosis.ts';
 import { oppositeGroup } from '../core/model/observed/identity.ts';
 import { activeGroupState, evictionsOf, type State } from '../core/model/state.ts';
 import type { ClusterCondition } from '../core/model/stored/group.ts';
+import { isConfirmedOut } from '../core/model/stored/reversible-changes.ts';
 import { awaitsTermination, remediationsOf } from '../core/operations.ts';
 import { canaryCaveat, describeProtectedInstances } from './caveats.ts';
 import { majorityRestartOf } from './majority-restart.ts';
@@ -110,7 +111,7 @@ export const statusReport = (status: FleetStatus) => {
     evictions,
     retirement: state?.retirement ?? null,
     restarts: state?.restarts ?? [],
-    deregistered: (state?.aside ?? []).filter(({ isOut }) => isOut).map(({ instanceId }) => instanceId),
+    deregistered: (state?.aside ?? []).filter(isConfirmedOut).map(({ instanceId }) => instanceId),
     active: state?.active ?? null,
     failover: failoverOf(state),
     retained: state?.retained ?? null,

@@ -12,6 +12,7 @@ import { isUnfinished, restartOf } from '../model/restarts.ts';
 import { activeGroupState, evictionsOf, type State } from '../model/state.ts';
 import { type Failover, reasonToUndo } from '../model/stored/failover.ts';
 import type { Affected, Episode, Incident, Summary, Suspect } from '../model/stored/history.ts';
+import { isConfirmedOut } from '../model/stored/reversible-changes.ts';
 import { awaitsTermination, remediationsOf } from '../operations.ts';
 import { planNext } from '../plan.ts';
 import type { DataOutcome, Estimate } from './data-loss.ts';
@@ -177,7 +178,7 @@ const LOSS_BY_LONE_MEMBER: Estimate = {
 };
 
 const isKeptOut = ({ aside }: State, node: Pick<Affected, 'instanceId'>): boolean =>
-  aside.some((each) => isSame(node)(each) && each.isOut);
+  aside.some((each) => isSame(node)(each) && isConfirmedOut(each));
 
 /**
  * Whether this is the first tick to see the confirmed eviction of an island (a member running apart from the cluster)
@@ -198,7 +199,9 @@ const evictsServingIsland = ({ state, before }: IncidentContext): boolean =>
 const isAccountedFor = (state: State, island: Pick<Affected, 'instanceId'>): boolean => {
   const member = activeGroupState(state).nodes[island.instanceId];
   const hasNeverJoined = member !== undefined && member.coreUuid !== member.uuid;
-  return state.aside.some((each) => isSame(island)(each) && each.isOut && (each.isEarly === true || hasNeverJoined));
+  return state.aside.some(
+    (each) => isSame(island)(each) && isConfirmedOut(each) && (each.isEarly === true || hasNeverJoined),
+  );
 };
 
 /** Why a failover is being rolled back; `null` if it is not, an operator aborted it, or the cluster recovered first. */

@@ -24,6 +24,7 @@ import { activeGroupState } from '../model/state.ts';
 import { type Eviction, evictionStepOf } from '../model/stored/eviction.ts';
 import { hasRecentFailures, type MemberState } from '../model/stored/group.ts';
 import type { Sign } from '../model/stored/history.ts';
+import { isConfirmedOut } from '../model/stored/reversible-changes.ts';
 import { RECOVERY_MS } from './unreached-targets.ts';
 import { lacksTargets } from './unrouted.ts';
 
@@ -321,7 +322,7 @@ const routedTargets = (situation: Assessment, inventory: Inventory): readonly In
     summary?.signs?.some(({ kind }) => kind === 'down') === true &&
     aside.some((each) => isSame(instance)(each) && observation.nowMs - (each.outAtMs ?? 0) < DEREGISTRATION_LAG_MS);
   const isOut = (instance: Instance): boolean =>
-    aside.some((each) => isSame(instance)(each) && each.isOut && each.isRefused !== true) ||
+    aside.some((each) => isSame(instance)(each) && isConfirmedOut(each)) ||
     evictions.some((each) => isSame(instance)(each) && hasDeregistered(each));
   const present = inventory.instances.filter((each) => !isOut(each));
   const routed = present.filter((each) => each.target !== 'unknown' && getsTraffic(each, present) === 'yes');

@@ -22,6 +22,7 @@ import { withRestart } from '../model/restarts.ts';
 import { activeGroupState, type State, withCommandResult, withNode } from '../model/state.ts';
 import { asUnconfirmed, commandInFlight, type Eviction, evictionStepOf, type Fence } from '../model/stored/eviction.ts';
 import type { WitnessedKill } from '../model/stored/restart.ts';
+import { isConfirmedOut } from '../model/stored/reversible-changes.ts';
 import { withAttemptsOf, withBackOff, withoutAttempts } from '../safety/back-off.ts';
 import { destructionOf } from '../safety/destruction.ts';
 import { blocksDestruction } from '../safety/gate.ts';
@@ -91,7 +92,7 @@ export const beginEvictionAfterKill = (
   }: Pick<WitnessedKill, 'fence' | 'failingSinceMs' | 'commandId'> & { readonly detail: string },
 ): PlanAndState => {
   const { nowMs } = tick.observation;
-  const isOut = tick.state.aside.find(isSame(node))?.isOut === true;
+  const isOut = tick.state.aside.filter(isSame(node)).some(isConfirmedOut);
   const rung = { startedAtMs: nowMs, deadlineMs: nowMs + tick.policy.killDeadlineMs };
   const eviction: Eviction = {
     ...recordOf(tick, node, { begunBy: 'tolerance', orderId: null }),

@@ -5,6 +5,7 @@ import { repeatedlySilentMembers } from '../../core/alerting/repeated-silences.t
 import { idleMembers } from '../../core/diagnosis/no-traffic.ts';
 import type { OptionalRead } from '../../core/diagnosis/optional-reads.ts';
 import { isSame } from '../../core/model/observed/identity.ts';
+import { isConfirmedOut } from '../../core/model/stored/reversible-changes.ts';
 import type { CrashLoopObstacle } from '../../core/remediation/crash-loop.ts';
 import { seconds } from '../../core/seconds.ts';
 import { shell } from '../../core/shell.ts';
@@ -84,7 +85,7 @@ export const MEMBERS = {
   }),
   'member-runs-alone': (situation, { victims = [] }) => {
     const isOut = victims.every((instanceId) =>
-      situation.state.aside.some((each) => each.instanceId === instanceId && each.isOut),
+      situation.state.aside.some((each) => each.instanceId === instanceId && isConfirmedOut(each)),
     );
     return {
       title: `${listMembers(victims)} did not find the cluster`,

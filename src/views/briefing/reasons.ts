@@ -2,6 +2,7 @@
 
 import type { Situation } from '../../core/alerting/problem.ts';
 import { NODE_CONDITIONS } from '../../core/model/stored/group.ts';
+import { describeInstance } from '../../text/tick.ts';
 
 export const NO_USE_REPLACING = 'takes no action, because replacing a member would not help';
 
@@ -13,7 +14,9 @@ export const diagnosesOf = (
   instanceIds.map((id) => {
     const member = group.nodes[id];
     const because = members.find(({ instanceId }) => instanceId === id)?.because;
-    return member === undefined ? id : `${id} (${member.address}) ${because ?? NODE_CONDITIONS[member.condition]}`;
+    return member === undefined
+      ? id
+      : `${describeInstance(id, member.address)} ${because ?? NODE_CONDITIONS[member.condition]}`;
   });
 
 export const launchFailureOf = ({ summary: { scaling } }: Pick<Situation, 'summary'>): readonly string[] =>

@@ -550,4 +550,8 @@ export const FOUND: readonly Story[] = [
       { at: at(235), nodes: [5], lastsMs: 90_000, what: 'severed' },
     ],
   ),
+  wideStory('a vanished host is terminated while the cached inventory still lists it', {}, [
+    { at: at(132), node: 4, what: 'node', fault: { kind: 'hostGone' } },
+    { at: at(132), node: 4, what: 'console' },
+  ]),
 ];

@@ -54,9 +54,7 @@ export class Probes {
     if (this.#truth.lasting('blind').some((each) => each.observer === observer)) {
       return { observer, failed: 'timed out' };
     }
-    const nodes = this.#truth.nodes.filter(
-      (node) => ids.includes(node.instanceId) && hasAddress(node, this.#truth.nowMs),
-    );
+    const nodes = this.#truth.nodes.filter((node) => ids.includes(node.instanceId));
     const sights = nodes.map((node) => [
       node.instanceId,
       this.#filtered(node, this.#byClient(this.#sight(observer, node, asked))),

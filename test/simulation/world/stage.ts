@@ -247,7 +247,8 @@ export class Stage {
       name,
       look: async ({ nodes, probeDeadlineMs: deadlineMs, questions }) => {
         const atMs = this.truth.nowMs;
-        const ids = nodes.map(({ instanceId }) => instanceId);
+        // As in src/prober/round.ts, every address is probed, even if its instance has ended since the last inventory.
+        const ids = nodes.filter(({ address }) => address !== '').map(({ instanceId }) => instanceId);
         const round = this.truth.probes.round(name, { ids, deadlineMs, questions });
         if (deadlineMs >= BACKGROUND_ROUND_MS && this.truth.policy.tickEveryMs < MINUTE_MS) {
           await new Promise<void>((wake) => this.#waiting.add({ atMs: atMs + deadlineMs, wake }));

@@ -205,6 +205,15 @@ describe('explain', () => {
     );
   });
 
+  it('does not say that a member is out of the load balancer if its deregistration was refused', () => {
+    const scene = withVictim(killed, [1, 2]);
+    const known = hungFor(18_000, scene);
+    const aside = known.aside.map((each) => ({ ...each, isOut: true, isRefused: true }));
+    const node = third(evaluateScene(scene, { state: { ...known, aside }, nowMs: T0 + 19_000 }));
+
+    expect(node.next).toMatch(/^i-3 could not be deregistered from the load balancer, 282 s left to rejoin/);
+  });
+
   it('shows why a member is left alone when no prober reaches it', async () => {
     const state = hungFor(10_000, withVictim(vanished));
     const evaluation = evaluateScene(withVictim(vanished), { state, nowMs: T0 + 11_000 });

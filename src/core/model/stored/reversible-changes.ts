@@ -54,3 +54,6 @@ export const DeregisteredMember = v.looseObject({
   isKilled: v.exactOptional(v.boolean()),
 });
 export type DeregisteredMember = DataOf<typeof DeregisteredMember>;
+
+/** Whether the load balancer has accepted the member's deregistration. */
+export const isConfirmedOut = ({ isOut, isRefused }: DeregisteredMember): boolean => isOut && isRefused !== true;
