@@ -203,7 +203,7 @@ export const describeDeregistered = (
   { instanceId, service, untilMs, isOut, isRefused, isEarly }: DeregisteredMember,
   nowMs: number,
 ): string => {
-  const refusal = isRefused === true ? `${instanceId} could not be deregistered from the load balancer` : null;
+  const refusal = isRefused === true ? `${instanceId} was not deregistered from the load balancer` : null;
   if (isEarly === true && (service ?? 'running') === 'running')
     return refusal ?? `${instanceId} ${isOut ? 'is out of' : 'is about to leave'} the load balancer until it is stable`;
   const leftMs = untilMs - nowMs;

@@ -247,7 +247,7 @@ export class Stage {
       name,
       look: async ({ nodes, probeDeadlineMs: deadlineMs, questions }) => {
         const atMs = this.truth.nowMs;
-        // As in src/prober/round.ts, every address is probed, even if its instance has ended since the last inventory.
+        // As in src/prober/round.ts, an instance is probed until the inventory shows that it has lost its address.
         const ids = nodes.filter(({ address }) => address !== '').map(({ instanceId }) => instanceId);
         const round = this.truth.probes.round(name, { ids, deadlineMs, questions });
         if (deadlineMs >= BACKGROUND_ROUND_MS && this.truth.policy.tickEveryMs < MINUTE_MS) {

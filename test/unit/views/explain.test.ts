@@ -211,7 +211,7 @@ describe('explain', () => {
     const aside = known.aside.map((each) => ({ ...each, isOut: true, isRefused: true }));
     const node = third(evaluateScene(scene, { state: { ...known, aside }, nowMs: T0 + 19_000 }));
 
-    expect(node.next).toMatch(/^i-3 could not be deregistered from the load balancer, 282 s left to rejoin/);
+    expect(node.next).toMatch(/^i-3 was not deregistered from the load balancer, 282 s left to rejoin/);
   });
 
   it('shows why a member is left alone when no prober reaches it', async () => {

@@ -35,7 +35,7 @@ export const DeregisteredMember = v.looseObject({
   untilMs: v.number(),
   /** The load balancer has confirmed or refused the deregistration, so it is not requested again. */
   isOut: v.boolean(),
-  /** The deregistration was refused, so the member may still get requests. */
+  /** The deregistration failed or was skipped, so the member may still get requests. */
   isRefused: v.exactOptional(v.boolean()),
   /** The tick in which Quorate deregistered the member. Only the estimate of failing requests reads it. */
   outAtMs: v.exactOptional(v.number()),

@@ -267,13 +267,14 @@ const recordsAfter = (
   asides.flatMap((aside) => {
     const own = outcomes.filter(isSame(aside));
     if (own.some(isRegisterSettled)) return [];
-    const isOut = aside.isOut || own.some((each) => each.kind === 'deregister' && isCertain(each));
+    const answers = own.filter((each) => each.kind === 'deregister' && isCertain(each));
+    const isOut = aside.isOut || answers.length > 0;
     // `wasOut` means that someone else had already deregistered the member. Only Quorate's first call can show that: a
     // retry may see the effect of an earlier call whose response was lost.
     const isFirst = !aside.isOut && aside.deregistrations === 1;
     const wasOut = isFirst && own.some(({ wasUnregistered }) => wasUnregistered);
     const out = isOut && !aside.isOut && !wasOut && { outAtMs: atMs };
-    const isRefused = !aside.isOut && own.some(({ kind, outcome }) => kind === 'deregister' && outcome === 'failed');
+    const isRefused = !aside.isOut && answers.some(({ outcome }) => outcome !== 'done');
     return [{ ...aside, isOut, ...out, ...(wasOut && { wasOut }), ...(isRefused && { isRefused }) }];
   });
 
