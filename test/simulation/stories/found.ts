@@ -554,4 +554,8 @@ export const FOUND: readonly Story[] = [
     { at: at(132), node: 4, what: 'node', fault: { kind: 'hostGone' } },
     { at: at(132), node: 4, what: 'console' },
   ]),
+  wideStory('a planned termination does not hide blocked targets', { nodes: 4 }, [
+    { at: at(20), what: 'scaleIn', node: 3 },
+    { at: at(340), what: 'targetsBlocked', lastsMs: 120_000 },
+  ]),
 ];
