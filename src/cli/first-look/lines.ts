@@ -8,11 +8,11 @@ import type { GivenOptions } from '../shared/options.ts';
 import { type Colour, paint, type Terminal } from '../shared/terminal.ts';
 import { commandFor } from './options.ts';
 import {
+  BETWEEN_RESTARTS,
   type Cell,
   CHANGES_SHOWN,
   COLUMN_HEADS,
   changesHeading,
-  changesMembers,
   costText,
   FIT_HEADINGS,
   fitSentences,
@@ -22,8 +22,8 @@ import {
   notesOf,
   OUTAGES_HEAD,
   outageRows,
-  ROLLING_RESTART,
   type Row,
+  restartsMembers,
   sentence,
   subjectOf,
 } from './words.ts';
@@ -94,7 +94,8 @@ const changeLines = (change: Change, index: number, terminal: Terminal): readonl
   return [
     ...labelled(`${index + 1}.`, `${action}${where === undefined ? '' : ` (${where})`}`, 3),
     ...labelled('', costText(change), 3).map((line) => paint(terminal, 'dim', line)),
-    ...(pasted.length > 0 ? pasted : labelled('', sentence(remedy), 3)),
+    ...labelled('', sentence(remedy), 3),
+    ...pasted,
   ];
 };
 
@@ -105,7 +106,7 @@ const changesLines = (report: FirstLook, terminal: Terminal): readonly string[] 
   return [
     `${paint(terminal, 'bold', changesHeading(report))}${rest}`,
     ...shown.flatMap((change, index) => changeLines(change, index, terminal)),
-    ...(shown.some(changesMembers) ? wrapped(ROLLING_RESTART) : []),
+    ...(shown.some(restartsMembers) ? wrapped(BETWEEN_RESTARTS) : []),
   ];
 };
 

@@ -10,10 +10,10 @@ import type { Fit } from '../../doctor/first-look/fit.ts';
 import { html, Markup } from '../../incidents/report/html/markup.ts';
 import { span } from '../shared/layout.ts';
 import {
+  BETWEEN_RESTARTS,
   CHANGES_SHOWN,
   COLUMN_HEADS,
   changesHeading,
-  changesMembers,
   FIT_HEADINGS,
   fitSentences,
   hungMemberRow,
@@ -23,6 +23,7 @@ import {
   OUTAGES_HEAD,
   outageRows,
   type Row,
+  restartsMembers,
   sentence,
   subjectOf,
 } from './words.ts';
@@ -102,14 +103,11 @@ ${price !== undefined && html`<dt>Risk</dt><dd>${sentence(price.risk)}</dd>`}
 </dl></li>`;
 };
 
-/** Each fix already says to restart the members one at a time, but not how long to wait. */
-const BETWEEN_RESTARTS = 'After you restart a member, wait until Hazelcast reports the cluster as safe.';
-
 const changesSections = (report: FirstLook): Markup => {
   const { changes } = report;
   const others = changes.slice(CHANGES_SHOWN);
   return html`<section><h2>${changesHeading(report)}</h2>
-${changes.some(changesMembers) && html`<p class="muted">${BETWEEN_RESTARTS}</p>`}
+${changes.some(restartsMembers) && html`<p class="muted">${BETWEEN_RESTARTS}</p>`}
 <ol>${changes.slice(0, CHANGES_SHOWN).map(changeItem)}</ol>
 </section>
 ${others.length > 0 && html`<section><h2>Further changes</h2><ol start="${CHANGES_SHOWN + 1}">${others.map(changeItem)}</ol></section>`}`;

@@ -104,10 +104,11 @@ export const costText = ({ costs: [first] }: Change): string => {
   return `Without it, ${first.effect === undefined ? describeCost(first, span) : `${first.effect} when ${first.when}`}.`;
 };
 
-export const ROLLING_RESTART =
-  'Change the launch template or image too. Restart one member at a time, and wait until Hazelcast reports the cluster as safe.';
+/** Each fix says how to roll it out, but not how long to wait. */
+export const BETWEEN_RESTARTS = 'After you restart a member, wait until Hazelcast reports the cluster as safe.';
 
-export const changesMembers = ({ flags, snippet }: Change): boolean => flags.length > 0 || snippet !== undefined;
+export const restartsMembers = ({ flags, snippet }: Change): boolean =>
+  flags.length > 0 || (snippet !== undefined && !snippet.needsNewCluster);
 
 const FAULT_NOUNS: Readonly<Record<string, string>> = {
   [FAULTS.hangs]: 'hangs',

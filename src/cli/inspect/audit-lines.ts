@@ -109,9 +109,9 @@ const restartLines = (findings: readonly AuditFinding[]): readonly string[] => {
 
 const indented = (text: string): string => `${' '.repeat(11)}${text}`;
 
-/** Prints one option per line, so that the command can be pasted: no word is split, however long an ARN is. */
+/** Prints one option per line, so that the command can be pasted: no word or quoted value is split. */
 export const commandLines = (command: string, indent: number): readonly string[] => {
-  const parts = command.split(/ (?=--)/);
+  const parts = command.match(/(?:'[^']*'|\\.|(?! --).)+/gs) ?? [];
   return parts.map((part, index) => {
     const end = index === parts.length - 1 ? '' : ' \\';
     return `${' '.repeat(index === 0 ? indent : indent + 2)}${part}${end}`;

@@ -14,6 +14,8 @@ export interface Snippet {
   /** Where the lines belong, such as "in the member's unit". */
   readonly where: string;
   readonly lines: readonly string[];
+  /** A member with these lines cannot join the running cluster. */
+  readonly needsNewCluster?: true;
 }
 
 export interface AuditRule {
@@ -32,6 +34,7 @@ export interface AuditRule {
    * Describes in words what a wrong setting causes, for settings whose cost the worst-case calculation does not cover.
    */
   readonly effect?: { readonly effect: string; readonly when: string };
+  /** The fix with all its conditions. No output shows flags, a snippet or commands without it. */
   readonly remedy: string | ((right: RecoverySettings, names: RemedyNames) => string);
   /** JVM flags that apply the fix. */
   readonly flags?: (names: RemedyNames) => readonly string[];
@@ -114,6 +117,10 @@ const property = (
 const ONE_BY_ONE =
   'add this to the JVM flags, in the launch template or image too, and restart the members one at a time';
 
+/** A member that still has the old count sends no entries to the additional backup, and Hazelcast does not repair that. */
+export const RESTART_TWICE =
+  'Restart the members gracefully, one at a time, and then do so again: the first round leaves existing entries without the new backup (docs/tuning.md, "Raise the backup count")';
+
 export const RULES: readonly AuditRule[] = [
   {
     name: 'not deployed',
@@ -191,7 +198,7 @@ export const RULES: readonly AuditRule[] = [
     action: 'Give every map a backup',
     of: 'backups',
     right: ({ backups }) => ({ backups: Math.max(backups, 1) }),
-    remedy: 'set backup-count to 1 for every map that users would miss',
+    remedy: `set backup-count to 1 for every map that users would miss. A member that does not shut down gracefully loses its entries. ${RESTART_TWICE}`,
     snippet: () => inEveryMap('<backup-count>1</backup-count>'),
     source: `${HAZELCAST}/data-structures/backing-up-maps`,
   },
@@ -200,15 +207,18 @@ export const RULES: readonly AuditRule[] = [
     action: 'Keep backups in another zone. This needs a new cluster',
     of: 'isZoneAware',
     remedy:
-      'start a new cluster with partition-group enabled, and group-type ZONE_AWARE (the zone comes from hazelcast-aws) or CUSTOM (a group for each subnet). Members with different settings cannot join each other, so a rolling restart does not work. npx --no-install quorate failover moves the users to the new cluster',
-    snippet: () => inConfiguration('<partition-group enabled="true" group-type="ZONE_AWARE"/>'),
+      'use ZONE_AWARE only if discovery supplies the zone, as hazelcast-aws does: otherwise every write fails. With a TCP/IP member list, use CUSTOM with a group for each zone. Members with different settings cannot join each other, so start a new cluster and switch over (docs/upgrading.md, "Upgrade Hazelcast")',
+    snippet: () => ({
+      ...inConfiguration('<partition-group enabled="true" group-type="ZONE_AWARE"/>'),
+      needsNewCluster: true,
+    }),
     source: 'https://docs.hazelcast.com/hazelcast/5.7/clusters/partition-group-configuration',
   },
   {
     name: 'merge policy',
     action: 'Keep the writes of both sides when a split-brain heals',
     of: 'mergesWrites',
-    remedy: 'set merge-policy to PutIfAbsentMergePolicy, which is the default',
+    remedy: 'set merge-policy to PutIfAbsentMergePolicy, which is the default, and restart the members one at a time',
     snippet: () => inEveryMap('<merge-policy>PutIfAbsentMergePolicy</merge-policy>'),
     source: `${HAZELCAST}/network-partitioning/split-brain-recovery`,
   },
@@ -234,7 +244,7 @@ export const RULES: readonly AuditRule[] = [
     remedy: ({ members }) =>
       members < 3
         ? 'run at least three members with a minimum-cluster-size of 2, or disable the protection'
-        : `set minimum-cluster-size to ${Math.floor(members / 2) + 1}, a majority of the ${members} members, or run more members`,
+        : `set minimum-cluster-size to ${Math.floor(members / 2) + 1}, a majority of the ${members} members, and restart them one at a time. Or run more members`,
     snippet: ({ members }) =>
       members < 3
         ? null

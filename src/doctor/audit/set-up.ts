@@ -12,7 +12,7 @@ import { shell } from '../../core/shell.ts';
 import { isKnown } from './bounds.ts';
 import type { AuditFinding } from './evaluate.ts';
 import type { AuditFacts, HostFacts } from './facts.ts';
-import { HEARTBEAT_S, inEveryMap } from './findings.ts';
+import { HEARTBEAT_S, inEveryMap, RESTART_TWICE } from './findings.ts';
 import { applicationMaps, entryFor } from './maps.ts';
 import type { AuditedSettings } from './settings.ts';
 
@@ -86,7 +86,7 @@ const STEPS: readonly Step[] = [
     advice: ({ backups }) => ({
       read: `the lowest backup-count is ${backups}, including maps without a configuration`,
       costs: [{ effect: 'sessions are lost', when: 'two members fail together' }],
-      remedy: `set backup-count to ${BACKUPS} for the map default and for every other map, and restart the members one at a time`,
+      remedy: `set backup-count to ${BACKUPS} for the map default and for every other map, in the launch template or image too. ${RESTART_TWICE}`,
       snippet: inEveryMap(`<backup-count>${BACKUPS}</backup-count>`),
     }),
     price: {

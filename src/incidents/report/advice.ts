@@ -70,7 +70,7 @@ export const adviceFor = (timeline: Timeline, causes: readonly Cause[]): readonl
       incident.loss?.extent === 'some' ||
         (replication?.unreachable ?? 0) > 0 ||
         (timeline.requests?.sessions?.lost ?? 0) > 0,
-      'Raise backup-count on the session map, so that sessions survive the loss of more members at once.',
+      'Raise backup-count on the session map, so that sessions survive the loss of more members at once. Follow docs/tuning.md, "Raise the backup count".',
     ],
     [
       causes.some(({ kind }) => ['metaspace', 'heap', 'unknown'].includes(kind)) &&

@@ -131,6 +131,42 @@ describe('the page', () => {
   });
 });
 
+describe('a line to paste', () => {
+  const inTwoZones = { instances: GROUP.instances.map((each, n) => ({ ...each, zone: `zone-${n % 2}` })) };
+  const firstOf = (report: FirstLook): FirstLook => ({ ...report, changes: report.changes.slice(0, 1) });
+  const unzoned = firstOf(lookAt(read(GOOD.replace('ZONE_AWARE', 'no')), inTwoZones));
+  const OUTPUTS = {
+    screen: (report: FirstLook) => screenOf(report).replace(/\s+/g, ' '),
+    page: (report: FirstLook) => renderFirstLook(report, { style: '', version: '1', atMs: 0 }),
+    JSON: (report: FirstLook) => JSON.stringify(report),
+  };
+
+  it.each(Object.entries(SCREENS))('comes with its whole remedy: %s', (_, report) => {
+    const shown = report.outlook === null ? [] : report.changes.slice(0, 3);
+
+    for (const { remedy } of shown) expect(OUTPUTS.screen(report)).toContain(remedy.slice(1));
+  });
+
+  it('is not broken inside a quoted name', () => {
+    const report = lookAt(read(GOOD), { name: "it's -- blue", suspended: ['Launch'] });
+
+    expect(screenOf(report)).toContain("--auto-scaling-group-name 'it'\\''s -- blue' \\\n");
+  });
+
+  describe.each(Object.entries(OUTPUTS))('in the %s', (_, print) => {
+    it('names the discovery that ZONE_AWARE needs, and advises no restart', () => {
+      expect(print(unzoned)).toMatch(/only if discovery supplies the zone.*start a new cluster.*group-type=/s);
+      expect(print(unzoned)).not.toMatch(/at a time|restart a member/i);
+    });
+
+    it.each([0, 1])('asks for two rounds of restarts to raise a backup count of %i', (count) => {
+      const report = lookAt(read(GOOD.replace('map=sessions 1', `map=sessions ${count}`)));
+
+      expect(print(firstOf(report))).toMatch(/do so again.*Raise the backup count/);
+    });
+  });
+});
+
 describe('the script', () => {
   const script = auditScript({ peers: ['10.0.0.1'], port: '5801', cluster: 'shop' });
 
