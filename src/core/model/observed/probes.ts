@@ -188,6 +188,26 @@ export interface UnservedData {
   readonly names: readonly string[];
 }
 
+/** The entries of one map, summed over the members. */
+export interface MapCounts {
+  readonly name: string;
+  readonly owned: number;
+  /** The backup entries, synchronous and asynchronous. */
+  readonly backups: number;
+  /** The highest backup count that a member has in effect for this map. */
+  readonly backupCount: number;
+}
+
+/** The entry counts in the members' own metrics. No key or value is read for them. */
+export interface EntryCounts {
+  /** The members whose counts are in the sums. */
+  readonly members: readonly InstanceId[];
+  /** An upper bound of the age of the oldest member's measurement. */
+  readonly ageMs: number;
+  /** The application's maps that have entries, largest first. */
+  readonly maps: readonly MapCounts[];
+}
+
 /** One prober's probe round: its findings by member, or why the round failed. */
 export type Round =
   | {
@@ -198,6 +218,8 @@ export type Round =
       readonly crossings: readonly PeerCheck[];
       /** Absent: the cluster serves its data, or the prober cannot tell. */
       readonly unserved?: UnservedData;
+      /** Absent: not asked, or no member reports its counts. */
+      readonly entries?: EntryCounts;
       /** Why some members have no finding, if the prober could not probe all of them. */
       readonly missed?: string;
     }
@@ -249,4 +271,6 @@ export interface ExtraProbes {
   readonly crossings: readonly { readonly via: InstanceRef; readonly to: InstanceRef }[];
   /** Whether to ask every member if its backups are in sync. */
   readonly safety: boolean;
+  /** Whether to read every member's entry counts. Older probers ignore the field. */
+  readonly entries?: boolean;
 }
