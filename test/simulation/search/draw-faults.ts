@@ -18,7 +18,7 @@ import {
   trouble,
   untidyTrouble,
 } from '../world/random-faults.ts';
-import { largeSize } from './draw-fleets.ts';
+import { largeSize, mediumSize } from './draw-fleets.ts';
 import type { Settings } from './stories.ts';
 
 type Troubles = fc.Arbitrary<readonly Trouble[]>;
@@ -195,24 +195,25 @@ const situation = (weight: number, troubles: Troubles, needs: fc.Arbitrary<Setti
   weighted(weight, fc.record({ troubles, needs }));
 
 /** The hosts of one zone vanish, for good or for a while, within a few seconds. */
-const zoneVanishes: fc.Arbitrary<Situation> = fc
-  .tuple(
-    fc.oneof(weighted(3, is(5, 6, 7, 9)), largeSize),
-    processFault(
-      fc.oneof(
-        is({ kind: 'hostGone' }),
-        fc.record({ kind: is('offline'), lastsMs: is(6_000, 12_000, 15_000, 40_000) }),
+export const zoneVanishes = (size: fc.Arbitrary<number>): fc.Arbitrary<Situation> =>
+  fc
+    .tuple(
+      size,
+      processFault(
+        fc.oneof(
+          is({ kind: 'hostGone' }),
+          fc.record({ kind: is('offline'), lastsMs: is(6_000, 12_000, 15_000, 40_000) }),
+        ),
       ),
-    ),
-    is(0, 1, 2),
-    is(0, 0, 2_000, 5_000),
-  )
-  .map(([nodes, first, zone, withinMs]) => {
-    const count = Math.ceil((nodes - zone) / 3);
-    const atMs = (index: number): number => first.at + Math.round((index * withinMs) / count);
-    const troubles = Array.from({ length: count }, (_, index) => aimed(first, atMs(index), zone + 3 * index));
-    return { troubles, needs: { nodes } };
-  });
+      is(0, 1, 2),
+      is(0, 0, 2_000, 5_000),
+    )
+    .map(([nodes, first, zone, withinMs]) => {
+      const count = Math.ceil((nodes - zone) / 3);
+      const atMs = (index: number): number => first.at + Math.round((index * withinMs) / count);
+      const troubles = Array.from({ length: count }, (_, index) => aimed(first, atMs(index), zone + 3 * index));
+      return { troubles, needs: { nodes } };
+    });
 
 /** Independent faults would rarely produce these situations, although the safety rules exist for them. */
 const situations: fc.Arbitrary<Situation> = fc.oneof(
@@ -221,7 +222,7 @@ const situations: fc.Arbitrary<Situation> = fc.oneof(
   situation(5, together),
   // Lists in the state have caps, which only many members reach.
   situation(1, together, fc.record({ nodes: largeSize })),
-  weighted(2, zoneVanishes),
+  weighted(2, zoneVanishes(fc.oneof(weighted(3, mediumSize), largeSize))),
   // A second member fails while the backups of the first are being rebuilt, and quorum holds.
   situation(5, pair([crash, fc.oneof(zombie, stuckMember)], seconds(20), 1), is({ nodes: 5, resyncMs: 45_000 })),
   // Quorate's own view fails while it remediates.

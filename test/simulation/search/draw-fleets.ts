@@ -35,9 +35,14 @@ const common = merged(
 export const ordinaryFleet: fc.Arbitrary<Settings> = merged(
   fc.record({ nodes: is(3, 3, 3, 4, 5, 6) }),
   common,
+  // Hazelcast's default placement ignores zones.
+  sometimes(50, { placesByZone: false }),
   is({}, { policy: { restart: true } }, { profile: 'fast' }),
   sometimes(30, { failover: 'standby' }, { failover: 'rebuild' }),
 );
+
+/** These fleets have several members in a zone, and keep quorum without that zone. */
+export const mediumSize: fc.Arbitrary<number> = is(5, 6, 7, 9);
 
 export const largeSize: fc.Arbitrary<number> = fc.oneof(
   { weight: 3, arbitrary: fc.integer({ min: 10, max: 21 }) },

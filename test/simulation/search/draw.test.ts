@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { PROFILE_NAMES } from '../../../src/config/profiles.ts';
 import { AWS_READS, type Fault, type Trouble } from '../world/faults.ts';
 import { policyOf } from '../world/policies.ts';
+import { Truth } from '../world/world.ts';
 import { drawStory } from './draw.ts';
 import { scriptOf } from './stories.ts';
 
@@ -89,12 +90,23 @@ it('half of the stories are ordinary', () => {
   const valuesOf = (read: (script: (typeof SCRIPTS)[number]) => unknown) => new Set(ordinary.map(read));
 
   expect(ordinary).toHaveLength(SCRIPTS.length / 2);
-  expect(valuesOf(({ nodes }) => nodes)).toEqual(new Set([3, 4, 5, 6]));
+  expect(valuesOf(({ nodes }) => nodes)).toEqual(new Set([3, 4, 5, 6, 7, 9]));
   expect(valuesOf(({ backupCount = 1 }) => backupCount)).toEqual(new Set([1, 2]));
-  expect(valuesOf(({ placesByZone }) => placesByZone)).toEqual(new Set([true]));
+  expect(ordinary.filter(({ placesByZone }) => placesByZone).length / ordinary.length).toBeCloseTo(0.5, 1);
   expect(valuesOf(({ hasElbChecks = false }) => hasElbChecks)).toEqual(new Set([true, false]));
   expect(valuesOf(({ profile = 'balanced' }) => profile)).toEqual(new Set(['balanced', 'fast']));
-  expect(valuesOf(({ troubles }) => troubles.length)).toEqual(new Set([1, 2]));
+  expect(valuesOf(({ troubles }) => troubles.length)).toEqual(new Set([1, 2, 3]));
+});
+
+it.each(['offline', 'hostGone'])('the fault %s of a whole zone has a twin, with either placement', (kind) => {
+  const scripts = SCRIPTS.filter(({ hasTwin, troubles }) => hasTwin && troubles.length === 3).filter((script) => {
+    const { nodes } = new Truth(script);
+    const struck = script.troubles.flatMap((each) =>
+      each.what === 'node' && each.fault.kind === kind ? [nodes[each.node]] : [],
+    );
+    return struck.length > 0 && nodes.every((node) => struck.includes(node) === (node.zone === struck[0]?.zone));
+  });
+  expect(new Set(scripts.map(({ placesByZone }) => placesByZone))).toEqual(new Set([true, false]));
 });
 
 it('a seed and a number determine a story, and no two wide stories with several faults share them', () => {

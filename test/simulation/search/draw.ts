@@ -3,15 +3,15 @@ import { createHash } from 'node:crypto';
 import fc from 'fast-check';
 import { at } from '../world/faults.ts';
 import { is, seconds } from '../world/random-faults.ts';
-import { aimed, ordinaryFault, wideFaults } from './draw-faults.ts';
-import { ordinaryFleet, wideFleet } from './draw-fleets.ts';
+import { aimed, ordinaryFault, wideFaults, zoneVanishes } from './draw-faults.ts';
+import { mediumSize, ordinaryFleet, wideFleet } from './draw-fleets.ts';
 import type { RandomStory } from './stories.ts';
 
 /**
  * The faults of an ordinary story name different members, and only the original ones, so that they strike the same
  * members in the twin.
  */
-const ordinary: fc.Arbitrary<RandomStory> = ordinaryFleet.chain((fleet) => {
+const memberFaults: fc.Arbitrary<RandomStory> = ordinaryFleet.chain((fleet) => {
   const members = fc.shuffledSubarray([...Array(fleet.nodes).keys()], { minLength: 2, maxLength: 2 });
   const afterMs = fc.oneof(seconds(30), seconds(180));
   return fc
@@ -21,6 +21,12 @@ const ordinary: fc.Arbitrary<RandomStory> = ordinaryFleet.chain((fleet) => {
       return { kind: 'ordinary', fleet, troubles: troubles.slice(0, count) };
     });
 });
+
+const zoneFault: fc.Arbitrary<RandomStory> = fc
+  .tuple(ordinaryFleet, zoneVanishes(mediumSize))
+  .map(([fleet, { troubles, needs }]) => ({ kind: 'ordinary', fleet: { ...fleet, ...needs }, troubles }));
+
+const ordinary = fc.oneof({ weight: 9, arbitrary: memberFaults }, { weight: 1, arbitrary: zoneFault });
 
 const wide: fc.Arbitrary<RandomStory> = fc
   .tuple(wideFleet, wideFaults)

@@ -45,7 +45,7 @@ const lastStrikeOf = (trouble: Trouble, nodes: number): number => {
   return trouble.what === 'spot' ? trouble.at + 2 * MINUTE_MS : endOf(trouble);
 };
 
-/** A common fleet, placed by zone, in which no operator intervenes. It is compared with its twin. */
+/** A common fleet, by default placed by zone, in which no operator intervenes. It is compared with its twin. */
 export const ordinaryStory = (name: string, fleet: Settings, troubles: readonly Trouble[]): Story => {
   const nodes = fleet.nodes ?? HEALTHY_FLEET.nodes;
   const lastMs = Math.max(T0, ...troubles.map((each) => lastStrikeOf(each, nodes)));
