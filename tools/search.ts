@@ -90,13 +90,13 @@ await threads.run(storiesToShrink(), (outcome, { className }) =>
 );
 await threads.end();
 
-const { stories, ticks, verdicts, failures } = tally;
+const { stories, ticks, verdicts, losingMore, failures } = tally;
 if (json) {
   const classes = tally.classes.map(({ example, ...found }) => ({
     ...found,
     example: describeStory(found.name, shrunk.get(found.name) ?? example),
   }));
-  console.log(JSON.stringify({ seed, seconds, stories, ticks, verdicts, classes, failures }, null, 2));
+  console.log(JSON.stringify({ seed, seconds, stories, ticks, verdicts, losingMore, classes, failures }, null, 2));
 } else {
   // The new classes come last, next to the summary.
   for (const { name, example } of toShrink.toReversed()) say(`\n${describeStory(name, shrunk.get(name) ?? example)}`);

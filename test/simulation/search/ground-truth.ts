@@ -27,17 +27,23 @@ export const faultsDuring = <What extends Trouble['what']>(
       each.what === what && each.at <= toMs && fromMs <= each.at + ('lastsMs' in each ? each.lastsMs : NEVER),
   );
 
+const spellsOf = (node: Node): Node['spells'] => [...node.spells, [node.badSinceMs ?? NEVER, NEVER]];
+
 /** Whether the member was unhealthy at some time between the two, while its instance existed. */
 export const wasUnhealthy = (node: Node, fromMs: number, toMs: number = fromMs): boolean =>
-  fromMs < node.terminatedAtMs &&
-  [...node.spells, [node.badSinceMs ?? NEVER, NEVER] as const].some(([begin, end]) => begin <= toMs && fromMs <= end);
+  fromMs < node.terminatedAtMs && spellsOf(node).some(([begin, end]) => begin <= toMs && fromMs <= end);
 
-/** Whether an action of Quorate's took the member out of the cluster. */
-export const isByQuorate = (played: Played, { node, atMs }: Departure): boolean =>
-  actionsOn(played, node, 'kill', 'fence', 'stop').some(
+/** Since when the member had been unhealthy without a break at that time; `NEVER` if it was healthy. */
+export const unhealthySinceMs = (node: Node, atMs: number): number =>
+  spellsOf(node).find(([begin, end]) => begin <= atMs && atMs <= end)?.[0] ?? NEVER;
+
+/** The action of Quorate's that took the member out of the cluster, if one did. */
+export const causeOf = (played: Played, { node, atMs }: Departure): Done | undefined =>
+  actionsOn(played, node, 'kill', 'fence', 'stop').findLast(
     (each) => each.atMs <= atMs && atMs <= each.atMs + HOST_COMMAND_MS,
-  ) ||
-  (atMs >= node.terminatedAtMs && actionsOn(played, node, 'replace', 'terminate').some((each) => each.atMs <= atMs));
+  ) ??
+  actionsOn(played, node, 'replace', 'terminate').find((each) => each.atMs <= atMs && atMs >= node.terminatedAtMs) ??
+  actionsOn(played, node, 'enterStandby').find((each) => each.atMs <= atMs);
 
 /** For each loss of sessions up to `untilMs`, the members that had left since backups were last in sync. */
 export const departuresOfLosses = (
@@ -52,9 +58,6 @@ export const departuresOfLosses = (
       return earlier.filter(({ unsyncedSinceMs }) => unsyncedSinceMs === earlier.at(-1)?.unsyncedSinceMs);
     });
 };
-
-/** The share of the sessions that is gone for good, as opposed to being held by a member that does not answer. */
-export const goneShareOf = ({ users }: World): number => users.lostShares.at(-1)?.share ?? 0;
 
 /** The members that Auto Scaling replaced in the twin, at a time when Quorate had suspended it and had not evicted them. */
 export const blockedReplacements = ({

@@ -12,6 +12,8 @@ export interface Outcome {
   readonly ticks: number;
   /** `null` for a story without a twin. */
   readonly verdict: Comparison['verdict'] | null;
+  /** More sessions are gone for good than in the twin. */
+  readonly losesMore: boolean;
   readonly findings: readonly ClassedFinding[];
   /** The actions, messages and outage, as in a pinned line. */
   readonly line: string;
@@ -22,10 +24,12 @@ export const playStory = async (story: RandomStory): Promise<Outcome> => {
     const judged = await judge(scriptOf(story));
     const { played, comparison } = judged;
     const [ticks, verdict] = [played.reports.length, comparison?.verdict ?? null];
-    return { story, ticks, verdict, findings: classify(judged), line: lineOf('played', played) };
+    const losesMore = comparison?.losesMore ?? false;
+    return { story, ticks, verdict, losesMore, findings: classify(judged), line: lineOf('played', played) };
   } catch (error) {
     const detail = (error instanceof Error && error.stack) || String(error);
-    return { story, ticks: 0, verdict: null, findings: [{ name: 'exception', standing: 'new', detail }], line: '' };
+    const findings = [{ name: 'exception', standing: 'new', detail } as const];
+    return { story, ticks: 0, verdict: null, losesMore: false, findings, line: '' };
   }
 };
 

@@ -37,7 +37,8 @@ export const summaryLines = (tally: Tally, seconds: number): readonly string[] =
       : []),
     `${stories} stories and ${ticks} ticks in ${Math.round(seconds)} s: ${(stories / seconds).toFixed(1)} stories a second.`,
     `${ordinary} ordinary stories, compared with doing nothing: ${shares.join(', ')}.`,
-    `Trade-offs excuse ${percent(excused, ordinary)} of them; the budget is ${100 * TRADE_OFF_BUDGET} %.`,
+    `Stories that lose more sessions than their twin: ${tally.losingMore} (${percent(tally.losingMore, ordinary)}).`,
+    `Trade-offs excuse ${percent(excused, ordinary)} of the ordinary stories; the budget is ${100 * TRADE_OFF_BUDGET} %.`,
     `${percent(tally.overpaged, ordinary)} have a needless or repeated page; the budget is ${100 * PAGE_BUDGET} %.`,
   ];
 };

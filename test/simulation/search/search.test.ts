@@ -7,6 +7,7 @@ import type { Standing } from './classes.ts';
 import { drawStory } from './draw.ts';
 import type { Outcome } from './play.ts';
 import { printStory } from './print.ts';
+import { summaryLines } from './report.ts';
 import { shrink } from './shrink.ts';
 import { ordinaryStory, type RandomStory, scriptOf, wideStory } from './stories.ts';
 import { Tally } from './tally.ts';
@@ -39,13 +40,27 @@ it('a printed story can be pasted, and is the same story', () => {
 });
 
 describe('a search', () => {
+  const passed: Outcome = {
+    story: drawStory(1, 0),
+    ticks: 1,
+    verdict: 'equal',
+    losesMore: false,
+    findings: [],
+    line: '',
+  };
   const failuresWith = (standing: Standing, found: number, of: number) => {
     const tally = new Tally();
-    const passed: Outcome = { story: drawStory(1, 0), ticks: 1, verdict: 'equal', findings: [], line: '' };
     const failed: Outcome = { ...passed, verdict: 'worse', findings: [{ name: 'worse', standing, detail: '' }] };
     for (let number = 0; number < of; number += 1) tally.add(number < found ? failed : passed, number);
     return tally.failures;
   };
+
+  it('reports how many stories lose more sessions than their twin', () => {
+    const tally = new Tally();
+    tally.add({ ...passed, verdict: 'worse' }, 0);
+    tally.add({ ...passed, verdict: 'worse', losesMore: true }, 2);
+    expect(summaryLines(tally, 1)).toContain('Stories that lose more sessions than their twin: 1 (50.0 %).');
+  });
 
   it('fails on one finding of a new class', () => {
     expect(failuresWith('new', 1, 1_000)).toEqual(['a finding of the rule worse is in no known class']);
@@ -71,7 +86,7 @@ describe('the command', () => {
 
   it('prints its result as JSON', () => {
     const { status, stdout } = search('--seed', '1', '--stories', '2', '--bail', '--json');
-    expect([status, JSON.parse(stdout)]).toMatchObject([0, { seed: 1, stories: 2, failures: [] }]);
+    expect([status, JSON.parse(stdout)]).toMatchObject([0, { seed: 1, stories: 2, losingMore: 0, failures: [] }]);
   });
 
   it.each([

@@ -23,12 +23,15 @@ export class Tally {
   ticks = 0;
   /** The ordinary stories with a needless or repeated page. */
   overpaged = 0;
+  /** The ordinary stories that lose more sessions for good than their twin, whether or not a trade-off excuses that. */
+  losingMore = 0;
   readonly verdicts = { better: 0, equal: 0, worse: 0, incomparable: 0 };
   readonly #classes = new Map<string, FoundClass>();
 
   add(outcome: Outcome, number: number): void {
     this.stories += 1;
     this.ticks += outcome.ticks;
+    if (outcome.losesMore) this.losingMore += 1;
     if (outcome.verdict !== null) this.verdicts[outcome.verdict] += 1;
     if (outcome.verdict !== null && outcome.findings.some(({ standing }) => standing === 'budget')) this.overpaged += 1;
     for (const { name, standing } of outcome.findings) {

@@ -6,17 +6,10 @@ import { FAULTS, processFault, threadFault } from '../stories/faults.ts';
 import type { Story } from '../stories/story.ts';
 import { PARTITIONS } from '../world/data.ts';
 import type { Node } from '../world/node.ts';
-import { EQUAL_WITHIN_MS, type World } from '../world/twin.ts';
+import { EQUAL_WITHIN_MS, goneShareOf, type World } from '../world/twin.ts';
 import type { Judged } from './findings.ts';
-import {
-  actionsOn,
-  blockedReplacements,
-  departuresOfLosses,
-  faultsDuring,
-  goneShareOf,
-  isByQuorate,
-  wasUnhealthy,
-} from './ground-truth.ts';
+import { actionsOn, blockedReplacements, faultsDuring, wasUnhealthy } from './ground-truth.ts';
+import { isSecondFailure } from './second-failure.ts';
 import { ordinaryStory } from './stories.ts';
 
 /** The share of the ordinary stories that all trade-offs together may excuse. */
@@ -30,25 +23,6 @@ export interface TradeOff {
 
 /** The least time for a booted replacement to pass the load balancer's health check, and to get its data. */
 const WARM_UP_MS = 60_000;
-
-/**
- * Some data is gone with a member that Quorate took out, started or was replacing, and a second member that had failed. Quorate may have evicted
- * that one too, but not a healthy one.
- */
-const isSecondFailure = ({ played, comparison }: Judged): boolean =>
-  goneShareOf(played) > goneShareOf(comparison!.twin) &&
-  departuresOfLosses(played).some((departures) => {
-    const evicted = departures.filter(
-      (each) =>
-        isByQuorate(played, each) || actionsOn(played, each.node, 'enterStandby').some(({ atMs }) => atMs <= each.atMs),
-    );
-    const failed = departures.filter((each) => !evicted.includes(each) || wasUnhealthy(each.node, each.atMs - 1));
-    // A member that Quorate has started again makes Hazelcast plan its migrations anew, which delays the new backups.
-    const started = departures.filter(({ node }) =>
-      actionsOn(played, node, 'start').some(({ atMs }) => atMs <= departures.at(-1)!.atMs),
-    );
-    return [...evicted, ...started].some(({ node }) => failed.some((other) => other.node !== node));
-  });
 
 /**
  * Whether another member was unhealthy, leaving or cut off at some time between the two. A blocking call that has moved

@@ -1,10 +1,10 @@
 /** The world without Quorate, and its comparison with the world that has it. */
 import { describe, expect, it } from 'vitest';
-import { FAULTS, processFault, serviceFault } from '../stories/faults.ts';
+import { FAULTS, inZone, processFault, serviceFault } from '../stories/faults.ts';
 import { drive } from '../world/drive.ts';
 import { at, type Trouble } from '../world/faults.ts';
 import { FASTEST_CHECK } from '../world/fleet.ts';
-import { compareWithTwin, playTwin } from '../world/twin.ts';
+import { compareWithTwin, goneShareOf, playTwin } from '../world/twin.ts';
 import { ordinaryStory, type Settings } from './stories.ts';
 
 const scriptOf = (fleet: Settings, troubles: readonly Trouble[]) =>
@@ -131,6 +131,27 @@ describe('compared with its twin', () => {
   it('a kill that a second failure turns into a loss is worse', async () => {
     const pause = processFault({ kind: 'pause', lastsMs: 25_000 });
     expect(await compared({ resyncMs: 45_000 }, pause(2), serviceFault('restart', 0)(3, 40))).toBe('worse by sessions');
+  });
+
+  it('destroyed sessions rank before a larger share that is out of reach', async () => {
+    const stalls = [FAULTS.stall(1), FAULTS.stall(2)];
+    const script = scriptOf({ nodes: 5 }, stalls);
+    const restarts = [1, 2].map((member) => serviceFault('restart', 0)(member, 20));
+    const played = await drive(scriptOf({ nodes: 5 }, [...stalls, ...restarts]));
+    // The restarts stand for Quorate's kills, so they are no faults that the twin lacks.
+    for (const each of restarts) played.truth.effective.delete(each);
+    const comparison = compareWithTwin(script, played);
+
+    expect(played.users.unreachableShare).toBeLessThan(comparison.twin.users.unreachableShare);
+    expect(comparison).toMatchObject({ verdict: 'worse', by: 'sessions', losesMore: true });
+  });
+
+  it('the data of a zone that never returns is gone in both worlds', async () => {
+    const script = scriptOf({ nodes: 6, placesByZone: false }, inZone(FAULTS['host-gone'], 2, 2));
+    const played = await drive(script);
+
+    expect(goneShareOf(played)).toBeGreaterThan(0);
+    expect(compareWithTwin(script, played)).toMatchObject({ by: 'requests', losesMore: false });
   });
 
   it('a fault of a member that only Quorate has started again has no twin', async () => {

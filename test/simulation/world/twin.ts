@@ -15,8 +15,10 @@ export type World = Pick<Played, 'truth' | 'users'>;
 export interface Comparison {
   /** `incomparable`: a fault met a member that ran only because of Quorate's actions. */
   readonly verdict: 'better' | 'equal' | 'worse' | 'incomparable';
-  /** The measure that decided. Requests count only if the sessions are equal. */
+  /** The measure that decided. Sessions that are gone rank first, then those out of reach, then requests. */
   readonly by: 'sessions' | 'requests';
+  /** More sessions are gone for good than in the twin. Never set for an incomparable story. */
+  readonly losesMore: boolean;
   readonly detail: string;
   /** The world without Quorate. */
   readonly twin: World;
@@ -38,8 +40,16 @@ export const playTwin = (script: Script, timesMs: readonly number[] = []): World
   return { truth, users };
 };
 
-const describe = ({ users }: World): string =>
-  `${Number((100 * users.unreachableShare).toFixed(1))} % of the sessions and ${Math.round(users.failedMs / 1_000)} s of requests`;
+/**
+ * The share of the sessions that is gone for good, as opposed to being held by a member that does not answer. Sessions
+ * whose holders the cluster has all dropped are gone too, whether or not anything terminates those members.
+ */
+export const goneShareOf = ({ users }: World): number => users.lostShares.at(-1)?.share ?? 0;
+
+const percent = (share: number): string => `${Number((100 * share).toFixed(1))} %`;
+
+const describe = (world: World): string =>
+  `${percent(world.users.unreachableShare)} of the sessions (${percent(goneShareOf(world))} for good) and ${Math.round(world.users.failedMs / 1_000)} s of requests`;
 
 /** A deregistration of all targets meets every instance that has been launched by then. */
 const metOtherMembers = ({ troubles }: Script, played: World, twin: World): boolean => {
@@ -58,11 +68,13 @@ export const compareWithTwin = (script: Script, played: Played): Comparison => {
   const timesMs = played.users.requests.map(({ atMs }) => atMs);
   // Probes and host queries change nothing, so a story without an action is its own twin.
   const twin = played.acts.length === 0 ? played : playTwin(script, timesMs);
-  const sessions = played.users.unreachableShare - twin.users.unreachableShare;
+  const gone = goneShareOf(played) - goneShareOf(twin);
+  const sessions = gone !== 0 ? gone : played.users.unreachableShare - twin.users.unreachableShare;
   const by = Math.abs(sessions) > EPSILON ? 'sessions' : 'requests';
   const [more, margin] =
     by === 'sessions' ? [sessions, 0] : [played.users.failedMs - twin.users.failedMs, EQUAL_WITHIN_MS];
   const detail = `users lose ${describe(played)}; without Quorate, ${describe(twin)}`;
-  if (metOtherMembers(script, played, twin)) return { verdict: 'incomparable', by, detail, twin };
-  return { verdict: more > margin ? 'worse' : more < -margin ? 'better' : 'equal', by, detail, twin };
+  if (metOtherMembers(script, played, twin)) return { verdict: 'incomparable', by, losesMore: false, detail, twin };
+  const verdict = more > margin ? 'worse' : more < -margin ? 'better' : 'equal';
+  return { verdict, by, losesMore: gone > 0, detail, twin };
 };
