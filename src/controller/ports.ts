@@ -17,6 +17,7 @@ import type { Eviction } from '../core/model/stored/eviction.ts';
 import type { Failover, SnapshotState } from '../core/model/stored/failover.ts';
 import type { BalancerCounts, Incident, Summary } from '../core/model/stored/history.ts';
 import type { Restart } from '../core/model/stored/restart.ts';
+import type { ConfirmedKill } from '../core/model/witnessed-kills.ts';
 import type { Policy } from '../core/policy.ts';
 import type { RawRound } from '../prober/evaluate/responses.ts';
 
@@ -281,6 +282,8 @@ export interface TickReport {
   readonly finishing: readonly Eviction[];
   /** The restarts in progress, and those of the last hour. Absent: none. */
   readonly restarts?: readonly Restart[];
+  /** The conditional kills that their hosts confirmed in this tick. Absent: none. */
+  readonly confirmedKills?: readonly ConfirmedKill[];
   readonly failoverBefore: Failover | null;
   readonly failover: Failover | null;
   /** The session replication report in this tick. `null`: it was not read, or there is none. */

@@ -19,6 +19,7 @@ import type { Observation } from '../core/model/observation.ts';
 import { isScaledToZero } from '../core/model/observation.ts';
 import { type InstanceId, targetOf } from '../core/model/observed/identity.ts';
 import { activeGroupState, type State } from '../core/model/state.ts';
+import { confirmedKillsOf } from '../core/model/witnessed-kills.ts';
 import type { Policy } from '../core/policy.ts';
 import { recordOutcome } from '../core/record-outcome.ts';
 import { withQueryCommandIds } from '../core/remediation/host-queries.ts';
@@ -296,6 +297,7 @@ const reportOf = (
   const nowMs = deps.clock.nowMs();
   const courier = observation.move?.courier;
   const carried = courier?.ok === true ? courier.value : null;
+  const confirmedKills = confirmedKillsOf(before, state, observation.commands);
   const usersFailMs = requestsFailingSince(activeGroupState(state));
   return {
     fleet,
@@ -312,6 +314,7 @@ const reportOf = (
     finishingBefore: finishingOf(before),
     finishing: finishingOf(state),
     ...(state.restarts && { restarts: state.restarts }),
+    ...(confirmedKills.length > 0 && { confirmedKills }),
     failoverBefore: before.failover,
     failover: state.failover,
     carried,

@@ -16,6 +16,7 @@ import { failoverActionEvent, failoverEvents } from './failover-events.ts';
 export const eventsOf = (report: TickReport, reportedBlocks: readonly string[]): readonly QuorateEvent[] => [
   ...report.changes.map((change) => changeEvent(report, change)),
   ...startEvents(report),
+  ...confirmedKillEvents(report),
   ...stepEvents(report),
   ...evictedEvents(report),
   ...endEvents(report),
@@ -95,6 +96,12 @@ const evictedEvents = (report: TickReport): readonly QuorateEvent[] =>
 const isRestarted = ({ restarts = [] }: TickReport, { fence }: Eviction): boolean =>
   restarts.some((each) => each.fence === fence);
 
+const confirmedKillEvents = (report: TickReport): readonly QuorateEvent[] =>
+  (report.confirmedKills ?? []).map((kill) => ({
+    name: 'EvictionStepped',
+    detail: { ...commonFieldsOf(report), ...kill, act: 'kill', outcome: 'done' },
+  }));
+
 /** Outcomes are in the same order as the plan's actions. */
 const stepEvents = (report: TickReport): readonly QuorateEvent[] => {
   const { plan, outcome } = report;
@@ -102,8 +109,7 @@ const stepEvents = (report: TickReport): readonly QuorateEvent[] => {
   if (plan.kind !== 'act' || outcome?.kind !== 'acted') return [];
   return outcome.outcomes.flatMap((one, index): QuorateEvent[] => {
     const act = plan.acts[index];
-    // A conditional kill (`ifSilentAtMs`), which the host performs only if the process is still unresponsive, is not an
-    // eviction step. An eviction starts only if the host does kill the process.
+    // The host may decline a conditional kill (`ifSilentAtMs`), so its event waits for the answer (`confirmedKillEvents`).
     if (act === undefined || act.kind === 'ask' || 'ifSilentAtMs' in act || one.isPostponed === true) return [];
     const ofFailover = evictions.length === 0 ? failoverActionEvent(report, act, one) : null;
     if (ofFailover !== null) return [ofFailover];
