@@ -6,6 +6,7 @@ import { type CanaryBounds, createCanary } from './canary.ts';
 import { createPendingRequests } from './client/open-requests.ts';
 import { createConnectionPool, createRequester } from './client/requester.ts';
 import { probeAsClient, probeBackupsAsClient } from './client-probe.ts';
+import { createEntryCounter, type EntryCounter } from './entries/counter.ts';
 import type { Canary } from './evaluate/responses.ts';
 import { runPeerCheck } from './peer-checks.ts';
 import type { ClientProbes } from './probe-member.ts';
@@ -30,6 +31,7 @@ export interface FleetConnections {
     bounds: { readonly port: number; readonly deadlineMs: number },
   ) => Promise<PeerCheck>;
   readonly unserved: UnservedProbe;
+  readonly entries: EntryCounter;
   /** Closes every connection. The process can exit without this call. */
   readonly close: () => void;
 }
@@ -40,6 +42,7 @@ const NONE: FleetConnections = {
   isClogged: () => false,
   crossing: async ({ via, to }) => await Promise.resolve({ via: via.instanceId, to: to.instanceId, answer: 'none' }),
   unserved: async () => await Promise.resolve(undefined),
+  entries: async () => await Promise.resolve(undefined),
   close: () => {},
 };
 
@@ -71,6 +74,7 @@ const createFleetConnections = ({ member, sessions }: Fleet): FleetConnections =
     },
     crossing: async (pair, { turn }, bounds) => await runPeerCheck(questions, pair, { turn, ...bounds }),
     unserved: createUnserved(pool, { cluster, map }, { member, sessions }),
+    entries: createEntryCounter(pool, member),
     close: pool.close,
   };
 };

@@ -1,6 +1,7 @@
 /** An in-process prober, for a controller that can reach the members itself. It runs the same probes without Lambda. */
 import { describeMissingGroup, type Fleet, fleetOn } from '../config/fleet.ts';
 import type { Prober } from '../controller/ports.ts';
+import { entryCountsOf } from './entries/sums.ts';
 import { preview } from './preview.ts';
 import { failedPreview } from './protocol.ts';
 import { probeRound } from './round.ts';
@@ -17,7 +18,8 @@ export const localProber = (name: string, fleet: Fleet): Prober => {
       if (signal.aborted) return { observer: name, failed: 'the round was broken off' };
       if ('failed' in reply) return { observer: name, failed: reply.failed };
       const { sighted, sights, crossings, unserved } = reply;
-      return { observer: name, sighted, sights, crossings, ...(unserved && { unserved }) };
+      const entries = entryCountsOf([reply]);
+      return { observer: name, sighted, sights, crossings, ...(unserved && { unserved }), ...(entries && { entries }) };
     },
     preview: async (request, signal) => {
       const reply = await preview(fleet, request, signal);

@@ -8,6 +8,7 @@ import type { Preview } from '../core/model/observed/failover.ts';
 import type { Fallible } from '../core/model/observed/fallible.ts';
 import type { InstanceId } from '../core/model/observed/identity.ts';
 import type { PeerCheck, UnservedData } from '../core/model/observed/probes.ts';
+import type { EntrySums } from './entries/sums.ts';
 import {
   Address,
   Count,
@@ -41,6 +42,7 @@ export type ProbeReply =
       readonly sights: Readonly<Record<InstanceId, ProbeResponses>>;
       readonly crossings: readonly PeerCheck[];
       readonly unserved?: UnservedData;
+      readonly entries?: EntrySums | undefined;
       /**
        * Instances that were not probed, because their address is missing or outside the fleet's networks. They are
        * absent from `sights`.
@@ -94,6 +96,7 @@ const Request = v.strictObject({
       v.maxLength(PEER_CHECKS_MAX),
     ),
     safety: v.boolean(),
+    entries: v.exactOptional(v.boolean()),
   }),
   known: v.exactOptional(
     v.record(
@@ -133,11 +136,19 @@ const Unserved = v.object({
   names: v.pipe(v.array(DetailText), v.maxLength(MEMBERS_MAX)),
 });
 
+const Entries = v.object({
+  members: v.pipe(v.array(Instance), v.maxLength(SLICE_MEMBERS_MAX)),
+  ageMs: Milliseconds,
+  maps: v.array(v.object({ name: v.string(), owned: Count, backups: Count, backupCount: Count, lowestCount: Count })),
+});
+
 /** The fields of a reply other than the per-member results. */
 export const CommonReplyFields = {
   sighted: v.boolean(),
   crossings: v.pipe(v.array(PeerCheckSchema), v.maxLength(PEER_CHECKS_MAX)),
   unserved: v.exactOptional(Unserved),
+  // Invalid counts must not cost the round its findings.
+  entries: v.exactOptional(v.fallback(v.optional(Entries), undefined)),
   refused: v.pipe(v.array(Instance), v.maxLength(SLICE_MEMBERS_MAX)),
 };
 

@@ -57,6 +57,7 @@ const runRound = async (
   const outside = request.nodes.filter(({ address }) => isIPv4(address) && !mayReach(address));
   if (nodes.length === 0 && outside.length > 0) return allRefused(fleet, outside);
   const deadlineMs = clampDeadline(request.probeDeadlineMs);
+  const endMs = performance.now() + deadlineMs;
   const selfTest = new AbortController();
   const bounds = { deadlineMs, signal };
   const reached = canReachAny(request.balancerAddresses.filter(balancersOf(fleet)), {
@@ -101,9 +102,11 @@ const runRound = async (
   // The check for unserved data is skipped in a final check or a recheck. Those rounds probe only some members, so the
   // others would be mistaken for data owners outside the group.
   const unserved = questions.isLast ? undefined : await connections.unserved({ ...request, nodes, sights });
+  // Entries are counted last, so that decoding the metrics cannot make a probe late.
+  const entries = questions.entries === true ? await connections.entries({ nodes, sights }, endMs) : undefined;
   const probed = new Set(nodes);
   const refused = request.nodes.flatMap((instance) => (probed.has(instance) ? [] : [instance.instanceId]));
-  return { sighted, sights, crossings, refused, ...(unserved && { unserved }) };
+  return { sighted, sights, crossings, refused, ...(unserved && { unserved }), ...(entries && { entries }) };
 };
 
 /** The caller chooses the deadline, within limits: neither too long nor too short for a healthy member. */

@@ -8,6 +8,7 @@ import type { ProbeRequest, Prober } from '../../controller/ports.ts';
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { InstanceId, InstanceRef } from '../../core/model/observed/identity.ts';
 import type { ExtraProbes, Round, UnservedData } from '../../core/model/observed/probes.ts';
+import { entryCountsOf } from '../../prober/entries/sums.ts';
 import type { RawRound, ResponsesByMember } from '../../prober/evaluate/responses.ts';
 import { probeResultsOf } from '../../prober/evaluate/results.ts';
 import {
@@ -140,7 +141,7 @@ export const sliceRequest = (request: ProbeRequest): readonly ProbeRequest[] => 
  * own members. Peer checks beyond the limit get no result, which is no evidence, so the most urgent must come first.
  */
 const extraProbesFor = (
-  { turn, confirm, isLast, crossings, safety }: ExtraProbes,
+  { turn, confirm, isLast, crossings, safety, entries }: ExtraProbes,
   nodes: readonly InstanceRef[],
 ): ExtraProbes => ({
   turn,
@@ -148,6 +149,7 @@ const extraProbesFor = (
   isLast,
   crossings: crossings.slice(0, PEER_CHECKS_MAX).map(({ via, to }) => ({ via: plain(via), to: plain(to) })),
   safety,
+  ...(entries === true && { entries }),
 });
 
 /** Returns the entries of `all` that belong to the instances in `nodes`, in the order of `nodes`. */
@@ -182,7 +184,8 @@ const invokeWithFallback = async (
 
 const olderFormOf = (request: ProbeRequest): ProbeRequest | null => {
   const { known, ...withoutKnown } = request;
-  const { questions } = request;
+  const { entries, ...questions } = request.questions;
+  if (entries !== undefined) return { ...request, questions };
   if (questions.crossings.length > OLDER_PEER_CHECKS_MAX)
     return { ...request, questions: { ...questions, crossings: questions.crossings.slice(0, OLDER_PEER_CHECKS_MAX) } };
   return known === undefined ? null : withoutKnown;
@@ -244,9 +247,11 @@ const onlyRequested = ({ nodes, questions }: ProbeRequest, reply: ProberResponse
   const crossings = reply.crossings.filter(({ via, to }) =>
     questions.crossings.some((each) => each.via.instanceId === via && each.to.instanceId === to),
   );
+  const isRequested = (id: InstanceId): boolean => nodes.some(({ instanceId }) => instanceId === id);
+  const entries = reply.entries?.members.every(isRequested) === true ? reply.entries : undefined;
   return 'sights' in reply
-    ? { ...reply, sights: pickMembers(reply.sights, nodes), crossings }
-    : { ...reply, findings: pickMembers(reply.findings, nodes), crossings };
+    ? { ...reply, sights: pickMembers(reply.sights, nodes), crossings, entries }
+    : { ...reply, findings: pickMembers(reply.findings, nodes), crossings, entries };
 };
 
 /**
@@ -283,11 +288,13 @@ const merge = (
   const missed =
     failures[0] ?? (counted.length < rounds.length ? 'it failed its self-test for some members' : undefined);
   const unserved = unservedIn(counted.map((round) => round.unserved));
+  const entries = entryCountsOf(counted);
   const rest = {
     observer,
     sighted,
     crossings,
     ...(unserved && { unserved }),
+    ...(entries && { entries }),
     ...(missed !== undefined && { missed }),
   };
   const sights: ResponsesByMember = Object.fromEntries(

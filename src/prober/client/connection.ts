@@ -11,7 +11,12 @@ import { NOT_PROBED, type ProbeFailure } from '../failure.ts';
 import { oncePerObject } from '../recent.ts';
 import type { PendingUse } from '../sockets.ts';
 import { within } from '../within.ts';
-import { createMetricsReader, type MigrationMetrics } from './measured.ts';
+import {
+  createMetricsReader,
+  createStoredMetricsReader,
+  type MigrationMetrics,
+  type StoredMetrics,
+} from './measured.ts';
 import {
   type AuthRejection,
   type AuthSuccess,
@@ -83,6 +88,8 @@ export interface MemberConnection {
   readonly members: () => Promise<readonly ListedMember[]>;
   /** The member's latest metrics. Never rejects. */
   readonly measured: () => Promise<MigrationMetrics | null>;
+  /** The member's newest measurement, not yet decoded. Never rejects. */
+  readonly storedMetrics: () => Promise<StoredMetrics | null>;
   /** The partitions that the member at this address owns, in ascending order, as far as this member knows. */
   readonly partitionsOf: (owner: Address) => Promise<readonly number[]>;
   /**
@@ -245,6 +252,7 @@ const memberConnectionOf = (
     silentMs: state.openMs,
     members: pushed.members,
     measured: createMetricsReader(peer, uuid),
+    storedMetrics: createStoredMetricsReader(peer, uuid),
     partitionsOf: async (owner) => {
       const owners = await pushed.owners();
       if (owners.size === 0) {

@@ -1,5 +1,5 @@
-/** Reads a member's migration queue from its metrics, which show a client whether backups are in sync. */
-import { errorIn, metricsIn, readMetrics } from './messages.ts';
+/** Reads a member's metrics, which show a client whether backups are in sync, and how many entries the maps have. */
+import { errorIn, metricsIn, metricsTimeIn, readMetrics } from './messages.ts';
 import { metricIn } from './metrics.ts';
 import { onceAtATime } from './once-at-a-time.ts';
 import type { Peer } from './peer.ts';
@@ -23,7 +23,7 @@ const WAITED_FROM_MS = 1_000;
  * After an error response, no metrics are requested for this long. A member with metrics switched off logs a stack
  * trace at level SEVERE for each request (measured on 4.2 and 5.7).
  */
-const PAUSE_AFTER_ERROR_MS = 600_000;
+export const PAUSE_AFTER_ERROR_MS = 600_000;
 
 interface MetricsResponse {
   readonly migrations: number | null;
@@ -71,5 +71,35 @@ export const createMetricsReader = (
       migrations: last.migrations,
       ageMs: Math.round(performance.now() - last.measuredAtMs),
     };
+  };
+};
+
+export interface StoredMetrics {
+  readonly packed: Buffer;
+  /** The earliest time at which the member can have measured. */
+  readonly measuredAtMs: number;
+}
+
+/**
+ * The returned function reads the newest measurement, even if it has been read before, so the member responds at once.
+ * It never rejects. It returns `null` while an earlier request is pending, and for a while after an error.
+ */
+export const createStoredMetricsReader = (
+  peer: Pick<Peer, 'ask'>,
+  uuid: string,
+): (() => Promise<StoredMetrics | null>) => {
+  let newest = 0n;
+  let pausedUntilMs = 0;
+  return async () => {
+    const requestedAtMs = performance.now();
+    if (requestedAtMs < pausedUntilMs) return null;
+    pausedUntilMs = requestedAtMs + PAUSE_AFTER_ERROR_MS;
+    const response = await peer.ask(readMetrics(uuid, newest));
+    const metrics = response && metricsIn(response);
+    if (response === null || metrics === null || metrics.next < 1n) return null;
+    [newest, pausedUntilMs] = [metrics.next - 1n, 0];
+    // The member's clock reveals a longer measuring interval. The clock may be wrong, so it can only add to the age.
+    const storedAtMs = performance.now() - Date.now() + (metricsTimeIn(response) ?? Infinity);
+    return { packed: metrics.packed, measuredAtMs: Math.min(requestedAtMs - MEASURED_EVERY_MS, storedAtMs) };
   };
 };

@@ -175,6 +175,12 @@ export const metricsIn = (response: ProtocolMessage): { readonly packed: Buffer;
     : null;
 };
 
+/** When the member stored the newest metrics of this response, by its own clock. */
+export const metricsTimeIn = (response: ProtocolMessage): number | null => {
+  const times = bytesOf(response[2]);
+  return times.length < 8 ? null : Number(times.readBigInt64LE(times.length - 8));
+};
+
 const ERROR = 0;
 /**
  * Matches the error's name and the text after it, which says which memory is exhausted. Only printable ASCII is

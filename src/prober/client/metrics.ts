@@ -14,15 +14,25 @@ const VERSION = 1;
 
 const inflated = (bytes: Buffer): Buffer => inflateSync(bytes, { maxOutputLength: BYTES_MAX });
 
+interface Metric {
+  readonly name: string;
+  /** What was measured, such as a map's name. Empty for a member-level metric. */
+  readonly subject: string;
+  readonly value: number;
+}
+
 /** @returns a member-level metric, or `null` if there is none of that name or the bytes have another format. */
-export const metricIn = (packed: Buffer, prefix: string, name: string): number | null => {
+export const metricIn = (packed: Buffer, prefix: string, name: string): number | null =>
+  metricsNamed(packed, prefix, [name])?.[0]?.value ?? null;
+
+/** @returns all metrics with one of these names, or `null` if the bytes have another format. */
+export const metricsNamed = (packed: Buffer, prefix: string, names: readonly string[]): readonly Metric[] | null => {
   try {
     if (packed.readUInt16BE(0) !== VERSION) return null;
     const middle = 6 + packed.readUInt32BE(2);
     const words = wordsIn(inflated(packed.subarray(6, middle)));
-    const wanted = { prefix: words.indexOf(prefix), name: words.indexOf(name) };
     const count = packed.readUInt32BE(middle);
-    return find(inflated(packed.subarray(middle + 4)), count, wanted);
+    return select(inflated(packed.subarray(middle + 4)), count, words, { prefix, names });
   } catch (error) {
     // The error comes from zlib, or from a truncated buffer.
     if (error instanceof RangeError || (error instanceof Error && 'code' in error)) return null;
@@ -48,46 +58,41 @@ const wordsIn = (bytes: Buffer): readonly string[] => {
 
 /**
  * Each metric starts with a bit mask. A set bit means that a field is omitted because it equals that of the previous
- * metric. `REST` lists the fields that this decoder skips, as pairs of the field's bit and its size in bytes.
+ * metric.
  */
-const PREFIX = 1;
-const NAME = 2;
-const TAGS = 64;
-const REST = [
-  [4, 4],
-  [8, 4],
-  [16, 1],
-  [32, 1],
-] as const;
+const BITS = { prefix: 1, name: 2, subjectKind: 4, subject: 8, unit: 16, targets: 32, tags: 64 };
 const DOUBLE = 1;
 
-const find = (
+const select = (
   bytes: Buffer,
   count: number,
-  wanted: { readonly prefix: number; readonly name: number },
-): number | null => {
-  let [at, prefix, name, tags] = [0, -1, -1, 0];
+  words: readonly string[],
+  wanted: { readonly prefix: string; readonly names: readonly string[] },
+): readonly Metric[] => {
+  const found: Metric[] = [];
+  let [at, same, tags] = [0, 0, 0];
+  let [prefix, name, subject] = ['', '', ''];
+  const word = (bit: number, previous: string): string => {
+    if ((same & bit) !== 0) return previous;
+    at += 4;
+    return words[bytes.readInt32BE(at - 4)] ?? '';
+  };
+  const byte = (bit: number, previous: number): number => ((same & bit) === 0 ? bytes.readUInt8(at++) : previous);
   for (let left = count; left > 0; left -= 1) {
-    const same = bytes.readUInt8(at);
-    at += 1;
-    if ((same & PREFIX) === 0) {
-      prefix = bytes.readInt32BE(at);
-      at += 4;
-    }
-    if ((same & NAME) === 0) {
-      name = bytes.readInt32BE(at);
-      at += 4;
-    }
-    for (const [bit, length] of REST) at += (same & bit) === 0 ? length : 0;
-    if ((same & TAGS) === 0) {
-      tags = bytes.readUInt8(at);
-      at += 1;
-    }
+    same = bytes.readUInt8(at++);
+    prefix = word(BITS.prefix, prefix);
+    name = word(BITS.name, name);
+    word(BITS.subjectKind, '');
+    subject = word(BITS.subject, subject);
+    byte(BITS.unit, 0);
+    byte(BITS.targets, 0);
+    tags = byte(BITS.tags, tags);
     at += 8 * tags;
-    if (prefix === wanted.prefix && name === wanted.name) {
-      return bytes.readUInt8(at) === DOUBLE ? bytes.readDoubleBE(at + 1) : Number(bytes.readBigInt64BE(at + 1));
+    if (prefix === wanted.prefix && wanted.names.includes(name)) {
+      const value = bytes.readUInt8(at) === DOUBLE ? bytes.readDoubleBE(at + 1) : Number(bytes.readBigInt64BE(at + 1));
+      found.push({ name, subject, value });
     }
     at += 9;
   }
-  return null;
+  return found;
 };

@@ -4,7 +4,7 @@
  */
 import * as v from 'valibot';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
-import type { PeerCheck, UnservedData } from '../../core/model/observed/probes.ts';
+import type { EntryCounts, PeerCheck, UnservedData } from '../../core/model/observed/probes.ts';
 import type { DataOf } from '../../core/model/stored/fields.ts';
 
 /**
@@ -205,5 +205,6 @@ export interface RawRound {
   readonly sights: ResponsesByMember;
   readonly crossings: readonly PeerCheck[];
   readonly unserved?: UnservedData;
+  readonly entries?: EntryCounts;
   readonly missed?: string;
 }

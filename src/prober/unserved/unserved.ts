@@ -92,7 +92,7 @@ const memberToReadThrough = ({ nodes, sights }: ProbedGroup, configuredPort: num
  * every owner would seem unresponsive. A lite member has no canary result since it owns no partition, but forwards
  * reads like any other.
  */
-const canForwardReads = ({ canary }: ProbeResponses): boolean =>
+export const canForwardReads = ({ canary }: ProbeResponses): boolean =>
   canary.answer === 'ok' || (canary.answer === 'none' && canary.why === 'noPartition');
 
 /**

@@ -25,6 +25,7 @@ const setUpPool = () => {
       silentMs: () => 0,
       members: async () => await Promise.resolve([]),
       measured: async () => await Promise.resolve(null),
+      storedMetrics: async () => await Promise.resolve(null),
       failure: () => (record.isOpen ? null : CLOSED_BY_PEER),
       partitionsOf: async () => await Promise.resolve([0]),
       read: async () => await Promise.resolve({ outcome: 'replied', tookMs: 1 }),

@@ -8,6 +8,7 @@ import type { ExtraProbes } from '../../../src/core/model/observed/probes.ts';
 import { connectionsOf } from '../../../src/prober/connections.ts';
 import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import { probeResultsOf } from '../../../src/prober/evaluate/results.ts';
+import { localProber } from '../../../src/prober/local-prober.ts';
 import { readReply } from '../../../src/prober/protocol.ts';
 import { probeRound } from '../../../src/prober/round.ts';
 import { listen } from '../../support/aws/listen.ts';
@@ -197,6 +198,29 @@ describe('a member whose REST API is disabled', () => {
       self: uuidOf(1),
       members: [uuidOf(1), uuidOf(2), uuidOf(3)],
       host: 'node1.internal',
+    });
+  });
+});
+
+describe('a round that counts entries', () => {
+  it.each<[string, MemberBehavior, boolean, readonly string[] | undefined]>([
+    ['has the counts of a member with metrics', { ...HEALTHY, migrations: 0 }, true, ['i-1']],
+    ['has none unless asked', { ...HEALTHY, migrations: 0 }, false, undefined],
+    ['finds a member healthy that never sends its metrics', HEALTHY, true, undefined],
+  ])('%s', async (_what, behavior, entries, members) => {
+    const { fleet } = await start(behavior);
+    const request: ProbeRequest = {
+      fleet: fleet.name,
+      side: 'blue',
+      nodes: [{ instanceId: 'i-1', address: SELF.host }],
+      balancerAddresses: [],
+      probeDeadlineMs: 2_000,
+      questions: { ...NO_EXTRA_PROBES, entries },
+    };
+    const round = await localProber('local', fleet).look(request, new AbortController().signal);
+    expect('entries' in round ? round.entries.members : undefined).toEqual(members);
+    expect(round).toMatchObject({
+      sights: { 'i-1': { client: { health: { answer: 'ok' } }, canary: { answer: 'ok' } } },
     });
   });
 });

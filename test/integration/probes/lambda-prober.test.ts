@@ -237,3 +237,38 @@ describe('a fleet of 120 members', () => {
     expect(round).toMatchObject({ observer: 'probe-a', sighted: false });
   });
 });
+
+describe('entry counts through Lambda', () => {
+  const questions = { ...NO_EXTRA_PROBES, entries: true };
+  const respondWith = ({ request, returns }: Invocation, entries: unknown): void =>
+    returns({ sighted: true, sights: responsesOf(request), crossings: [], refused: [], entries });
+
+  it('are summed over the slices', async () => {
+    const request = requestOf(200, { questions });
+    const round = await runRound((invocation) => {
+      const members = invocation.request.nodes.map(({ instanceId }) => instanceId);
+      const maps = [{ name: 'm', owned: 10, backups: 19, backupCount: 2, lowestCount: 2 }];
+      respondWith(invocation, { members, ageMs: members.includes('i-60') ? 9_000 : 5_000, maps });
+    }, request);
+    expect(round).toHaveProperty('entries', {
+      members: request.nodes.map(({ instanceId }) => instanceId),
+      ageMs: 9_000,
+      maps: [{ name: 'm', owned: 40, backups: 76, backupCount: 2 }],
+    });
+  });
+
+  it.each([
+    ['are invalid', { members: ['i-0'], ageMs: -1, maps: [] }],
+    ['include another instance', { members: ['i-0', 'i-666'], ageMs: 1, maps: [] }],
+  ])('are dropped if they %s', async (_what, entries) => {
+    const round = await runRound((invocation) => respondWith(invocation, entries), requestOf(1, { questions }));
+    expect(round).toEqual(roundWith({ 'i-0': RESPONSES }));
+  });
+
+  it('are left out of the request if an older prober refuses them', async () => {
+    const older = (invocation: Invocation): void =>
+      'entries' in invocation.request.questions ? invocation.returns({ failed: REFUSED }) : respondForAll(invocation);
+    expect(await runRound(older, requestOf(1, { questions, known: {} }))).toEqual(roundWith({ 'i-0': RESPONSES }));
+    expect(endpoint?.invocations.map(({ request }) => request.known)).toEqual([{}, {}]);
+  });
+});

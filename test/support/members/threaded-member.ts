@@ -62,6 +62,7 @@ export class ThreadedMember {
       silentMs: state.openMs,
       members: async () => await Promise.resolve([]),
       measured: async () => await Promise.resolve(null),
+      storedMetrics: async () => await Promise.resolve(null),
       partitionsOf: async () => await Promise.resolve(this.owned),
       read: async (partition) => {
         const lost = closed.promise.then((): ReadOutcome => ({ outcome: 'lost' }));

@@ -192,9 +192,9 @@ export interface UnservedData {
 export interface MapCounts {
   readonly name: string;
   readonly owned: number;
-  /** The backup entries, synchronous and asynchronous. */
+  /** The backup entries, synchronous and asynchronous. If the members' backup counts differ, the lowest caps them. */
   readonly backups: number;
-  /** The highest backup count that a member has in effect for this map. */
+  /** The highest backup count that a member has in effect, asynchronous backups included, whatever the cluster size. */
   readonly backupCount: number;
 }
 
@@ -204,7 +204,10 @@ export interface EntryCounts {
   readonly members: readonly InstanceId[];
   /** An upper bound of the age of the oldest member's measurement. */
   readonly ageMs: number;
-  /** The application's maps that have entries, largest first. */
+  /**
+   * The application's maps that have entries and statistics, largest first. Of many maps, only the largest and those
+   * with the fewest copies are listed.
+   */
   readonly maps: readonly MapCounts[];
 }
 
@@ -271,6 +274,6 @@ export interface ExtraProbes {
   readonly crossings: readonly { readonly via: InstanceRef; readonly to: InstanceRef }[];
   /** Whether to ask every member if its backups are in sync. */
   readonly safety: boolean;
-  /** Whether to read every member's entry counts. Older probers ignore the field. */
+  /** Whether to read every member's entry counts. Older probers report none. */
   readonly entries?: boolean;
 }
