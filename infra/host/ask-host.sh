@@ -15,7 +15,8 @@
 # restarts=N says how often the owner has restarted the member by itself since the last requested start. A pending restart is
 # included. The word is omitted if the owner has no exact count.
 #
-# With Cluster, the answer is `config backups=N groups=TYPE`, `config lite` or `config unread` (member-config.sh).
+# With Cluster, the answer is `config backups=N groups=TYPE`, `config second`, `config lite` or `config unread` (member-config.sh).
+# The first ends in `async` if a map has asynchronous backups, or else in `nostats` if a map has its statistics off.
 
 # SSM agents before 3.3.2746 substitute parameters into the text instead of the environment.
 if [ -z "${SSM_InstanceId+x}" ]; then export SSM_InstanceId="{{InstanceId}}"; fi
@@ -29,11 +30,11 @@ require_unit
 refuse_other_host
 
 recall_port
+find_member
 if [ "$SSM_Cluster" != - ]; then
   require_cluster
-  finish 0 "$(backup_config)"
+  finish 0 "$(backup_config $pids)"
 fi
-find_member
 [ -n "$owner" ] || finish 0 unknown
 record_owner
 state=$(member_state)

@@ -34,6 +34,7 @@ const countOn = (host: HostFacts | undefined, maps: Request['maps']): Fallible<n
   if (host === undefined) return unknown('did not answer');
   // Only the running member knows its configuration. Java code may have changed or ignored a file on the host.
   if (host.settings['configuration'] !== 'member') return unknown('does not report its running configuration');
+  if (host.settings['second'] !== undefined) return unknown('runs a second member in its JVM');
   const isRead = maps?.every((name) => isMapRead(host, name)) ?? !host.hasUnreadMaps;
   if (!isRead) return unknown('has maps that could not be read');
   const countOf = (name: string): number => entryFor(name, host.maps)?.syncBackups ?? DEFAULT_BACKUPS;

@@ -420,8 +420,13 @@ const unreadConfiguration = (hosts: readonly HostFacts[], fleet: Fleet): readonl
     ...unread("Hazelcast's configuration", (host) => !hasConfiguration(host), NO_CONFIGURATION_REASON),
     ...unread(
       'the backups and merge policy of some maps',
-      (host) => !hasImports(host) && !hasAllMaps(host, fleet.sessions),
-      'SSM cut the output (ssm:GetCommandInvocation reads more of it), or the configuration file has placeholders',
+      (host) => !hasImports(host) && !has(host, 'second') && !hasAllMaps(host, fleet.sessions),
+      'SSM cut the output (ssm:GetCommandInvocation reads more of it), the configuration file has placeholders, or a MapConfig has no name',
+    ),
+    ...unread(
+      'the backups and merge policy of all maps',
+      (host) => has(host, 'second'),
+      'the JVM runs a second Hazelcast member, and a kill ends both: run one member in each JVM',
     ),
     ...unread(
       'some maps and other imported settings',

@@ -1,9 +1,9 @@
 /** Finds the configuration of a map among those that a host printed. */
 import type { HostFacts, MapFacts } from './facts.ts';
 
-/** All maps except Hazelcast's internal ones, whose names begin with two underscores. */
+/** All maps except Hazelcast's internal ones. Frameworks such as Vert.x also begin names with two underscores. */
 export const applicationMaps = ({ maps }: HostFacts): readonly MapFacts[] =>
-  maps.filter(({ name }) => !name.startsWith('__'));
+  maps.filter(({ name }) => !/^__(jet|sql|mc|ts)\./.test(name));
 
 /**
  * Whether the configuration that applies to `map` is known. If some map configurations could not be read, it is known

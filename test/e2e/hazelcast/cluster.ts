@@ -52,7 +52,17 @@ export interface Member {
   log(): string;
   /** Sends the member a command, and waits for its confirmation. */
   tell(
-    command: 'stick' | 'stick one' | 'crawl' | 'use' | 'load' | 'leave' | 'freeze' | 'open' | 'maps',
+    command:
+      | 'stick'
+      | 'stick one'
+      | 'crawl'
+      | 'use'
+      | 'load'
+      | 'leave'
+      | 'freeze'
+      | 'open'
+      | 'maps'
+      | `embed ${string}`,
     confirmation:
       | 'stuck'
       | 'one thread blocked'
@@ -61,6 +71,7 @@ export interface Member {
       | 'loaded'
       | 'left'
       | 'frozen'
+      | 'embedded'
       | 'opened'
       | 'listed',
   ): Promise<void>;

@@ -5,10 +5,11 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { backupReadingOf } from '../../../src/doctor/audit/backup-count.ts';
 import { readHostText } from '../../../src/doctor/audit/host-text.ts';
 import { scriptOf } from '../../support/host/documents.ts';
 import { type Cluster, startCluster } from './cluster.ts';
-import { CLUSTER, PORT } from './releases.ts';
+import { CLUSTER, PORT, withElements } from './releases.ts';
 import { isMissing, selectedClientReleases } from './selection.ts';
 
 const SETTINGS = `
@@ -80,7 +81,7 @@ describe.skipIf(isMissing).each(selectedClientReleases(['5.7.0']))('a member of 
   it('tells the host query its lowest synchronous backup count, or that it is unread', async () => {
     const ask = async (name: string): Promise<string> => await run('ask-host', name);
     expect([await ask(CLUSTER), await ask('other')]).toEqual([
-      'config backups=0 groups=ZONE_AWARE\n',
+      'config backups=0 groups=ZONE_AWARE async\n',
       'config unread\n',
     ]);
   });
@@ -89,5 +90,31 @@ describe.skipIf(isMissing).each(selectedClientReleases(['5.7.0']))('a member of 
     const { settings, maps } = readHostText('i-1', await run('read-member', 'other'));
     expect([settings['configuration'], maps]).toEqual([undefined, []]);
     expect(settings['MaxHeapSize']).toBe('160m');
+  });
+});
+
+const TWO_BACKUPS =
+  '<instance-name>application-one</instance-name><map name="default"><backup-count>2</backup-count></map>';
+const NO_STATISTICS =
+  '<map name="a"><backup-count>2</backup-count><statistics-enabled>false</statistics-enabled></map>';
+
+describe.skipIf(isMissing).each(selectedClientReleases(['5.7.0']))('two backups by default in $version', (release) => {
+  it.for([
+    { beside: 'clients', embed: 'clients', answer: 'backups=2 groups=no', count: 2 },
+    { beside: 'a nameless map', embed: 'nameless', answer: 'backups=1 groups=no', count: null },
+    { beside: 'a map of Vert.x', xml: '<map name="__vertx.haInfo"/>', answer: 'backups=1 groups=no', count: 1 },
+    { beside: 'a map without statistics', xml: NO_STATISTICS, answer: 'backups=2 groups=no nostats', count: 2 },
+    { beside: 'a member on a distant port', embed: 'member web 6100', answer: 'second', count: null },
+    { beside: 'a member with a similar name', embed: 'member application-two 5702', answer: 'second', count: null },
+  ])('beside $beside', async ({ xml = '', embed, answer, count }, { onTestFinished }) => {
+    const cluster = await startCluster(withElements(release, TWO_BACKUPS + xml), 91, { size: 1, heapMb: 200 });
+    onTestFinished(cluster.stop);
+    if (embed !== undefined) await cluster.members[0]?.tell(`embed ${embed}`, 'embedded');
+
+    const host = readHostText('i-1', await run('read-member', CLUSTER));
+
+    expect(await run('ask-host', CLUSTER)).toBe(`config ${answer}\n`);
+    expect(host.settings['configuration']).toBe('member');
+    expect(backupReadingOf([host], { ids: ['i-1'], maps: null, atMs: 0 }).count).toBe(count);
   });
 });

@@ -2,11 +2,13 @@
 import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
 
-const SCRIPT = `set -u; SSM_Port=1; . infra/host/member-config.sh; ss() { :; }; configuration_of_member() { echo "$XML"; }; backup_config`;
+const SCRIPT = `set -u; SSM_Port=1; . infra/host/member-config.sh; ss() { :; }; has_jvm() { :; }; configuration_of_member() { echo "$XML"; }; backup_config`;
 
 const map = (name: string, count: number | string, more = ''): string =>
   `<map name="${name}"><backup-count>${count}</backup-count>${more}</map>`;
 const whole = (...parts: readonly string[]): string => `<hazelcast>${parts.join('')}</hazelcast>`;
+const asynchronous = (count: number | string): string => `<async-backup-count>${count}</async-backup-count>`;
+const NO_STATISTICS = '<statistics-enabled>false</statistics-enabled>';
 const DEFAULT = map('default', 2);
 
 it.skipIf(process.platform !== 'linux').each([
@@ -14,12 +16,20 @@ it.skipIf(process.platform !== 'linux').each([
   ['a wildcard in place of default', whole(map('*', 2)), 'backups=2 groups=no'],
   ['maps without a configuration', whole(map('sessions', 2)), 'backups=1 groups=no'],
   ['one map with fewer', whole(DEFAULT, map('my cache', 0)), 'backups=0 groups=no'],
+  ['an asynchronous backup', whole(map('default', 1, asynchronous(1))), 'backups=1 groups=no async'],
+  ['statistics that are off', whole(DEFAULT, map('a', 2, NO_STATISTICS)), 'backups=2 groups=no nostats'],
+  ['both', whole(map('a', 1, asynchronous(1)), map('b', 1, NO_STATISTICS)), 'backups=1 groups=no async'],
+  ['a queue with both', whole(DEFAULT, `<queue>${NO_STATISTICS}${asynchronous(1)}</queue>`), 'backups=2 groups=no'],
+  ['an asynchronous count that is no number', whole(map('default', 2, asynchronous(''))), 'unread'],
+  ['a nameless map', whole(DEFAULT, '<map><backup-count>0</backup-count></map>'), 'backups=0 groups=no'],
+  ['an empty nameless map', whole(DEFAULT, '<map/>'), 'backups=1 groups=no'],
+  ['a nameless map that may be default', whole('<map><backup-count>2</backup-count></map>'), 'unread'],
+  ["Vert.x's maps", whole(DEFAULT, map('__vertx.haInfo', 1)), 'backups=1 groups=no'],
   [
-    'an asynchronous backup',
-    whole(map('default', 1, '<async-backup-count>1</async-backup-count>')),
-    'backups=1 groups=no',
+    "Hazelcast's own maps",
+    whole(DEFAULT, map('__jet.jobs', 1, NO_STATISTICS + asynchronous(1))),
+    'backups=2 groups=no',
   ],
-  ["Hazelcast's own maps", whole(DEFAULT, map('__jet.jobs', 1)), 'backups=2 groups=no'],
   ['zones', whole(DEFAULT, '<partition-group enabled="true" group-type="ZONE_AWARE"/>'), 'backups=2 groups=ZONE_AWARE'],
   ['a data member', whole(DEFAULT, '<lite-member enabled="false"/>'), 'backups=2 groups=no'],
   ['a lite member', whole(DEFAULT, '<lite-member enabled="true"/>'), 'lite'],

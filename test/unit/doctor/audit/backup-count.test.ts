@@ -19,7 +19,8 @@ describe('the backup count of the hosts', () => {
     ['is the lowest of the named maps', member('web* 2 0', 'default 3 0'), ['web1', 'carts'], 2],
     ['is the default for a named map without a configuration', member('cache 2 0'), ['web'], 1],
     ['is the lowest of all maps if none is named', member('web 2 0', 'cache 0 0'), null, 0],
-    ['ignores internal maps', member('default 2 0', '__jet 0 0'), null, 2],
+    ['ignores internal maps', member('default 2 0', '__jet.* 0 0', '__sql.catalog 0 0'), null, 2],
+    ["includes Vert.x's maps", member('default 2 0', '__vertx.haInfo 1 0'), null, 1],
   ])('%s', (_, output, maps, count) => {
     expect(read([output, output], maps)).toBe(count);
   });
@@ -32,6 +33,7 @@ describe('the backup count of the hosts', () => {
     ['the configuration is not reported', ['java=17\ndone'], /running configuration/],
     ['the output was cut', ['configuration=member\nmap=a 1 0\nmap=b'], /could not be read/],
     ['an unconfigured map may hold the sessions', [member('web 2 0')], /sessions\.maps/],
+    ['the JVM runs a second member', [`second=yes\n${member('?')}`], /second member/],
     ['the group is empty', [], /no member/],
   ])('is unknown if %s', (_, outputs, why) => {
     expect(read(outputs, null)).toMatch(why);

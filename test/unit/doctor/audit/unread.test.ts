@@ -13,6 +13,7 @@ it.each([
   ['some maps', goodFactsWith.hosts('sessions 1', '? 0')],
   ['some maps', goodFactsWith.hosts('sessions 1', 'sessions ?')],
   ['some maps', goodFactsWith.hosts('rest=true', 'imports=yes')],
+  ['all maps', goodFactsWith.hosts(/map=.*/, 'second=yes\nmap=?')],
   ['the JVM and member', goodFactsWith.hosts(/MaxMeta[\s\S]*/, '')],
   ['split-brain protection', goodFactsWith.hosts('rest=true', 'protection=own ?')],
   ['OutOfMemoryError', goodFactsWith.hosts('ExitOnOutOfMemoryError=yes', 'OnOutOfMemoryError=other')],

@@ -50,6 +50,13 @@ public final class Member {
                 .getDeclaredMethod(line, HazelcastInstance.class)
                 .invoke(null, instance));
       }
+      if (line.startsWith("embed ")) {
+        // Since 4.0.
+        Class.forName("quorate.versions.Embed")
+            .getDeclaredMethod("run", HazelcastInstance.class, String.class, String[].class)
+            .invoke(null, instance, arguments[0], line.split(" "));
+        System.out.println("embedded");
+      }
       if (line.equals("leave")) {
         instance.getLifecycleService().shutdown();
         System.out.println("left");
