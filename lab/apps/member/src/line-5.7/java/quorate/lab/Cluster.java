@@ -37,7 +37,7 @@ final class Cluster {
     config.setProperty("hazelcast.wait.seconds.before.join", "0");
     // These features are unused, and each costs memory and threads on a machine that runs many members.
     config.getJetConfig().setEnabled(false);
-    config.getMetricsConfig().setEnabled(false);
+    config.getMetricsConfig().getJmxConfig().setEnabled(false);
     // Every other map inherits this count.
     config.getMapConfig("default").setBackupCount(BACKUPS);
     config.getMapConfig(SESSIONS).setTimeToLiveSeconds(SESSION_TTL_SECONDS);
