@@ -108,7 +108,7 @@ describe.skipIf(isMissing).each(selectedClientReleases(['5.7.0']))('two backups 
     { beside: 'a member with a similar name', embed: 'member application-two 5702', answer: 'second', count: null },
   ])('beside $beside', async ({ xml = '', embed, answer, count }, { onTestFinished }) => {
     const cluster = await startCluster(withElements(release, TWO_BACKUPS + xml), 91, { size: 1, heapMb: 200 });
-    onTestFinished(cluster.stop);
+    onTestFinished(async () => await cluster.stop());
     if (embed !== undefined) await cluster.members[0]?.tell(`embed ${embed}`, 'embedded');
 
     const host = readHostText('i-1', await run('read-member', CLUSTER));
