@@ -27,6 +27,8 @@ export interface Tuning {
   readonly isTuned?: boolean;
   /** The fleet has the settings of `RECOMMENDED`. */
   readonly isRecommended?: boolean;
+  /** Overrides the `backup-count` of either. */
+  readonly backups?: number;
 }
 
 export const javaOptionsOf = ({ isTuned, isRecommended }: Tuning): string =>
@@ -45,5 +47,5 @@ export const unitOf = ({ isTuned, isRecommended }: Tuning): { readonly restart?:
 export const DEFAULT_BACKUPS = 1;
 
 /** The `backup-count` of the session map. Tuning gets the second backup too, because it needs no Quorate. */
-export const backupsOf = ({ isRecommended, isTuned }: Tuning): number =>
-  isRecommended || isTuned ? RECOMMENDED.backups : DEFAULT_BACKUPS;
+export const backupsOf = ({ isRecommended, isTuned, backups }: Tuning): number =>
+  backups ?? (isRecommended || isTuned ? RECOMMENDED.backups : DEFAULT_BACKUPS);

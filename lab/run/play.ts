@@ -46,7 +46,9 @@ const CENSUS_PATIENCE_MS = 10_000;
  * @throws Error when the run produces no result: a part of the lab did not start, the cluster did not form, or the
  *   process that simulates the users was lost.
  */
-export const play = async (given: Scenario, options: PlayOptions): Promise<ScenarioResult> => {
+export const play = async (given: Scenario, asked: PlayOptions): Promise<ScenarioResult> => {
+  const { backups, sessions } = given;
+  const options = { ...(sessions !== undefined && { sessions }), ...asked, ...(backups !== undefined && { backups }) };
   const scenario = sizedFor(given, options);
   const startedAtMs = Date.now();
   const load = loadOf(scenario, options);

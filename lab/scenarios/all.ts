@@ -19,6 +19,7 @@ import { HOST } from './host.ts';
 import { IMPACT } from './impact.ts';
 import { INCIDENT } from './incident.ts';
 import { LARGE } from './large.ts';
+import { LAST_COPY } from './last-copy.ts';
 import { LATE_SUCCESSORS } from './late-successors.ts';
 import { loneMember } from './lone-member.ts';
 import { NO_TRAFFIC_SCENARIOS } from './no-traffic.ts';
@@ -55,6 +56,7 @@ export const THEMES: readonly Theme[] = [
   { title: 'Failover behind common load balancer set-ups', scenarios: BALANCERS },
   { title: 'Short faults that can split a tuned cluster', scenarios: BLIPS },
   { title: 'No member may be evicted', scenarios: SPARE },
+  { title: 'Silent members hold the last copy', scenarios: LAST_COPY },
   { title: 'Replacing members would lose data', scenarios: [...replacing(BOUNDED_HARM), ...POISON_RESTARTS] },
   { title: 'Impact that no eviction ends', scenarios: replacing(IMPACT) },
   { title: 'Healthy members get no traffic', scenarios: NO_TRAFFIC_SCENARIOS },

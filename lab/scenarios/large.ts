@@ -2,7 +2,7 @@
 import type { Stage } from '../run/stage/stage.ts';
 import { commandsOfKind, fencesOn, noFenceLeft } from './evidence.ts';
 import { vanish } from './host.ts';
-import { at, FENCE_GOAL_MS, ONE_MORE_GOAL_MS, type Played, type Scenario } from './scenario.ts';
+import { at, FENCE_GOAL_MS, ONE_MORE_GOAL_MS, type Played, type Scenario, WITHOUT_LAST_COPY_WAIT } from './scenario.ts';
 import { hang } from './single-node.ts';
 
 const SIZE = 9;
@@ -48,6 +48,7 @@ const largeZone: Scenario = {
   story:
     'All packets to and from the hosts of one zone are dropped permanently. Requests fail until the last of its three members has ' +
     'left the cluster, so they must be fenced together. The fences must stay for as long as the hosts may return.',
+  fleetFields: WITHOUT_LAST_COPY_WAIT,
   isVariant: true,
   goalMs: FENCE_GOAL_MS + 2 * ONE_MORE_GOAL_MS,
   size: SIZE,

@@ -92,7 +92,7 @@ const killInTurn = async (stage: Stage, { victims, peers }: Cast): Promise<Reado
 };
 
 /** Waits until the members list exactly each other, and each reports that its backups are in sync. */
-const untilSafe = async ({ truth }: Stage, nodes: readonly FleetMember[]): Promise<void> => {
+export const untilSafe = async ({ truth }: Stage, nodes: readonly Pick<FleetMember, 'address'>[]): Promise<void> => {
   const wanted = nodes.map(({ address }) => address).toSorted();
   const deadlineMs = Date.now() + SAFE_WITHIN_MS;
   for (;;) {

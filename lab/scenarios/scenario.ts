@@ -70,6 +70,11 @@ export const QUORUM_GOAL_MS = 50_000;
 /** The recovery goal after the loss of all members, measured from the fault. */
 export const TOTAL_LOSS_GOAL_MS = 45_000;
 
+/** How long Quorate waits beyond the tolerance of 10 s for silent members that hold a last copy. */
+export const LAST_COPY_EXTRA_MS = 50_000;
+/** The `fleetFields` of a scenario that times the eviction of such members. */
+export const WITHOUT_LAST_COPY_WAIT = { policy: { lastCopyWait: '0s' } } as const;
+
 /** The number of members in a scenario that sets no `size`. */
 export const DEFAULT_SIZE = 3;
 
@@ -136,6 +141,10 @@ export interface Scenario {
    * sessions are gone log in again with backoff, not all at once.
    */
   readonly countsCopies?: true;
+  /** The members' `backup-count` at the start, whatever the run's settings. */
+  readonly backups?: number;
+  /** The number of sessions to load, unless `--sessions` gives one. */
+  readonly sessions?: number;
   /** The Hazelcast release line; the newest when absent. */
   readonly line?: Line;
   /** The number of members at the start; 3 when absent. */

@@ -10,9 +10,11 @@ import {
   type Cast,
   FENCE_GOAL_MS,
   KILL_GOAL_MS,
+  LAST_COPY_EXTRA_MS,
   ONE_MORE_GOAL_MS,
   type Played,
   type Scenario,
+  WITHOUT_LAST_COPY_WAIT,
 } from './scenario.ts';
 import { hang } from './single-node.ts';
 
@@ -34,8 +36,9 @@ const twoOfFive: Scenario = {
   title: 'Two of five members hang at the same time',
   story:
     'Two of five members hang at the same time with their connections open. The other three have quorum, but every request that needs a ' +
-    'hung member waits. Both must be evicted together, because requests fail until the last one is removed.',
-  goalMs: KILL_GOAL_MS + ONE_MORE_GOAL_MS,
+    'hung member waits. They hold both copies of some entries, so Quorate first waits 60 s for them. It must then evict both together.',
+  goalMs: LAST_COPY_EXTRA_MS + KILL_GOAL_MS + ONE_MORE_GOAL_MS,
+  cureCapMs: 200_000,
   size: FIVE,
   victims: 2,
   countsCopies: true,
@@ -49,7 +52,8 @@ const twoHostsVanish: Scenario = {
   title: 'Two of five hosts drop off the network at the same time',
   story:
     'All packets to and from two of five hosts are dropped permanently. No command can run on them, so the other three must fence both. ' +
-    'Requests fail until they have.',
+    'Requests fail until they have. The fleet does not wait for a last copy.',
+  fleetFields: WITHOUT_LAST_COPY_WAIT,
   isVariant: true,
   goalMs: FENCE_GOAL_MS + ONE_MORE_GOAL_MS,
   strike: async (stage, cast) =>
