@@ -50,6 +50,8 @@ export interface Member {
   output(): string;
   /** What the member has logged. */
   log(): string;
+  /** Runs a command of `Entries.java`, and waits until it is done. */
+  entries(command: string): Promise<void>;
   /** Sends the member a command, and waits for its confirmation. */
   tell(
     command:
@@ -74,6 +76,7 @@ export interface Member {
       | 'embedded'
       | 'opened'
       | 'listed',
+    withinMs?: number,
   ): Promise<void>;
 }
 
@@ -94,12 +97,14 @@ export const hostNameOf = (address: string): string => `${address.replaceAll('.'
 /**
  * Starts the members and waits until they form a cluster.
  * @param net second octet of the addresses, so that two clusters never meet
+ * @param staggerMs the time between the starts of two members
  * @throws Error if the members do not find each other
  */
 export const startCluster = async (
   release: Release,
   net: number,
   { size, heapMb } = DEFAULT_CLUSTER,
+  staggerMs = 0,
 ): Promise<Cluster> => {
   const folder = await mkdtemp(join(tmpdir(), `quorate-${release.version}-`));
   const addresses = Array.from({ length: size }, (_, n) => loopbackAddress(net, n + 1));
@@ -134,6 +139,7 @@ export const startCluster = async (
     for (const address of addresses) {
       const child = await start(address, release.config(address, addresses));
       members.push(memberOf(child, { address, instanceId: `i-${members.length + 1}`, folder }, start));
+      await new Promise((resolve) => setTimeout(resolve, staggerMs));
     }
     await Promise.all(members.map(async (member) => await member.joined()));
     if (release.hasRest !== false) await untilFormed(addresses);
@@ -184,9 +190,13 @@ const memberOf = (
       captureOutput();
       await untilPrinted(FORMATION_TIMEOUT_MS, 'joined');
     },
-    tell: async (command, confirmation) => {
+    entries: async (command) => {
+      child.stdin?.write(`entries ${command}\n`);
+      await untilPrinted(FORMATION_TIMEOUT_MS, `entries ${command} done`);
+    },
+    tell: async (command, confirmation, withinMs = COMMAND_TIMEOUT_MS) => {
       child.stdin?.write(`${command}\n`);
-      await untilPrinted(COMMAND_TIMEOUT_MS, confirmation);
+      await untilPrinted(withinMs, confirmation);
     },
   };
 };

@@ -57,6 +57,13 @@ public final class Member {
             .invoke(null, instance, arguments[0], line.split(" "));
         System.out.println("embedded");
       }
+      if (line.startsWith("entries ")) {
+        // Since 4.0.
+        Class.forName("quorate.versions.Entries")
+            .getDeclaredMethod("run", HazelcastInstance.class, String[].class)
+            .invoke(null, instance, line.split(" "));
+        System.out.println(line + " done");
+      }
       if (line.equals("leave")) {
         instance.getLifecycleService().shutdown();
         System.out.println("left");
