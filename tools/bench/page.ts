@@ -1,4 +1,5 @@
 /** Renders docs/benchmarks.md from a report. The page is for users, so only `npm run bench` prints our own goals. Pure. */
+import { ENTRY_COUNTS } from './entry-counts.ts';
 import { failureSection, otherRunsSection } from './other-runs.ts';
 import type { Report } from './report.ts';
 import { sizeSection } from './size/section.ts';
@@ -27,6 +28,7 @@ export const pageOf = (report: Report): string => {
     otherRunsSection(report),
     failureSection(report),
     sizeSection(report),
+    ENTRY_COUNTS,
   ];
   return `${sections
     .filter((lines) => lines.length > 0)

@@ -1,0 +1,21 @@
+/** The section on the entry counts. Its figures are copied from the output of tools/bench-entry-counts.ts. */
+export const ENTRY_COUNTS = [
+  '## Entry counts',
+  '',
+  '`node tools/bench-entry-counts.ts`, 2027-01-01, Hazelcast 5.7 with two backups. The prober counts every 10 s. No entry lacks a copy, so the table shows noise: twice the owned entries, minus the backup entries. A negative figure is a surplus.',
+  'Each login writes to the three large maps, and every tenth to the small ones. Other jobs shared the 2 cores, so the runs reached only the stated rates. The noise at higher rates is unknown.',
+  '',
+  '| Map | 3 members, 28 logins a second, 16 counts (`--counts 9`) | 4 members, 79 to 89 logins a second, 13 counts, all sessions expiring (`--members 4 --counts 7 --expiry-s 60`) |',
+  '| --- | --- | --- |',
+  '| 500,000 entries, size eviction | -8 to 6 | -24 to 7 |',
+  '| 500,000, TTL | -72 to -19 | -5,766 to -2,926 (down to -1.2 %) |',
+  '| 500,000, max-idle | -343 to -27 | -7,154 to -51 (down to -1.5 %) |',
+  '| 3,000, idle | 0 | 0 |',
+  '| 3,000, logins and logouts | -6 to 9 | -25 to 23 (up to 0.8 %) |',
+  '| 173 to 840, TTL | -39 to -11 | -173 to -4 (down to -21 %) |',
+  '| 30, logins and logouts | -6 to 6 | -19 to 16 (up to 46 %) |',
+  '',
+  'The counts of an idle map are exact. Those of a busy map vary, because members measure up to 5 s apart. The small maps looked short by over 0.1 % in at most two counts in a row, and the large ones never.',
+  'Backups expire later than their entries, and that surplus hides an equal shortfall. While sessions expired, **the smallest shortfall that every count would have shown was 1.5 % of 500,000 entries**.',
+  'Asynchronous backups count like synchronous ones. A map with statistics off, or with a name of over 255 characters, has no counts.',
+];
