@@ -68,6 +68,7 @@ export const judge = async (
           removesItself: scenario.removesItself,
           victims,
           isLeftToAws: options.controller !== 'on',
+          isRetired: (id) => isTerminatedByLab(stage, id),
         },
       ),
       patienceMs: tolerancesOf(options.profile, scenario.evidence).patienceMs,
@@ -91,6 +92,9 @@ export const judge = async (
     ...(unexpected.length === 0 ? {} : { unexpected: [...unexpected] }),
   };
 };
+
+const isTerminatedByLab = ({ region: { journal } }: Stage, instanceId: string): boolean =>
+  journal.find({ who: 'lab', action: 'TerminateInstanceInAutoScalingGroup', about: new RegExp(instanceId) }).length > 0;
 
 /**
  * Whether the run had a failover. Only a failover makes the controller suspend AZRebalance or update an Auto Scaling

@@ -1,6 +1,11 @@
 /** Members that hold the only copies of some entries are silent for a while. Waiting for them loses nothing. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { SetDesiredCapacityCommand, TerminateInstanceInAutoScalingGroupCommand } from '@aws-sdk/client-auto-scaling';
+import {
+  ResumeProcessesCommand,
+  SetDesiredCapacityCommand,
+  SuspendProcessesCommand,
+  TerminateInstanceInAutoScalingGroupCommand,
+} from '@aws-sdk/client-auto-scaling';
 import { changeUserData, GROUP } from '../aws/world/world.ts';
 import { readUserData } from '../hosts/user-data.ts';
 import { bulkOutcomes } from '../measure/bulk-sessions.ts';
@@ -63,10 +68,14 @@ const untilStable = async (stage: Stage, size: number): Promise<void> => {
   await sleep(BETWEEN_STEPS_MS);
 };
 
-/** Replaces each instance once, the new one first. */
+const REBALANCING = { AutoScalingGroupName: GROUP, ScalingProcesses: ['AZRebalance'] };
+
+/** Replaces each instance once, the new one first. Rebalancing would replace some twice, which creates the missing backups. */
 const deploySecondBackup = async (stage: Stage): Promise<void> => {
   const { clients } = stage.region;
-  const old = running(stage);
+  // The first new instance starts in zone a, so the zones end balanced if the old one there leaves last.
+  const old = running(stage).toSorted((one, other) => other.zone.localeCompare(one.zone));
+  await clients.autoScaling.send(new SuspendProcessesCommand(REBALANCING));
   await changeUserData(clients, GROUP, { ...readUserData(old[0]?.userData ?? ''), BACKUP_COUNT: '2' });
   for (const { id } of old) {
     await clients.autoScaling.send(
@@ -78,6 +87,7 @@ const deploySecondBackup = async (stage: Stage): Promise<void> => {
     );
     await untilStable(stage, DEFAULT_SIZE);
   }
+  await clients.autoScaling.send(new ResumeProcessesCommand(REBALANCING));
   await sleep(AFTER_DEPLOYMENT_MS);
 };
 

@@ -24,6 +24,8 @@ export interface Blame extends Pick<Scenario, 'removesItself'> {
   readonly victims: readonly FleetMember[];
   /** Quorate is not running, so Auto Scaling's terminations are judged. */
   readonly isLeftToAws: boolean;
+  /** Whether the scenario itself terminated an instance, as a deployment does. */
+  readonly isRetired?: (instanceId: string) => boolean;
 }
 
 /**
@@ -54,7 +56,7 @@ export const witnessedKills = (
 export const removalsOf = (
   { region, truth, routing }: Witness,
   acts: readonly JournalAction[],
-  { removesItself, victims, isLeftToAws }: Blame,
+  { removesItself, victims, isLeftToAws, isRetired = () => false }: Blame,
 ): Truth['removals'] => {
   // Removing a member from a group without traffic does no harm, whether traffic has left that group or never reached
   // it.
@@ -70,7 +72,7 @@ export const removalsOf = (
     const atMs = truth.goneAtMs(address);
     if (atMs === null) return [];
     const byFault = removesItself && victims.some(({ instanceId }) => instanceId === id);
-    const isExcused = byFault || isRefreshed(region.activities, id) || !isAmongUsers(id, atMs);
+    const isExcused = byFault || isRetired(id) || isRefreshed(region.activities, id) || !isAmongUsers(id, atMs);
     return isExcused ? [] : [{ what: 'evicted' as const, instanceId: id, atMs }];
   });
   return [...killed, ...evicted, ...(isLeftToAws ? terminatedByAws(region.activities) : [])];
