@@ -93,6 +93,10 @@ const FIELDS: Readonly<Record<PolicyKey, readonly [Range, help: string]>> = {
     DURATION,
     'How long the next kill waits for backups to be in sync, unless the member is silent, stalled or cut off. A graceful stop has no such limit while the members report that they are out of sync.',
   ],
+  lastCopyWaitMs: [
+    DURATION_OR_NONE,
+    'How long silent members that may hold the last copy of some data get to return, from their first failed probe. Requests for their data fail meanwhile. 0 evicts them when their tolerance ends. With `prefer: data`, there is no limit.',
+  ],
   spareDeadlineMs: [
     DURATION,
     'How long the new instance of a graceful replacement may take to become a healthy member.',

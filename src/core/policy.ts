@@ -82,6 +82,8 @@ export interface Policy {
    * rule, I4).
    */
   readonly safetyDeadlineMs: number;
+  /** How long a silent member that may hold the last copy of some data gets to return, from its first failed probe (I13). */
+  readonly lastCopyWaitMs: number;
   /** Graceful replacement: how long the spare may take to become a healthy cluster member. */
   readonly spareDeadlineMs: number;
   /** Graceful replacement: the longest time that the old member gets to finish its open requests. */
@@ -216,6 +218,8 @@ export const DEFAULT_POLICY: Policy = {
   // A few hundred MB re-replicate in seconds. Waiting much longer would not help, because with a second unhealthy
   // member backups never get in sync.
   safetyDeadlineMs: 30_000,
+  // Hazelcast's default heartbeat timeout, for which the cluster would wait without Quorate.
+  lastCopyWaitMs: 60_000,
   spareDeadlineMs: 600_000,
   drainMs: 15_000,
   // A graceful shutdown moves the member's partitions away first.

@@ -21,11 +21,11 @@ import { problemsOf } from './alerting/problems.ts';
 import { healthOf } from './alerting/recovery.ts';
 import { summaryOf } from './alerting/summary.ts';
 import { storedAccount, withDataAccount } from './data/account.ts';
+import { withCountedCopies } from './diagnosis/counted-copies.ts';
 import { diagnose } from './diagnosis/diagnose.ts';
 import { withExits } from './diagnosis/exits.ts';
 import { withHostReports } from './diagnosis/host-reports.ts';
 import { withOptionalReads } from './diagnosis/optional-reads.ts';
-import { withRedundancy } from './diagnosis/redundancy.ts';
 import { withSilences } from './diagnosis/silences.ts';
 import { withSilenceExcused } from './failover/sessions.ts';
 import { withFollowedGroup } from './group-by-tag.ts';
@@ -81,7 +81,7 @@ export const step = (policy: Policy, stored: State, given: Observation): StepRes
     ),
   );
   const situation = withFacts(
-    withDataAccount(before, withRemedy(withExits(before, withHostReports(withRedundancy(before, diagnosed))))),
+    withDataAccount(before, withRemedy(withExits(before, withHostReports(withCountedCopies(diagnosed))))),
   );
   const planned = planNext(situation);
   const { plan } = planned;
@@ -97,6 +97,7 @@ export const step = (policy: Policy, stored: State, given: Observation): StepRes
       : null;
   const summary = {
     ...(state.active === before.active && storedAccount(learnt.summary)),
+    ...(data.lossCheck && { lossCheck: data.lossCheck }),
     ...summaryOf({ ...situation, state }, plan, unheld),
     ...impactSummaryOf(situation, before),
     ...countsSummaryOf(observation, before.summary),

@@ -9,6 +9,7 @@ import type { ClusterCondition } from '../core/model/stored/group.ts';
 import { isConfirmedOut } from '../core/model/stored/reversible-changes.ts';
 import { awaitsTermination, remediationsOf } from '../core/operations.ts';
 import { canaryCaveat, describeProtectedInstances } from './caveats.ts';
+import { copiesOf } from './copies.ts';
 import { majorityRestartOf } from './majority-restart.ts';
 import { type FleetStatus, isStale } from './status.ts';
 import { type ReportVerdict, verdictOfCluster } from './verdict.ts';
@@ -118,7 +119,8 @@ export const statusReport = (status: FleetStatus) => {
     ...(state?.following && { following: state.following }),
     vault: state?.vault ?? null,
     backupCount: state === null ? null : knownBackupCountOf(state, nowMs),
-    majorityRestart: state === null ? null : majorityRestartOf(state, nowMs),
+    copies: state === null ? null : copiesOf(state),
+    majorityRestart: state === null ? null : majorityRestartOf(state),
     fences: state?.fences ?? [],
     orders,
     pause,

@@ -56,8 +56,8 @@ export const MUTATIONS: readonly Mutation[] = [
     name: 'unstable-backup',
     fault: 'an unstable peer counts as a backup',
     file: 'src/core/safety/last-copy.ts',
-    from: '?? unstablePeer(situation, member))',
-    to: '?? null)',
+    from: '?? unstablePeer(situation, member);',
+    to: '?? null;',
     caughtBy: 'test/unit/core/safety',
   },
   {

@@ -28,8 +28,8 @@ export const SEARCH_MUTATIONS: readonly SearchMutation[] = [
     name: 'last-copy',
     fault: 'the last-copy rule is off',
     file: 'src/core/safety/last-copy.ts',
-    from: "  member.backups === 'synced'",
-    to: "  true ? null : member.backups === 'synced'",
+    from: "if (member.backups !== 'synced') return WITHOUT_BACKUP[member.backups];",
+    to: 'return null;',
     caughtBy: 'last-copy',
   },
   {

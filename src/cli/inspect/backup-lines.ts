@@ -1,8 +1,9 @@
-/** Formats the backup count that Quorate's messages rely on, with its age, or why it is unknown. */
+/** Formats the backup count that Quorate's messages rely on, and the counted copies that its actions rely on. */
 
 import { knownBackupCountOf, withBackupReading } from '../../core/model/backup-count.ts';
 import type { State } from '../../core/model/state.ts';
 import { quorateCommand } from '../../core/shell.ts';
+import { copiesOf } from '../../views/copies.ts';
 import { majorityRestartOf } from '../../views/majority-restart.ts';
 import { labelled, span } from '../shared/layout.ts';
 import type { DetailedStatus } from './incidents.ts';
@@ -26,13 +27,15 @@ export const backupLines = (
   return unknown(state.backupCount ? `last read ${age(reading.atMs)}` : 'every member has changed since it was read');
 };
 
-export const majorityLines = (state: State, nowMs: number): readonly string[] => {
-  const restart = majorityRestartOf(state, nowMs);
-  if (restart === null) return [];
-  return labelled(
-    'majority',
-    restart.isReady
-      ? `restarted in place if up to ${restart.copies - 1} members hang together`
-      : `would not be restarted in place: ${restart.why}`,
-  );
+export const copyLines = (state: State, nowMs: number): readonly string[] => {
+  const counted = copiesOf(state);
+  const restart = majorityRestartOf(state);
+  const copies = counted.isConfirmed
+    ? `${counted.copies} of every map entry, counted ${span(nowMs - counted.countedAtMs)} ago`
+    : `unconfirmed: ${counted.why}${counted.remedy === null ? '' : `; ${counted.remedy}`}`;
+  if (restart === null) return labelled('copies', copies);
+  const majority = restart.isReady
+    ? `restarted in place if up to ${restart.copies - 1} members hang together`
+    : `would not be restarted in place: ${counted.isConfirmed ? restart.why : 'the copies are unconfirmed'}`;
+  return [...labelled('copies', copies), ...labelled('majority', majority)];
 };

@@ -29,7 +29,7 @@ import { type FleetStatus, isStale, tickAgeOf } from '../../views/status.ts';
 import { statusCaveats } from '../../views/status-report.ts';
 import { labelled, span } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
-import { backupLines, majorityLines } from './backup-lines.ts';
+import { backupLines, copyLines } from './backup-lines.ts';
 import { briefingLines, stepLines } from './briefing-lines.ts';
 import { paintCondition, paintMember } from './colours.ts';
 import { countLines } from './count-lines.ts';
@@ -78,7 +78,7 @@ export const statusLines = (info: DetailedStatus, flags: string, terminal: Termi
     ...suspendedLines(state),
     ...snapshotLines(state, nowMs),
     ...backupLines(info, state, flags),
-    ...majorityLines(state, nowMs),
+    ...copyLines(state, nowMs),
     ...shadowLines(info.shadow),
     ...(info.doctor === undefined ? [] : lastDoctorLines(info.doctor, nowMs, flags)),
     ...state.fences.flatMap(fenceLines),

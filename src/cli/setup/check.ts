@@ -41,7 +41,7 @@ const fleetsLines = (file: string, fleets: readonly Fleet[], terminal: Terminal)
 };
 
 const PREFERENCES: Readonly<Record<Policy['prefer'], string>> = {
-  mitigation: 'mitigation: evicts members that fail together, losing sessions',
+  mitigation: 'mitigation: waits for a silent last copy, then evicts it',
   data: 'data: pages and waits when members fail together',
 };
 

@@ -14,8 +14,9 @@ import { describeBackups } from '../model/backup-count.ts';
 import { clusterHasQuorum } from '../model/diagnosis.ts';
 import { activeGroupState, type State } from '../model/state.ts';
 import type { Failover } from '../model/stored/failover.ts';
-import type { DataLoss, Holder } from '../model/stored/history.ts';
+import type { DataLoss, Holder, LossCheck } from '../model/stored/history.ts';
 import { STALE_AFTER_MS } from './balancer-counts.ts';
+import { checkLoss } from './loss-check.ts';
 import { unservedCauseOf, unservedIn } from './signs.ts';
 
 export type Estimate = Omit<DataLoss, 'atMs'>;
@@ -30,6 +31,7 @@ export interface DataOutcome {
   readonly holders: readonly Holder[];
   /** A loss that became known in this tick. */
   readonly loss: Estimate | null;
+  readonly lossCheck?: LossCheck;
   /** Members have left, and nothing shows that their data had a copy. */
   readonly isUnchecked: boolean;
   /** Members have left, and their data had a copy only if the maps have Hazelcast's default backup count. */
@@ -46,9 +48,11 @@ export const dataOutcomeOf = (tick: DataLossContext): DataOutcome => {
   const gone = holders.filter(isGone);
   const estimate = lossByDepartures(tick, account);
   const isNew = estimate !== null && estimate.detail !== lossByDepartures(tick, dataAccountOf(before))?.detail;
+  const checked = checkLoss(tick, account, isNew ? estimate : null);
   return {
+    ...checked,
     holders,
-    loss: ownerlessData(tick) ?? unrestoredData(tick) ?? (isNew ? estimate : null),
+    loss: ownerlessData(tick) ?? unrestoredData(tick) ?? checked.loss,
     isUnchecked:
       gone.length === holders.length ||
       followsUnwatchedChange(tick) ||

@@ -223,13 +223,14 @@ const isLost = ({ cluster, state }: IncidentContext): boolean =>
   NO_QUORUM_CONDITIONS.includes(cluster.condition) && activeGroupState(state).seats.length > 0;
 
 const beginningOf = (
-  { state, observation: { nowMs } }: IncidentContext,
+  { state, before, observation: { nowMs } }: IncidentContext,
   signs: readonly { readonly sinceMs: number }[],
 ): number => {
   const { loss, usersFail, seats } = activeGroupState(state);
   return Math.min(
     nowMs,
     usersFail?.sinceMs ?? nowMs,
+    before.summary?.lossCheck?.leftAtMs ?? nowMs,
     // The start of the quorum loss is ignored for a group without member slots. Otherwise the incident of a group that
     // was empty overnight would be dated to the previous evening.
     seats.length > 0 ? (loss?.sinceMs ?? nowMs) : nowMs,

@@ -167,13 +167,16 @@ const HELD_MS = 10_000;
 const SOON_MS = 60_000;
 const HURTING: readonly NodeCondition[] = ['Zombie', 'Stuck', 'Island', 'Ghost'];
 
-/** The blocks that will not end by themselves. Failed launches have a message of their own. */
+/** The wait for a silent last copy pages sooner, because data is destroyed when it ends. A peer's missed probe is over by then. */
+const AWAITED_MS = 3_000;
+
+/** The blocks that will not end by themselves, or end in a loss of data. Failed launches have a message of their own. */
 export const lastingBlocksOf = ({ summary, nowMs }: Situation): readonly StoredBlock[] =>
   (summary.holds ?? []).filter(
     (block) =>
       !ruleOf(block).isGrace &&
       impactOf(summary, 'launch')?.instanceIds.includes(block.instanceId ?? '') !== true &&
-      (block.untilMs === null || block.untilMs - nowMs > SOON_MS),
+      (block.untilMs === null || block.untilMs - nowMs > SOON_MS || block.code === 'awaited'),
   );
 
 const blocked = (situation: Situation): Problem | null => {
@@ -187,7 +190,8 @@ const blocked = (situation: Situation): Problem | null => {
     isStopUnclear(hostOf(state, main.instanceId ?? '')) ||
     impactOf(summary, 'member') !== undefined ||
     Object.values(group.nodes).some(({ condition }) => HURTING.includes(condition));
-  const isDue = nowMs - (told.heldSinceMs ?? nowMs) >= (needsOperator ? HELD_MS : SOON_MS);
+  const pageAfterMs = main.code === 'awaited' ? AWAITED_MS : HELD_MS;
+  const isDue = nowMs - (told.heldSinceMs ?? nowMs) >= (needsOperator ? pageAfterMs : SOON_MS);
   return {
     section: 'blocked-actions',
     topic: 'held',

@@ -20,6 +20,7 @@ export const healthOf = (situation: Situation, problems: readonly Problem[]): He
   const isRecovered =
     summary.isIncomplete !== true &&
     summary.signs === undefined &&
+    summary.lossCheck === undefined &&
     (usersFail === undefined || (usersFail ?? symptomsSinceMs) === null) &&
     awaitedIdleMembers(state).length + awaitedReads(situation).length === 0 &&
     // An evicted instance that only drains does not count.

@@ -161,7 +161,7 @@ const withDeparture = (
       (activeGroupState(state).resync?.safeRounds ?? 0) > 0 &&
       cluster.core.length > 1 &&
       holders.every((each) => isGone(each) || cluster.core.includes(each.instanceId));
-    return { ...holder, ...(hasFailed && { isAbrupt: true }), ...(isBackedUp && { isBackedUp }) };
+    return { ...holder, ...(hasFailed && { isAbrupt: true, mayBeGraceful: false }), ...(isBackedUp && { isBackedUp }) };
   }
   const [was, node] = [before, state].map((each) => activeGroupState(each).nodes[instanceId]);
   const hasQuorum = clusterHasQuorum(cluster);
@@ -192,25 +192,32 @@ const withDeparture = (
       ...(unsteadySinceMs !== null && { unsteadySinceMs }),
     };
   }
-  const isAbrupt = hasFailed || !isOrderly(tick, holder, holders, hasEnded);
+  const mayBeGraceful = !hasFailed && (hasEnded || hasQuorum) && !wasInTrouble(tick, holder);
+  const isAbrupt = !mayBeGraceful || !hadTimeForBackups(tick, holder, holders);
   const isUnseen = isUnwatched && !isAbrupt && (node?.failingSinceMs ?? null) === null;
-  return { ...departed(before, holder, holders, nowMs), ...(isAbrupt && { isAbrupt }), ...(isUnseen && { isUnseen }) };
+  return {
+    ...departed(before, holder, holders, nowMs),
+    ...(mayBeGraceful && { mayBeGraceful }),
+    ...(isAbrupt && { isAbrupt }),
+    ...(isUnseen && { isUnseen }),
+  };
 };
 
-/**
- * Whether something shows that the holder left as in a deployment: its process ended without a sign of trouble, in a
- * healthy cluster that had had time for new backups. Any other departure is abrupt.
- */
-const isOrderly = (
-  { before, cluster, observation: { nowMs } }: AccountContext,
-  holder: Holder,
-  holders: readonly Holder[],
-  hasEnded: boolean,
-): boolean => {
-  const { nodes, lastTickMs } = activeGroupState(before);
-  const wasSilent = Object.values(nodes[holder.instanceId]?.streaks ?? {}).some(
+/** Whether the holder was silent or being removed by Quorate when it left. */
+const wasInTrouble = ({ before, observation: { nowMs } }: AccountContext, holder: Holder): boolean =>
+  evictionsOf(before).some(isSame(holder)) ||
+  before.failover !== null ||
+  Object.values(activeGroupState(before).nodes[holder.instanceId]?.streaks ?? {}).some(
     ({ sinceMs, faultSinceMs }) => (faultSinceMs ?? nowMs) - sinceMs >= SILENT_MS,
   );
+
+/** Whether the holder left a healthy cluster that had had time for new backups, as in a careful deployment. */
+const hadTimeForBackups = (
+  { before, observation: { nowMs } }: AccountContext,
+  holder: Holder,
+  holders: readonly Holder[],
+): boolean => {
+  const { nodes, lastTickMs } = activeGroupState(before);
   // Hazelcast makes no new backups while a member fails.
   const isFailing = (each: Holder): boolean =>
     each !== holder && !isGone(each) && nowMs - (nodes[each.instanceId]?.failingSinceMs ?? nowMs) >= SILENT_MS;
@@ -220,11 +227,7 @@ const isOrderly = (
     ...holders.map((each) => (each.isBackedUp ? 0 : (each.goneAtMs ?? each.emptySinceMs ?? 0))),
   );
   return (
-    (hasEnded || clusterHasQuorum(cluster)) &&
     before.summary?.isOutOfSync !== true &&
-    !evictionsOf(before).some(isSame(holder)) &&
-    before.failover === null &&
-    !wasSilent &&
     !holders.some(isFailing) &&
     (isUnwatched || healthyUntilMs - changedAtMs >= FASTEST_MIGRATION_MS)
   );

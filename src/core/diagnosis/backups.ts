@@ -3,10 +3,11 @@
  *
  * Members are asked at startup and after each membership change, until they confirm that backups are in sync. They are
  * not asked at other times, because the question makes each member check all its data partitions. Two records result.
- * `backups` tells the last-copy rule (I13) which members' data has a second copy. `resync` makes the next kill wait
- * after a member was lost, under the backup-sync rule (I4).
+ * `backups` says which members hold copies, and counted-copies.ts adds how many there are. `resync` times the wait
+ * for new backups after a member was lost, under the backup-sync rule (I4).
  */
 
+import { copyRemains } from '../model/copies.ts';
 import type { Observation } from '../model/observation.ts';
 import type { Address, InstanceId } from '../model/observed/identity.ts';
 import type { Backups, GroupState, MemberState, Resync } from '../model/stored/group.ts';
@@ -61,11 +62,11 @@ export const backupsAfter = (
   if (backups.safeRounds < SAFE_ANSWERS) return { backups: isAwaited ? { ...backups, answers } : backups, resync };
   const hasLost = missingFrom(listed, backups.members).length > 0;
   const measured = hasLost && before.resync !== null ? { resyncMs: nowMs - workingSince(before.resync, now) } : {};
-  return { backups: { ...confirmed(backups, listed, now.nodes), ...measured }, resync: null };
+  return { backups: { ...confirmed(backups, listed, now.nodes), ...measured, countFromMs: nowMs }, resync: null };
 };
 
 /** Since when new backups could be made. Hazelcast makes none while a member fails. */
-const workingSince = ({ sinceMs }: Resync, { nodes, core }: Membership): number =>
+const workingSince = ({ sinceMs }: Resync, { nodes, core }: Pick<Membership, 'nodes' | 'core'>): number =>
   Math.max(sinceMs, ...core.map((id) => nodes[id]?.worksSinceMs ?? 0));
 
 /**
@@ -76,6 +77,13 @@ export const isBackupWaitOver = (policy: Policy, group: GroupState, sinceMs: num
   group.resync === null ||
   (policy.prefer === 'mitigation' &&
     nowMs >= Math.max(sinceMs, backupsOf(group).askingSinceMs ?? 0) + policy.safetyDeadlineMs);
+
+/**
+ * Whether the last loss of a member was made good by `atMs`, although nothing confirms that. Members that cannot report
+ * on their backups get the time that a planned removal gives them.
+ */
+export const isResyncAssumed = (policy: Policy, group: GroupState, atMs: number): boolean =>
+  group.resync !== null && isBackupWaitOver(policy, group, workingSince(group.resync, group), atMs);
 
 const UNKNOWN: Backups = {
   members: [],
@@ -143,12 +151,13 @@ const withChanges = (
 };
 
 /**
- * Removes from `covered` the members that the cluster lists again. The entry described the data that a member held when
+ * Removes from `covered` and `copied` the members that the cluster lists again. The entry described the data that a member held when
  * it left. Once it is back, in the same process or a new one, it receives data that no copy may exist of.
  */
 const withoutReturned = (backups: Backups, nodes: GroupState['nodes']): Backups => ({
   ...backups,
   covered: backups.covered.filter((id) => nodes[id]?.listedSinceMs === null),
+  ...(backups.copied && { copied: backups.copied.filter((id) => nodes[id]?.listedSinceMs === null) }),
 });
 
 const withAnswers = (
@@ -173,16 +182,16 @@ const withAnswers = (
 };
 
 /**
- * Updates the record once backups are confirmed in sync. A lost member is added to `covered` (its data survived) only
- * if it left alone. Two members that left together may have held the only copies of some data partitions, even though
- * the remaining members are now in sync.
+ * Updates the record once backups are confirmed in sync, and notes the lost members whose data has survived. That the
+ * others are in sync does not show this: members that left together may have held the only copies of some partitions.
  */
 const confirmed = (backups: Backups, listed: readonly MemberBackups[], nodes: GroupState['nodes']): Backups => {
-  const [lost, ...more] = missingFrom(listed, backups.members);
-  const isAlone = lost !== undefined && lost.sinceMs !== UNTRUSTED && more.length === 0;
-  const alone = isAlone ? nodeAt(nodes, lost.address) : undefined;
-  const covered = [...new Set([...backups.covered, ...(alone === undefined ? [] : [alone[0]])])];
-  return withoutReturned({ ...backups, members: listed, covered, askingSinceMs: null, safeRounds: 0 }, nodes);
+  const lost = missingFrom(listed, backups.members);
+  const ids = lost.flatMap(({ address }) => nodeAt(nodes, address)?.[0] ?? []);
+  const isAlone = lost.length === 1 && lost[0]?.sinceMs !== UNTRUSTED;
+  const covered = [...new Set([...backups.covered, ...(isAlone ? ids : [])])];
+  const copied = [...new Set([...(backups.copied ?? []), ...(copyRemains(backups, lost) === 'yes' ? ids : [])])];
+  return withoutReturned({ ...backups, members: listed, covered, copied, askingSinceMs: null, safeRounds: 0 }, nodes);
 };
 
 /** After a member has left the cluster, its partitions have one copy less until the others have re-replicated them. */

@@ -14,6 +14,7 @@ import type { GroupState } from '../model/stored/group.ts';
 import { operationsOf } from '../operations.ts';
 import type { Policy } from '../policy.ts';
 import { isAskingForBackups } from './backups.ts';
+import { isCountDue } from './counted-copies.ts';
 import { peerChecksFor, peerChecksOfRound } from './peer-checks.ts';
 
 /** What a tick must read in addition to the active group. */
@@ -75,6 +76,7 @@ export const questionsFor = (
     isLast: false,
     crossings: peerChecksOfRound(state, core, { turn, isThorough: witnessedToleranceMs !== undefined }),
     safety: isAskingForBackups(state),
+    ...(isCountDue(state, nowMs) && { entries: true }),
   };
 };
 
@@ -85,7 +87,7 @@ export const finalCheckQuestions = (
   targets: readonly InstanceRef[],
   nowMs: number,
 ): ExtraProbes => {
-  const plain = questionsFor(state, inventory, nowMs);
+  const { entries: _, ...plain } = questionsFor(state, inventory, nowMs);
   const core = membersOf(state, inventory);
   return {
     ...plain,

@@ -37,6 +37,7 @@ import { blocksFrozenGroup } from '../safety/operator-intent.ts';
 import { untagged } from '../safety/ownership.ts';
 import { failedRemedy } from '../safety/remedy.ts';
 import { blocksDuringRestart } from '../safety/restart-grace.ts';
+import { blocksRebuildOfLastCopy } from '../safety/silent-member.ts';
 import { forecastLoss } from './forecast.ts';
 
 /** Begins an automatic failover when quorum is lost and evictions cannot restore it; `null`: no failover is needed. */
@@ -70,6 +71,7 @@ export const planQuorumLoss = (tick: PlanContext): PlanAndState | null => {
     ...blocksFrozenGroup(observation),
     ...blocksWhileRestarting(tick),
     ...(policy.failover === 'act' ? [] : [approvalRequiredBlock(way)]),
+    ...(policy.failover === 'act' && way.path === 'rebuild' ? blocksRebuildOfLastCopy(tick) : []),
   ];
   const isUnread = way.against.some((block) => ruleOf(block).isDoubt);
   const waits = isUnread && observation.nowMs < confirmedAtMs + STANDBY_READ_RETRY_MS;

@@ -229,10 +229,10 @@ export interface SafetyBlock {
   readonly untilMs: number | null;
   readonly override?: Override;
   /**
-   * Identifies two special causes. `kept`: the instance is protected by the tag `quorate:keep-until`. `detached`: an
-   * operator has taken the instance out of the group.
+   * Identifies special causes. `kept`: the instance is protected by the tag `quorate:keep-until`. `detached`: an
+   * operator has taken the instance out of the group. `awaited`: a silent last copy gets time to return.
    */
-  readonly code?: 'kept' | 'detached';
+  readonly code?: 'kept' | 'detached' | 'awaited';
 }
 
 /**

@@ -1,21 +1,41 @@
-/** The backup configuration of a member's current process, as its host has read it for `policy.restartMajority`. */
-import type { MemberState } from './stored/group.ts';
+/** The backup configuration of each member's current process, as its host has read it (infra/host/member-config.sh). */
+import type { CommandResult } from './observed/commands.ts';
+import type { InstanceId } from './observed/identity.ts';
+import { hostOf, type State, withNode } from './state.ts';
+import type { GroupState, MemberState } from './stored/group.ts';
 
 /** Maps can be configured at run time, so a process is read again this often. */
 export const CONFIG_READ_EVERY_MS = 3_600_000;
 /** A reading outlasts some failed attempts, and an incident during which none is made. */
 const CONFIG_VALID_MS = 3 * CONFIG_READ_EVERY_MS;
+const ANSWER_PREFIX = 'config ';
+/** The longest answer is `backups=2 groups=PLACEMENT_AWARE nostats`. */
+const ANSWER_MAX = 40;
 
-export interface BackupConfig {
+interface BackupConfig {
   /** The lowest synchronous backup count of all maps. */
   readonly backups: number;
   /** Hazelcast's `group-type`, or `no` without partition groups. */
   readonly groups: string;
   readonly readAtMs: number;
+  /** Why entry counts cannot confirm this configuration. */
+  readonly problem: ConfigProblem | null;
 }
 
-/** `lite`: the member holds no data. `unread`: it does not report its configuration. `pending`: there is no current answer. */
-export type ConfigProblem = 'lite' | 'unread' | 'pending';
+/**
+ * - `pending`: there is no current answer.
+ * - `unread`: the member does not report its configuration.
+ * - `lite`: the member holds no data.
+ * - `second`: its JVM runs a second member, which a kill would end too.
+ * - `async`: a map has asynchronous backups, which the counts do not tell from synchronous ones.
+ * - `nostats`: a map has its statistics turned off, so it is not counted.
+ * - `groups`: Quorate cannot tell which members share a partition group.
+ */
+export type ConfigProblem = 'pending' | 'unread' | 'lite' | 'second' | 'async' | 'nostats' | 'groups';
+
+/** Each instance runs one member, so all these types but `ZONE_AWARE` make a group of each member. */
+export const areGroupsKnown = (groups: string): boolean =>
+  ['no', 'PER_MEMBER', 'HOST_AWARE', 'ZONE_AWARE'].includes(groups);
 
 export const backupConfigOf = (
   { backupConfig, uuidSinceMs }: MemberState,
@@ -23,7 +43,41 @@ export const backupConfigOf = (
 ): BackupConfig | ConfigProblem => {
   const { readAtMs = -Infinity, answer = '' } = backupConfig ?? {};
   if (readAtMs < uuidSinceMs || nowMs - readAtMs > CONFIG_VALID_MS) return 'pending';
-  const [, backups, groups] = /^backups=(\d) groups=(\w+)$/.exec(answer) ?? [];
-  if (groups === undefined) return answer === 'lite' ? 'lite' : 'unread';
-  return { backups: Number(backups), groups, readAtMs };
+  const [, backups, groups, remark] = /^backups=(\d) groups=(\w+)(?: (async|nostats))?$/.exec(answer) ?? [];
+  if (groups === undefined) return answer === 'lite' || answer === 'second' ? answer : 'unread';
+  const ofMaps = remark === 'async' || remark === 'nostats' ? remark : null;
+  return { backups: Number(backups), groups, readAtMs, problem: areGroupsKnown(groups) ? ofMaps : 'groups' };
 };
+
+type ConfiguredCopies =
+  | { readonly copies: number; readonly isByZone: boolean }
+  | { readonly problem: ConfigProblem; readonly instanceId: InstanceId };
+
+/** The most copies that every map entry can have, or the first member that leaves this unknown. */
+export const configuredCopiesOf = ({ core, nodes }: GroupState, nowMs: number): ConfiguredCopies => {
+  const configs: BackupConfig[] = [];
+  for (const instanceId of core) {
+    const node = nodes[instanceId];
+    const config = node === undefined ? 'pending' : backupConfigOf(node, nowMs);
+    if (typeof config === 'string') return { problem: config, instanceId };
+    if (config.problem !== null) return { problem: config.problem, instanceId };
+    configs.push(config);
+  }
+  return {
+    copies: 1 + Math.min(...configs.map(({ backups }) => backups)),
+    // Hazelcast admits no member whose group type differs from the cluster's.
+    isByZone: configs.every(({ groups }) => groups === 'ZONE_AWARE'),
+  };
+};
+
+/** Stores the answers that hosts have given in this tick. */
+export const withConfigAnswers = (state: State, results: readonly CommandResult[]): State =>
+  results.reduce((next, result) => {
+    const host = hostOf(state, result.instanceId);
+    if (result.status !== 'succeeded' || host?.commandId !== result.commandId) return next;
+    if (!result.detail.startsWith(ANSWER_PREFIX)) return next;
+    const answer = result.detail.slice(ANSWER_PREFIX.length).slice(0, ANSWER_MAX);
+    return withNode(next, result.instanceId, {
+      backupConfig: { askedAtMs: host.askedAtMs, readAtMs: host.askedAtMs, answer },
+    });
+  }, state);

@@ -1,7 +1,8 @@
-/** How many backups the sessions have. Only messages use this count; actions use diagnosis/redundancy.ts. */
+/** How many backups the sessions have. Only messages use this count; actions use safety/remaining-copy.ts. */
 
 import * as v from 'valibot';
 import { backupConfigOf } from './backup-config.ts';
+import { mapsLackingCopies } from './copies.ts';
 import { InstanceId } from './observed/identity.ts';
 import { activeGroupState, type State } from './state.ts';
 import { type DataOf, Integer, Ms } from './stored/fields.ts';
@@ -19,13 +20,31 @@ export interface BackupCount {
 
 export const backupCountOf = (state: State, nowMs: number): BackupCount => {
   const known = knownBackupCountOf(state, nowMs);
-  return known === null ? { count: DEFAULT_BACKUPS, isAssumed: true } : { count: known.count, isAssumed: false };
+  return known === null || (known.count > 0 && isOverstated(state, nowMs))
+    ? { count: DEFAULT_BACKUPS, isAssumed: true }
+    : { count: known.count, isAssumed: false };
+};
+
+/** Whether the entry counts show fewer backups than the members are configured with. */
+const isOverstated = (state: State, nowMs: number): boolean => {
+  const { backups } = activeGroupState(state);
+  if (backups?.counts === undefined) return false;
+  const configured = lowestConfiguredOf(state, nowMs)?.count ?? 0;
+  return mapsLackingCopies(backups).length > 0 || backups.counts.largest.some((map) => map.backupCount < configured);
 };
 
 /** Doctor's count for the session maps, or else the lowest count that a running process has for any map. */
 export const knownBackupCountOf = (state: State, nowMs: number): NonNullable<State['backupCount']> | null => {
   const { backupCount } = state;
   if (backupCount !== undefined && nowMs - backupCount.atMs <= MAX_AGE_MS) return backupCount;
+  const lowest = lowestConfiguredOf(state, nowMs);
+  const largest = activeGroupState(state).backups?.counts?.largest;
+  // Without counts, nothing checks the configuration. And a map without backups may only be a cache beside the sessions.
+  const isDoubtful = largest === undefined || (lowest?.count === 0 && largest.some((map) => map.backupCount > 0));
+  return isDoubtful ? null : lowest;
+};
+
+const lowestConfiguredOf = (state: State, nowMs: number): NonNullable<State['backupCount']> | null => {
   const [lowest] = Object.values(activeGroupState(state).nodes)
     .map((node) => backupConfigOf(node, nowMs))
     .filter((config) => typeof config !== 'string')

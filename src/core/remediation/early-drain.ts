@@ -1,12 +1,14 @@
 /**
  * Early drain: when exactly one member is failing, it is deregistered from the load balancer before its failure
- * tolerance has run out. Deregistering destroys nothing, so neither the safety gate nor the rate limit applies.
+ * tolerance has run out. So is a silent last copy, while its eviction waits. Deregistering destroys nothing, so neither
+ * the safety gate nor the rate limit applies.
  * reversible/registrations.ts makes the change and undoes it.
  */
 
 import { peerVerdict } from '../diagnosis/peers.ts';
 import { recentSilencesOf } from '../diagnosis/silences.ts';
 import type { Member, PlanContext } from '../model/actions.ts';
+import { isEvictable } from '../model/diagnosis.ts';
 import { instanceIn } from '../model/observation.ts';
 import { isSame } from '../model/observed/identity.ts';
 import type { Instance, Inventory } from '../model/observed/inventory.ts';
@@ -14,19 +16,36 @@ import { standingOf } from '../model/observed/lifecycle.ts';
 import { activeGroupState } from '../model/state.ts';
 import { hasRecentFailures } from '../model/stored/group.ts';
 import { blocksDeregistration } from '../safety/rules.ts';
+import { isAwaitedLastCopy } from '../safety/silent-member.ts';
 
 const PROBERS = 2;
 
 export const mayDrainEarly = (tick: PlanContext, node: Member): boolean => {
   const { policy, state, observation } = tick;
-  const { inventory, rounds, startedAtMs } = observation;
-  const { instanceId, suspicion, facts } = node;
+  const { inventory, nowMs } = observation;
   const { deregisterAfterMs } = policy;
+  if (deregisterAfterMs === undefined) return false;
+  const isDue =
+    isSoleSuspect(tick, node, deregisterAfterMs) || (isEvictable(node, nowMs) && isAwaitedLastCopy(tick, node.facts));
+  if (!isDue || !inventory.ok || state.failover !== null) return false;
+  const instance = instanceIn(observation, node.instanceId);
+  return (
+    instance !== undefined &&
+    inventory.value.mayRegisterSlowly !== true &&
+    standingOf(instance) === 'serving' &&
+    instance.kept === undefined &&
+    inventory.value.instances.some((each) => canTakeOver(each, instance, inventory.value)) &&
+    blocksDeregistration(tick, node.instanceId).length === 0
+  );
+};
+
+const isSoleSuspect = (tick: PlanContext, node: Member, deregisterAfterMs: number): boolean => {
+  const { policy, state, observation } = tick;
+  const { rounds, startedAtMs } = observation;
+  const { instanceId, suspicion, facts } = node;
   // A stalled member (`stuck`) is not drained. Requests for its data hang whichever member receives them, so draining
   // it would not help.
-  if (deregisterAfterMs === undefined || suspicion === null || suspicion.evidence === 'stuck') return false;
-  const instance = instanceIn(observation, instanceId);
-  if (!inventory.ok || instance === undefined || state.failover !== null) return false;
+  if (suspicion === null || suspicion.evidence === 'stuck') return false;
   const { streaks = {}, hasWorked = false } = activeGroupState(state).nodes[instanceId] ?? {};
   const failing = Object.values(streaks).filter(
     ({ sinceMs, quietSinceMs }) => quietSinceMs === null && startedAtMs - sinceMs >= deregisterAfterMs,
@@ -43,17 +62,7 @@ export const mayDrainEarly = (tick: PlanContext, node: Member): boolean => {
     (failing.every(({ reached }) => reached) &&
       !isCoolingDown &&
       peerVerdict(instanceId, rounds, tick.cluster.core) !== 'reached');
-  return (
-    hasWorked &&
-    inventory.value.mayRegisterSlowly !== true &&
-    failing.length >= PROBERS &&
-    isConfirmed &&
-    standingOf(instance) === 'serving' &&
-    instance.kept === undefined &&
-    areOthersHealthy(tick, node) &&
-    inventory.value.instances.some((each) => canTakeOver(each, instance, inventory.value)) &&
-    blocksDeregistration(tick, instanceId).length === 0
-  );
+  return hasWorked && failing.length >= PROBERS && isConfirmed && areOthersHealthy(tick, node);
 };
 
 /** Without cross-zone load balancing, a request that enters a zone without a target gets a 503. */

@@ -382,12 +382,14 @@ const HEARTBEAT_TIMEOUT_MS = 60_000;
  */
 export const hasUnrecordedFence = (tick: Assessment, eviction: Eviction): boolean => {
   const { state, facts, observation } = tick;
-  const { instanceId, address, confirmedAtMs, failingSinceMs } = eviction;
+  const { instanceId, address, confirmedAtMs, failingSinceMs, startedAtMs } = eviction;
   if (confirmedAtMs !== null || evictionStepOf(eviction, 'fence') === undefined) return false;
   const fence = state.fences.find((each) => each.fence === eviction.fence);
   if (fence === undefined || stateOfFence(fence) === 'failed') return false;
   const isSilent = facts.members.get(instanceId)?.suspicion?.evidence === 'silence';
-  if (!isSilent || observation.nowMs - failingSinceMs >= HEARTBEAT_TIMEOUT_MS) return false;
+  // Peers that still listed the victim after the wait for a last copy have a longer timeout.
+  const fromMs = startedAtMs - failingSinceMs >= HEARTBEAT_TIMEOUT_MS ? startedAtMs : failingSinceMs;
+  if (!isSilent || observation.nowMs - fromMs >= HEARTBEAT_TIMEOUT_MS) return false;
   const { nodes } = activeGroupState(state);
   const hasDropped = (host: FencedHost): boolean => nodes[host.instanceId]?.lastView?.includes(address) === false;
   // An ordinary member's fence begins on the master alone.

@@ -5,7 +5,7 @@
  *   while the member fails   so that a JVM that is out of memory is evicted at once, and a failed service is not awaited
  *   after an exit            to tell a crash from a requested restart (diagnosis/exits.ts)
  *   every few minutes        for healthy members whose metrics do not report the heap after collections (forecast/memory.ts)
- *   for each new process     its backup configuration, with `policy.restartMajority` (diagnosis/redundancy.ts)
+ *   for each new process     its backup configuration (model/backup-config.ts)
  *
  * diagnosis/host-reports.ts records the other answers.
  */
@@ -182,8 +182,7 @@ const isCalm = ({ nodes }: Assessment, state: State): boolean =>
   nodes.every(({ suspicion }) => suspicion === null) && evictionsOf(state).length === 0 && state.failover === null;
 
 /** The members whose backup configuration is to be read: a new process at once, and again after a while. */
-const dueForBackupConfig = ({ policy, state, observation, nodes }: Assessment): readonly Diagnosis[] => {
-  if (policy.restartMajority !== true) return [];
+const dueForBackupConfig = ({ state, observation, nodes }: Assessment): readonly Diagnosis[] => {
   const { nowMs } = observation;
   return nodes
     .filter(({ instanceId, facts }) => {
@@ -193,7 +192,9 @@ const dueForBackupConfig = ({ policy, state, observation, nodes }: Assessment): 
       if (node === undefined || !facts.isHealthy || isAnswerAwaited || !mayQueryHost(observation, instanceId))
         return false;
       const { askedAtMs = -Infinity, readAtMs } = node.backupConfig ?? {};
-      const isRead = readAtMs === askedAtMs && typeof backupConfigOf(node, nowMs) !== 'string';
+      // A member may not report its configuration while it starts. Before 4.0 it never does, so the retries end.
+      const isRetried = backupConfigOf(node, nowMs) === 'unread' && askedAtMs - node.uuidSinceMs < CONFIG_READ_EVERY_MS;
+      const isRead = readAtMs === askedAtMs && !isRetried;
       return askedAtMs < node.uuidSinceMs || nowMs - askedAtMs >= (isRead ? CONFIG_READ_EVERY_MS : SAMPLE_INTERVAL_MS);
     })
     .slice(0, SAMPLES_PER_TICK_MAX);

@@ -186,7 +186,8 @@ const afterAnswer = (given: PlanContext, known: WitnessedKill): State => {
   const node = nodes.find(isSame(known));
   if (result?.status !== 'succeeded' || node === undefined || state.evictions.some(isSame(known))) return state;
   const tick = { ...given, state };
-  const isOfMajority = known !== given.state.witnessedKill || (!tick.facts.cluster.canServe && hasSurvivingCopy(tick));
+  const isOfMajority =
+    known !== given.state.witnessedKill || (!tick.facts.cluster.canServe && hasSurvivingCopy(tick, node.facts));
   const about = { fence: known.fence, cause: 'killed', phase: 'start', orderId: null };
   const next = isOfMajority
     ? withRestart(state, { ...newRestart(tick, node, about), isOfMajority })

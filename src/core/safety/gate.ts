@@ -4,7 +4,7 @@
  *   the member is            it may be killed, fenced or terminated when
  *   responsive               another member has a copy of its data (last-copy.ts), and the last kill helped (remedy.ts)
  *   without a process        its host reports that the service has failed, or its startup grace is over (restart-grace.ts)
- *   silent, out of memory    always: it cannot hand its data over. The other safety rules still apply (permit.ts)
+ *   silent, out of memory    always: it cannot hand its data over. The other rules still apply, such as silent-member.ts
  *
  * So a wrong diagnosis costs at most one responsive member, and no data that has a synchronous backup. An operator's command overrides
  * the gate. permit.ts says which actions must pass it.

@@ -107,7 +107,7 @@ const EVICTION: readonly Rule[] = [
   unlessCommanded(blocksUnfenceableGhost), // quorum protection (I3)
   unlessCommanded(blocksUselessKill), // operator control (I5): the process is gone, and a replacement is blocked
   unlessCommanded(blocksDroppedMember), // last copy (I13)
-  unlessCommanded(blocksSilentLastCopy), // last copy (I13), with `prefer: data`: several members fail together
+  unlessCommanded(blocksSilentLastCopy), // last copy (I13): several members fail together
   rechecked,
   gate,
 ];

@@ -1,17 +1,17 @@
 /**
- * The backup-sync rule (I4): after the loss of a member, the next kill waits until backups are in sync again. With
- * `prefer: mitigation` the wait has a deadline, and is skipped for a member that cannot hand its data over. For
- * responsive members the last-copy rule (last-copy.ts) applies as well, and has no deadline.
+ * The backup-sync rule (I4): after the loss of a member, the next kill waits until backups are in sync again, unless a
+ * counted copy remains. With `prefer: mitigation` the wait has a deadline, and is skipped for a member that cannot hand
+ * its data over. The last-copy rule (last-copy.ts, silent-member.ts) applies as well.
  */
 import { type Assessment, blockedBy, type SafetyBlock } from '../model/actions.ts';
 import type { Diagnosis } from '../model/diagnosis.ts';
 import { activeGroupState } from '../model/state.ts';
 import type { MemberFacts } from './facts/facts.ts';
+import { remainingCopy } from './remaining-copy.ts';
 
-export const blocksDuringReplication = (
-  { policy, state, observation, facts }: Assessment,
-  { instanceId, condition, suspicion, isCutOff }: MemberFacts,
-): readonly SafetyBlock[] => {
+export const blocksDuringReplication = (situation: Assessment, member: MemberFacts): readonly SafetyBlock[] => {
+  const { policy, state, observation, facts } = situation;
+  const { instanceId, condition, suspicion, isCutOff } = member;
   // `resync` is set by the diagnosis when a member leaves, and also by planners when they add or remove a member.
   const resync =
     activeGroupState(state).resync ?? (facts.cluster.hasUnconfirmedLoss ? { sinceMs: observation.nowMs } : null);
@@ -19,6 +19,7 @@ export const blocksDuringReplication = (
   const cannotHandOver = evidence === 'silence' || evidence === 'stuck' || isCutOff;
   if (cannotHandOver && policy.prefer === 'mitigation') return [];
   if (resync === null || OUTSIDE_CLUSTER.includes(condition)) return [];
+  if (remainingCopy(situation, member).answer === 'yes') return [];
   const untilMs = policy.prefer === 'data' ? null : resync.sinceMs + policy.safetyDeadlineMs;
   if (untilMs !== null && observation.nowMs >= untilMs) return [];
   const reason = 'backups are still re-replicating';

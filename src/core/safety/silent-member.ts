@@ -1,12 +1,15 @@
 /** The rules for a silent member that may hold the last copy of some data. It cannot hand that data over, but it may come back. */
-import { type Assessment, blockedBy, blockedUnlessEvicted, type SafetyBlock } from '../model/actions.ts';
+import { isResyncAssumed } from '../diagnosis/backups.ts';
+import { type Assessment, blockedBy, blockedUnlessEvicted, type SafetyBlock, withOverride } from '../model/actions.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
-import { evictionsOf, type State } from '../model/state.ts';
+import { activeGroupState, evictionsOf, type State } from '../model/state.ts';
 import type { MemberFacts } from './facts/facts.ts';
-import { lastCopyRisk, otherLoss } from './last-copy.ts';
+import { lastCopyRisk } from './last-copy.ts';
+import { remainingCopy } from './remaining-copy.ts';
 
+/** Even with a counted copy, members that fail together are rechecked, because they may only be overloaded. */
 const needsRecheck = (situation: Assessment, member: MemberFacts): boolean =>
-  member.isSilent && lastCopyRisk(situation, member) !== null;
+  member.isSilent && (lastCopyRisk(situation, member) ?? remainingCopy(situation, member).otherLoss) !== null;
 
 /**
  * Blocks the eviction of a silent member that may hold the only copy of some data, until it has been probed with a long
@@ -18,7 +21,7 @@ const needsRecheck = (situation: Assessment, member: MemberFacts): boolean =>
 export const blocksUntilRechecked = (situation: Assessment, member: MemberFacts): readonly SafetyBlock[] => {
   const { instanceId, wasRechecked, droppedBy, backups } = member;
   if (situation.observation.rechecks === undefined || wasRechecked) return [];
-  const hasBackups = backups === 'synced' && otherLoss(situation, member, droppedBy) === null;
+  const hasBackups = backups === 'synced' && remainingCopy(situation, member, droppedBy).otherLoss === null;
   if (droppedBy.length > 0 && hasBackups) return [];
   const reason = `${instanceId} may hold the only copy of some data, and is being asked again with a longer deadline`;
   return needsRecheck(situation, member) ? [blockedBy('I2', reason, instanceId)] : [];
@@ -44,19 +47,50 @@ export const withRechecksDue = (situation: Assessment, planned: State): State =>
 };
 
 /**
- * The last-copy rule (I13) with `prefer: data`: when several members fail together, they may only be cut off by the
- * network. So none of them is evicted while the cluster still lists it.
+ * Why a silent member is worth waiting for, and until when. It has not failed alone, may only be paused or cut off, and
+ * is still listed. `null`: it cannot return, or a copy remains without it.
  */
-export const blocksSilentLastCopy = (situation: Assessment, member: MemberFacts): readonly SafetyBlock[] => {
-  const { policy, facts } = situation;
+const waitFor = (
+  situation: Assessment,
+  member: MemberFacts,
+): { readonly reason: string; readonly untilMs: number } | null => {
   const { instanceId, suspicion, isResponsive, isListed, mayBeRunning } = member;
-  const isCovered = suspicion?.evidence === 'silence' && !isResponsive && isListed && mayBeRunning;
-  if (policy.prefer !== 'data' || !isCovered) return [];
-  const failing = [...facts.members.values()].find(
-    (other) => other !== member && other.isListed && other.suspicion !== null,
+  if (suspicion?.evidence !== 'silence' || isResponsive || !isListed || !mayBeRunning) return null;
+  const { answer, otherLoss } = remainingCopy(situation, member);
+  // The backup record is empty until backups were first confirmed in sync.
+  const failing = [...situation.facts.members.values()].find(
+    (other) => other !== member && other.isListed && !other.isHealthy,
   );
-  const risk = otherLoss(situation, member) ?? (failing && `${failing.instanceId} fails too`);
-  if (risk === undefined) return [];
-  const reason = `${instanceId} is silent and may hold the only copy of some data (${risk}), and the fleets file says prefer: data`;
-  return [blockedUnlessEvicted('I13', reason, instanceId)];
+  const risk = otherLoss ?? (failing && `${failing.instanceId} is not healthy either`);
+  const isAlone = !failing && isResyncAssumed(situation.policy, activeGroupState(situation.state), suspicion.sinceMs);
+  if (answer === 'yes' || risk === undefined || isAlone) return null;
+  const reason = `${instanceId} is silent and may hold the only copy of some data (${risk})`;
+  return { reason, untilMs: suspicion.sinceMs + situation.policy.lastCopyWaitMs };
 };
+
+/** The last-copy rule (I13) for the eviction of a silent member. With `prefer: data`, the wait has no limit. */
+export const blocksSilentLastCopy = (situation: Assessment, member: MemberFacts): readonly SafetyBlock[] => {
+  const { policy, facts, observation } = situation;
+  const wait = waitFor(situation, member);
+  if (wait === null) return [];
+  if (policy.prefer === 'data')
+    return [blockedUnlessEvicted('I13', `${wait.reason}, and the fleets file says prefer: data`, member.instanceId)];
+  // Without quorum, no eviction would follow the wait.
+  return observation.nowMs < wait.untilMs && facts.cluster.canServe
+    ? [{ ...blockedUnlessEvicted('I13', wait.reason, member.instanceId, wait.untilMs), code: 'awaited' }]
+    : [];
+};
+
+/** The same wait for an automatic rebuild, which destroys all failed members at once. */
+export const blocksRebuildOfLastCopy = (situation: Assessment): readonly SafetyBlock[] => {
+  const [last] = situation.nodes
+    .flatMap(({ facts }) => waitFor(situation, facts) ?? [])
+    .toSorted((a, b) => b.untilMs - a.untilMs);
+  return last === undefined || situation.observation.nowMs >= last.untilMs
+    ? []
+    : [withOverride(blockedBy('I13', `${last.reason}, so the rebuild waits`, null, last.untilMs), 'failover')];
+};
+
+/** Whether the member is within its wait for a silent last copy. */
+export const isAwaitedLastCopy = (situation: Assessment, member: MemberFacts): boolean =>
+  blocksSilentLastCopy(situation, member).some(({ code }) => code === 'awaited');

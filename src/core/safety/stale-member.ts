@@ -6,7 +6,7 @@
  */
 import { type Assessment, blockedUnlessEvicted, type SafetyBlock } from '../model/actions.ts';
 import type { MemberFacts } from './facts/facts.ts';
-import { otherLoss } from './last-copy.ts';
+import { remainingCopy } from './remaining-copy.ts';
 
 export const blocksDroppedMember = (situation: Assessment, member: MemberFacts): readonly SafetyBlock[] => {
   const { instanceId, hangsOutsideCluster, graceEndMs } = member;
@@ -26,8 +26,10 @@ const reasonToWait = (situation: Assessment, member: MemberFacts): string | null
     const present = [instanceId, ...majority, ...droppedBy];
     return expected.every((id) => id !== null && present.includes(id)) ? null : 'another member is missing';
   }
+  const { answer, otherLoss } = remainingCopy(situation, member, droppedBy);
+  if (answer === 'yes') return null;
   const isKnown = covered.includes(instanceId) || synced.some(({ name }) => name === instanceId);
-  return isKnown ? otherLoss(situation, member, droppedBy) : 'another member was lost at the same time';
+  return isKnown ? otherLoss : 'another member was lost at the same time';
 };
 
 /**

@@ -2,7 +2,7 @@
  * The last-copy rule (I13) for members that hang together. They may be killed only if the other members hold a copy of
  * every map entry, and can be relied on to keep it.
  */
-import { intactHolders } from '../diagnosis/redundancy.ts';
+import { backupsOf } from '../diagnosis/backups.ts';
 import { type Assessment, blockedBy, type SafetyBlock } from '../model/actions.ts';
 import { backupConfigOf } from '../model/backup-config.ts';
 import { instanceIn } from '../model/observation.ts';
@@ -11,27 +11,33 @@ import { standingOf } from '../model/observed/lifecycle.ts';
 import { activeGroupState } from '../model/state.ts';
 import { hasRecentFailures } from '../model/stored/group.ts';
 import type { MemberFacts } from './facts/facts.ts';
+import { remainingCopy } from './remaining-copy.ts';
 
 /** A survivor takes over the primary copies and the requests of the others. In 1/10,000 of the heap, after a collection. */
 const HEAP_LEVEL_MAX = 8_000;
 
 export const blocksWithoutSurvivingCopy = (situation: Assessment, victim: MemberFacts): readonly SafetyBlock[] => {
-  const doubt = doubtAboutCopies(situation) ?? doubtAboutSurvivors(situation) ?? doubtAboutHang(situation, victim);
+  const doubt =
+    doubtAboutCopies(situation, victim) ?? doubtAboutSurvivors(situation) ?? doubtAboutHang(situation, victim);
   return doubt === null ? [] : [blockedBy('I13', `the unresponsive members are not restarted together: ${doubt}`)];
 };
 
-export const hasSurvivingCopy = (situation: Assessment): boolean => doubtAboutCopies(situation) === null;
+export const hasSurvivingCopy = (situation: Assessment, victim: MemberFacts): boolean =>
+  doubtAboutCopies(situation, victim) === null;
 
-const doubtAboutCopies = (situation: Assessment): string | null => {
-  const { policy, state } = situation;
+const doubtAboutCopies = (situation: Assessment, victim: MemberFacts): string | null => {
+  const { policy, state, facts } = situation;
   if (policy.restartMajority !== true || policy.prefer === 'data') return 'the fleets file does not allow it';
-  const { redundancy } = activeGroupState(state);
-  if (redundancy === undefined) return 'before the fault, the backup count was unknown or backups were not in sync';
-  const { holders, copies } = redundancy;
-  const lost = holders.length - intactHolders(situation, redundancy).length;
-  return lost < copies
+  const { synced } = facts.cluster;
+  const failed = synced.filter(({ isIntact }) => !isIntact).length;
+  const { copies } = backupsOf(activeGroupState(state));
+  const { answer } = remainingCopy(situation, victim);
+  if (answer === 'no')
+    return `${failed} of ${synced.length} members have failed since backups were last in sync, and an entry is stored on only ${copies}`;
+  // A member that has joined since the count may be configured to keep fewer backups.
+  return answer === 'yes' && synced.every(({ group }) => group !== undefined)
     ? null
-    : `${lost} of ${holders.length} members have failed, and an entry is stored on only ${copies}`;
+    : 'before the fault, the copies were unconfirmed or backups were not in sync';
 };
 
 const doubtAboutSurvivors = (situation: Assessment): string | null =>

@@ -4,6 +4,7 @@ import type { ReportVerdict } from '../../views/verdict.ts';
 import { differencesOf, type HostDifference } from './differences.ts';
 import { type AuditEvaluation, type Cost, evaluateSettings } from './evaluate.ts';
 import type { AuditFacts } from './facts.ts';
+import { missingCopyFindings } from './missing-copies.ts';
 import { type Outlook, outlookOf } from './outlook.ts';
 import type { Unread } from './part.ts';
 import { rateLimitAdvice } from './rate-limit.ts';
@@ -28,7 +29,7 @@ export interface AuditReport extends AuditEvaluation, SetUp {
 export const auditOf = (facts: AuditFacts): AuditReport => {
   const { unread, ...settings } = settingsOf(facts);
   const { cases, findings: others } = evaluateSettings(settings);
-  const findings = [...toleranceFindings(facts), ...others];
+  const findings = [...missingCopyFindings(facts), ...toleranceFindings(facts), ...others];
   const { setUp, recommendations } = setUpOf(facts, settings);
   const isGroupRead = facts.group.ok;
   const withoutFindings = !isGroupRead || hasGaps(unread) ? 'unknown' : 'fine';

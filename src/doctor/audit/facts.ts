@@ -111,6 +111,8 @@ export interface ControllerFacts {
   /** Whether the canary, the probers' Hazelcast client, cannot connect to any member. */
   readonly isMute: boolean;
   readonly bootsS: readonly number[];
+  /** Names the maps whose entries lack backups. Absent: the controller has counted none. */
+  readonly shortfall?: string;
   /**
    * Statistics on periods in which a member was unresponsive and then recovered by itself. Absent if the controller has
    * no up-to-date record of them.

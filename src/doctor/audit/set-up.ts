@@ -3,7 +3,7 @@
  * recommended only once what it relies on has been read and is in place. Steps are choices, so they change no verdict.
  */
 
-import { areGroupsKnown } from '../../core/diagnosis/redundancy.ts';
+import { areGroupsKnown } from '../../core/model/backup-config.ts';
 import { DEFAULT_BACKUPS } from '../../core/model/backup-count.ts';
 import { MIN_MEMBERS_FOR_QUORUM } from '../../core/model/diagnosis.ts';
 import { FAST } from '../../core/policy.ts';

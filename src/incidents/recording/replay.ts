@@ -83,7 +83,8 @@ export const replay = async (entries: AsyncIterable<RecordingEntry>, profile?: P
       difference = withLaterAction(difference, entry);
       continue;
     }
-    const policy = { ...DEFAULT_POLICY, ...header?.policy };
+    // Versions before 0.6 did not wait for a silent last copy.
+    const policy = { ...DEFAULT_POLICY, lastCopyWaitMs: 0, ...header?.policy };
     const decision = stepOver(profile ? withProfile(policy, profile) : policy, entry, replayedState);
     replayedState = decision?.state ?? null;
     if (decision === null) counts.unreadable += 1;

@@ -14,8 +14,8 @@ export interface EntrySums extends EntryCounts {
 }
 
 const METRICS = ['ownedEntryCount', 'backupEntryCount', 'backupCount'];
-/** The maps of Jet and SQL. Other names with two underscores, such as Vert.x's, belong to the application. */
-const INTERNAL = /^__(jet|sql)\./;
+/** Hazelcast's own maps, as in infra/host/member-config.sh. Other names with two underscores, such as Vert.x's, belong to the application. */
+const INTERNAL = /^__(jet|sql|mc|ts)\./;
 
 /** Returns one member's counts of the application's maps, or `null` if any of them is unreadable. */
 export const mapCountsIn = (packed: Buffer, canary: string | null): readonly MapSums[] | null => {

@@ -95,10 +95,14 @@ const blockStepOf = (situation: Situation): Step => {
     command: overrideCommand(override.name, instanceId),
   };
   if (!ruleOf(block).protectsData) return { ...overriding, text: `remove the cause, or ${overriding.text}` };
-  return {
-    ...check('find out what the member waits for, or what cuts it off. Do not restart it: that can lose data'),
-    option: overriding,
-  };
+  const step =
+    code === 'awaited'
+      ? {
+          text: 'bring the member back without a restart, or it is evicted when the wait ends. To give it longer',
+          command: shell`keep ${instanceId ?? ''} --for 30m --reason "..."`,
+        }
+      : check('find out what the member waits for, or what cuts it off. Do not restart it: that can lose data');
+  return { ...step, option: overriding };
 };
 
 const memberStepOf = (situation: Situation, instanceId: string): Step => {

@@ -6,6 +6,7 @@ import { FAILOVER_PHASES } from '../../../src/core/model/stored/failover.ts';
 import { CLUSTER_CONDITIONS, NODE_CONDITIONS, namesOf } from '../../../src/core/model/stored/group.ts';
 import { ruleName } from '../../../src/core/safety/names.ts';
 import { RULES } from '../../../src/doctor/audit/findings.ts';
+import { MISSING_COPIES } from '../../../src/doctor/audit/missing-copies.ts';
 import { LOW_RATE_LIMIT } from '../../../src/doctor/audit/rate-limit.ts';
 import { STEP_NAMES } from '../../../src/doctor/audit/set-up.ts';
 import { SHORT_TOLERANCE } from '../../../src/doctor/audit/tolerance.ts';
@@ -42,7 +43,7 @@ describe('the manual', () => {
 
   it('has a row for every audit finding', () => {
     const rows = rowNamesIn(read('docs/audit.md'));
-    const names = [...RULES.map(({ name }) => name), SHORT_TOLERANCE, LOW_RATE_LIMIT, ...STEP_NAMES];
+    const names = [...RULES.map(({ name }) => name), MISSING_COPIES, SHORT_TOLERANCE, LOW_RATE_LIMIT, ...STEP_NAMES];
     expect(names.filter((name) => !rows.includes(name))).toEqual([]);
   });
 

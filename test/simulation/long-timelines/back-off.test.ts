@@ -8,6 +8,7 @@ import { actionsOf, lastBlocksOf, play, secondOf } from '../stories/play.ts';
 import { expectTranscript, kindsOf, sentAt } from '../stories/transcript.ts';
 import type { Played, Script } from '../world/drive.ts';
 import { at, type Trouble } from '../world/faults.ts';
+import { NO_LAST_COPY_WAIT } from '../world/fleet.ts';
 
 const { hang } = FAULTS;
 const TELL = { failover: 'tell' } as const;
@@ -92,7 +93,7 @@ describe('a final check that stays inconclusive', () => {
   };
 
   it('backs off, and does not delay the eviction of another member', async () => {
-    const played = await play(1.75, { ...FIVE, adapt }, [hang(3), hang(5, 85)]);
+    const played = await play(1.75, { ...FIVE, ...NO_LAST_COPY_WAIT, adapt }, [hang(3), hang(5, 85)]);
     const inconclusive = played.reports.filter(({ outcome }) => outcome?.kind === 'prevented');
 
     expect(inconclusive.length).toBeGreaterThanOrEqual(10);

@@ -11,7 +11,13 @@ import { at } from '../world/faults.ts';
 import { PRODUCTION } from '../world/fleet.ts';
 import { Died, type Stage } from '../world/stage.ts';
 
-const FLEET = { ...PRODUCTION, drainMs: 60_000, failover: 'tell', policy: { restart: true } } as const;
+/** These tests time the joint eviction, so it does not wait for the last copies. */
+const FLEET = {
+  ...PRODUCTION,
+  drainMs: 60_000,
+  failover: 'tell',
+  policy: { restart: true, lastCopyWaitMs: 0 },
+} as const;
 const vanish = FAULTS['host-gone'];
 const offline = (lastsMs: number) => processFault({ kind: 'offline', lastsMs });
 
@@ -213,10 +219,12 @@ describe('the controller dies during a joint plan', () => {
   };
 
   it.each([
-    ['ordinary members', 2],
-    ['members with the master', 1],
-  ])('%s: the fences that it has sent stay until the instances are gone', async (_, first) => {
-    const played = await play(5, { ...FLEET, nodes: 9, ...dyingBefore('kill') }, inZone(vanish, first, 3, 75));
+    ['ordinary members', 2, 0],
+    ['members with the master', 1, 0],
+    ['after the wait for a last copy', 1, 60_000],
+  ])('%s: the fences that it has sent stay until the instances are gone', async (_, first, lastCopyWaitMs) => {
+    const fleet = { ...FLEET, nodes: 9, policy: { ...FLEET.policy, lastCopyWaitMs }, ...dyingBefore('kill') };
+    const played = await play(6, fleet, inZone(vanish, first, 3, 75));
 
     expect(earlyLifts(played)).toEqual([]);
     expect(actionsOf(played, 'replace')).toHaveLength(3);
@@ -288,9 +296,7 @@ it.each([
 
   expect(largest.users.lostShare).toBe(0);
   expect(largest.messages).toEqual([]);
-  // The second page states an upper bound: the last members leave together, and nothing shows that their data had a copy.
-  expect(pages(await scaleInBy(step + 1))).toEqual([
-    expect.stringContaining('AWS is taking'),
-    expect.stringContaining('up to 1 %'),
-  ]);
+  // The last members leave together, but the counts show that their data had a copy.
+  const larger = await scaleInBy(step + 1);
+  expect([larger.users.lostShare, pages(larger)]).toEqual([0, [expect.stringContaining('AWS is taking')]]);
 });

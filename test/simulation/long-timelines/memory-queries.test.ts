@@ -13,13 +13,13 @@ const watch = async (minutes: number, words: (s: number) => string) =>
   );
 
 describe('a healthy member without memory metrics', () => {
-  it('has its host queried every five minutes', async () => {
+  it('has its host queried for its backups at once, and then every five minutes', async () => {
     const askedAtS: number[] = [];
     const { state } = await watch(16, (s) => {
       askedAtS.push(s);
       return 'running classes=5000';
     });
-    expect(new Set(askedAtS.map((s) => Math.round(s / 60)))).toEqual(new Set([5, 10, 15]));
+    expect(new Set(askedAtS.map((s) => Math.round(s / 60)))).toEqual(new Set([0, 5, 10, 15]));
     expect(activeGroupState(state!).nodes['i-3']?.filling?.classes[0]?.full).toBe(5_000);
     expect(state?.asked).toBeUndefined();
   });

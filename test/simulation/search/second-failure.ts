@@ -12,9 +12,6 @@ import {
   wasUnhealthy,
 } from './ground-truth.ts';
 
-/** How long a silent member that may hold a last copy gets to come back. */
-const LAST_COPY_WAIT_MS = 60_000;
-
 /** The members that left between the last time when backups were in sync and a loss of sessions. */
 type Loss = readonly Departure[];
 
@@ -43,7 +40,7 @@ const hadWaitEnded = ({ played }: Judged, departure: Departure, { act, atMs }: D
   const wasDropped = played.truth.groups[node.side].data.departures
     .filter((each) => each.node === node && sinceMs <= each.atMs && each.atMs <= departure.atMs)
     .some((each) => each.how === 'dropped' && causeOf(played, each)?.act.kind !== 'fence');
-  return dueAtMs - sinceMs >= LAST_COPY_WAIT_MS || departure.how === 'crashed' || wasDropped;
+  return dueAtMs - sinceMs >= played.truth.policy.lastCopyWaitMs || departure.how === 'crashed' || wasDropped;
 };
 
 /** Whether Quorate took a member out before its wait had ended, although it could foresee the loss. */

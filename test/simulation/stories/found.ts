@@ -214,7 +214,14 @@ const STORIES: readonly (readonly [string, Partial<Fleet>, readonly Trouble[]])[
   ],
   [
     'a second eviction waits while the first victim answers again',
-    { nodes: 6, bootMs: 30_000, heartbeatMs: 20_000, resyncMs: 2_000, seed: 1_091_043_185 },
+    {
+      nodes: 6,
+      bootMs: 30_000,
+      heartbeatMs: 20_000,
+      resyncMs: 2_000,
+      seed: 1_091_043_185,
+      policy: { lastCopyWaitMs: 0 },
+    },
     [
       { at: at(86), what: 'node', node: 4, fault: { kind: 'pause', lastsMs: 12_000 } },
       { at: at(89), what: 'node', node: 0, fault: { kind: 'pause', lastsMs: 11_866 } },
@@ -422,7 +429,7 @@ export const FOUND: readonly Story[] = [
   ]),
   wideStory(
     'members that vanish with the master are fenced together',
-    { nodes: 7, drainMs: 30_000 },
+    { nodes: 7, drainMs: 30_000, backupCount: 2 },
     inZone(FAULTS['host-gone'], 1, 2, 20),
   ),
   ordinaryStory(

@@ -82,10 +82,10 @@ describe('two of five are cut off for 30 s', () => {
     expect([destroyed(played), played.users.lostShare]).toEqual([[], 0]);
   });
 
-  it('prefer: mitigation evicts both, and pages with the loss', async () => {
+  it('prefer: mitigation pages, and loses nothing either', async () => {
     const played = await play('two of five are cut off for 30 s, standby');
-    expect(destroyed(played)).toEqual(['i-2', 'i-5']);
-    expect(pages(played)).toContain('sessions were lost');
+    expect([destroyed(played), played.users.lostShare]).toEqual([[], 0]);
+    expect(pages(played)).toContain('last copy');
   });
 });
 

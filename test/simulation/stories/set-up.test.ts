@@ -158,19 +158,19 @@ describe('members that hang together', () => {
     ['with prefer: data', { policy: { restartMajority: true, prefer: 'data' } }, bothHang(), 'does not allow it'],
     ['with one backup', { backupCount: 1 }, bothHang(), 'stored on only 2'],
     ['if three of five hang', { nodes: 5 }, [...bothHang(), hang(3)], '3 of 5 members have failed'],
-    ['with an unknown count', { hidesBackupCount: true }, bothHang(), 'count was unknown'],
+    ['with an unknown count', { hidesBackupCount: true }, bothHang(), 'copies were unconfirmed'],
     [
       'with the count of an earlier process',
       { adapt: withoutReadings(0) },
       [serviceFault('restart', 0)(3), ...bothHang(90)],
-      'count was unknown',
+      'copies were unconfirmed',
     ],
-    ['with a member outside the group', { outsider: 'peer' }, bothHang(), 'count was unknown'],
+    ['with a member outside the group', { outsider: 'peer' }, bothHang(), 'copies were unconfirmed'],
     [
       'while backups are rebuilt',
       { resyncMs: 90_000 },
       [serviceFault('restart', 0)(3), ...bothHang(45)],
-      'not in sync',
+      '3 of 3 members have failed since backups were last in sync',
     ],
     [
       'if the survivor keeps pausing',
@@ -260,7 +260,7 @@ describe('members that hang together', () => {
 it.each<readonly [Partial<Script>, string]>([
   [{}, 'restarted in place if up to 2 members hang together'],
   [{ backupCount: 1 }, 'every map needs two backups'],
-  [{ hidesBackupCount: true }, 'the backup count is unknown: i-1 does not report its configuration'],
+  [{ hidesBackupCount: true }, 'unconfirmed: i-1 does not report its configuration'],
   [{ policy: { restartMajority: true, mode: 'shadow' } }, 'hosts are not asked in shadow mode'],
 ])('status says whether a hung majority would be restarted (%j)', async (fleet, words) => {
   const { statuses } = await playSetUp(fleet, [event(60, () => {})]);

@@ -2,10 +2,14 @@
  * Partition placement: an owner and its synchronous backups. After each change of the member list, the partitions
  * migrate one after the other. A member that has just joined therefore holds nothing at first.
  */
+import type { MapCounts } from '../../../src/core/model/observed/probes.ts';
 import { isWorking, NEVER, type Node } from './node.ts';
 
 /** Hazelcast's default partition count. With up to 17 members, every pair of members shares at least one partition. */
 export const PARTITIONS = 271;
+const SESSIONS_PER_PARTITION = 100;
+/** The time in which the users of a lost partition have all logged in again. */
+const REFILL_MS = 1_800_000;
 
 export interface Partition {
   readonly id: number;
@@ -57,6 +61,7 @@ export class Data {
   #leftMs: number | null = 0;
   #nowMs = -NEVER;
   #syncedAtMs = -NEVER;
+  #firstSyncMs = NEVER;
 
   constructor(resyncMs: number, backupCount: number, placesByZone: boolean) {
     this.#placesByZone = placesByZone;
@@ -106,6 +111,7 @@ export class Data {
     this.#leftMs = null;
     this.syncedWith = this.members;
     this.#syncedAtMs = this.#nowMs;
+    this.#firstSyncMs = Math.min(this.#firstSyncMs, this.#nowMs);
   }
 
   /**
@@ -145,6 +151,28 @@ export class Data {
     const { members } = this;
     const holder = this.partitions[id]?.holders.find((each) => members.includes(each));
     return holder ?? members[id % members.length];
+  }
+
+  /** The sessions and their backups on the members, as their metrics count them. */
+  count(): MapCounts {
+    let [owned, backups] = [0, 0];
+    for (const { holders, createdAtMs } of this.partitions) {
+      const copies = holders.filter((each) => this.members.includes(each)).length;
+      const wasLost = createdAtMs > this.#firstSyncMs;
+      const share = wasLost ? Math.min(1, (this.#nowMs - createdAtMs) / REFILL_MS) : 1;
+      const entries = copies === 0 ? 0 : Math.floor(SESSIONS_PER_PARTITION * share);
+      owned += entries;
+      backups += entries * (copies - 1);
+    }
+    return { name: 'sessions', owned, backups, backupCount: this.#backupCount };
+  }
+
+  /** Moves the member's copies to members that lack them. */
+  handOver(node: Node): void {
+    for (const partition of this.partitions.filter(({ holders }) => holders.includes(node))) {
+      const heir = this.members.find((each) => isWorking(each) && !partition.holders.includes(each));
+      if (heir !== undefined) partition.holders = [...partition.holders, heir];
+    }
   }
 
   /** Removes the partition copies that a process held, because the process has ended. */

@@ -28,6 +28,10 @@ export interface Size {
   readonly resyncMs: number;
   /** The synchronous backups of each partition; default 1. */
   readonly backupCount?: 0 | 1 | 2;
+  /** The backup count was raised by one, member by member, so every fifth partition lacks its last copy until it migrates. */
+  readonly hasRaisedBackups?: boolean;
+  /** The shutdown hook is `GRACEFUL`, so a working member that is stopped hands its copies over first. */
+  readonly stopsGracefully?: boolean;
   /**
    * Hazelcast's `partition-group` keeps the copies of a partition in different zones, and Auto Scaling launches each
    * instance in the zone that has the fewest.
@@ -91,6 +95,10 @@ export interface Fleet extends Size {
   readonly ticksRarely: boolean;
   /** The hosts have not told Quorate the backup count. By default it was read just before the controller started. */
   readonly hidesBackupCount?: boolean;
+  /** What the hosts print for the backup configuration, in place of the true one. */
+  readonly configAnswer?: string;
+  /** The members' metrics are off, so their entries cannot be counted. */
+  readonly hidesEntryCounts?: boolean;
   /** Default `balanced`. */
   readonly profile?: ProfileName;
   readonly policy?: Partial<Policy>;
@@ -147,3 +155,6 @@ export const SET_UP = {
   profile: 'fast',
   policy: { restartMajority: true },
 } as const satisfies Partial<Fleet>;
+
+/** For tests of how several silent members are evicted, which would otherwise begin a minute later. */
+export const NO_LAST_COPY_WAIT = { policy: { lastCopyWaitMs: 0 } } as const satisfies Partial<Fleet>;

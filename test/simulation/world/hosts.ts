@@ -53,10 +53,10 @@ const serviceOf = (node: Node, { countsRestarts = true, isUnitOneshot = false }:
 };
 
 /** What member-config.sh prints. */
-const configOf = (node: Node, size: Size, { hidesBackupCount }: Fleet): string =>
+const configOf = (node: Node, size: Size, { hidesBackupCount, configAnswer }: Fleet): string =>
   hidesBackupCount || !isWorking(node)
     ? 'config unread'
-    : `config backups=${size.backupCount ?? 1} groups=${size.placesByZone ? 'ZONE_AWARE' : 'no'}`;
+    : (configAnswer ?? `config backups=${size.backupCount ?? 1} groups=${size.placesByZone ? 'ZONE_AWARE' : 'no'}`);
 
 const SPARED = 27;
 

@@ -15,6 +15,7 @@ import {
   isBooted,
   isHostUp,
   isStopped,
+  isWorking,
   LAUNCH_MS,
   launched,
   NEVER,
@@ -103,6 +104,8 @@ export class Nodes {
       });
     }
     this.live(nowMs);
+    for (const partition of this.data.partitions)
+      if (size.hasRaisedBackups && partition.id % 5 === 0) partition.holders = partition.holders.slice(0, -1);
   }
 
   #launch(nowMs: number, atMs: number, bootMs: number): Node {
@@ -355,6 +358,7 @@ export class Nodes {
     // An operator can stop a service that is still starting.
     const isReturning = node.returnsFromMs !== NEVER && !(isStop && nowMs >= node.returnsFromMs);
     if (!isHostUp(node, nowMs) || isReturning || (node.isMasked && how !== 'reboot')) return false;
+    if (this.size.stopsGracefully && how === 'stop' && isWorking(node)) this.data.handOver(node);
     this.#die(node, how === 'unclearStop' ? 'failed' : 'inactive', nowMs);
     if (isStop) node.stoppedAtMs = nowMs;
     const startsAtMs = how === 'restart' ? nowMs : nowMs + downMs;

@@ -1,7 +1,7 @@
 /** What the probers find when they probe the members, or send a request through the load balancer. */
 
 import type { Preview } from '../../../src/core/model/observed/failover.ts';
-import type { ExtraProbes, PeerCheck, UnservedData } from '../../../src/core/model/observed/probes.ts';
+import type { EntryCounts, ExtraProbes, PeerCheck, UnservedData } from '../../../src/core/model/observed/probes.ts';
 import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import { CONFIRM_MS } from '../../../src/prober/unserved/portion-reads.ts';
 
@@ -31,7 +31,7 @@ const ZONE_OF: Readonly<Record<string, string>> = { 'probe-a': 'a', 'probe-b': '
 interface Asked {
   readonly ids: readonly string[];
   readonly deadlineMs: number;
-  readonly questions: Pick<ExtraProbes, 'crossings' | 'safety'>;
+  readonly questions: Pick<ExtraProbes, 'crossings' | 'safety' | 'entries'>;
 }
 
 const WORKS = w.works();
@@ -66,7 +66,19 @@ export class Probes {
       sights: Object.fromEntries(sights) as Record<string, ProbeResponses>,
       crossings: questions.crossings.map((pair) => this.#cross(observer, pair, asked.deadlineMs)),
       ...this.#unserved(observer, nodes),
+      ...(questions.entries && this.#entries(observer, nodes)),
     };
+  }
+
+  /** Members measure every 5 s, and the prober gives that as the age of their counts. */
+  #entries(observer: string, nodes: readonly Node[]): { entries?: EntryCounts } {
+    const { fleet, groups, nowMs } = this.#truth;
+    const counted = nodes.filter(
+      (node) => this.#isReached(observer, node) && isAnswering(node) && isBooted(node, nowMs),
+    );
+    if (counted[0] === undefined || !fleet.reportsBackups || fleet.hidesEntryCounts) return {};
+    const maps = [groups[counted[0].side].data.count()];
+    return { entries: { members: counted.map(({ instanceId }) => instanceId), ageMs: 5_000, maps } };
   }
 
   /**

@@ -326,7 +326,7 @@ export class Stage {
         report: async (report) => {
           this.reports.push(report);
           this.onCall.receive(report, truth.nowMs);
-          const isQuiet = isCalm(report) && !this.#awaitsMetrics();
+          const isQuiet = isCalm(report) && !this.#awaitsMetrics() && this.state?.summary?.lossCheck === undefined;
           this.#calmTicks?.noteTick(isQuiet);
           if (this.onCall.isIncidentOpen || !isQuiet || truth.isUnfolding || this.#awaitsResume())
             this.#calmSinceMs = Math.max(this.#calmSinceMs, report.atMs);

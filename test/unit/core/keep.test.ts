@@ -69,7 +69,7 @@ describe('a protected member', () => {
   });
 
   it('does not block the eviction of another member', () => {
-    expect(victimsOf(outcomeAfter(30, [1, scene([4, 5], 5)]))).toEqual(['i-4']);
+    expect(victimsOf(outcomeAfter(70, [1, scene([4, 5], 5)]))).toEqual(['i-4']);
   });
 
   it('is also reported while it is healthy', () => {
@@ -90,7 +90,7 @@ describe('an eviction in flight when its victim becomes protected', () => {
   it('stops where it is, and others are evicted meanwhile', () => {
     expect(victimsOf(play(60, scene([5], null)))).toContain('i-5');
     expect(victimsOf(play(60, scene([5], 5)))).toEqual([]);
-    expect(victimsOf(play(60, scene([4, 5], 5)))).toEqual(['i-4']);
+    expect(victimsOf(play(80, scene([4, 5], 5)))).toEqual(['i-4']);
   });
 
   it('is completed when its instance terminates anyway', () => {

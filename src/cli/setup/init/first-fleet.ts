@@ -32,7 +32,7 @@ export const firstFleet = (example: string, answers: Answers, managesSecurityGro
     [
       'prefer',
       answers.prefer,
-      'When several members fail together. mitigation: evict them, and lose what only they hold. data: page and wait.',
+      'When several members fail together. mitigation: evict them within 60 s, and lose what only they hold. data: page and wait.',
     ],
     ...(side === null ? [] : standbyFields(side)),
   ];

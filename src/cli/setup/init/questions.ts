@@ -233,7 +233,7 @@ const askMember = async (dialogue: Dialogue, host: DiscoveredMemberSettings): Pr
 const askPrefer = async ({ ask }: Dialogue): Promise<Answers['prefer']> => {
   const evicts = await ask(
     undefined,
-    'When several members stop responding together, may Quorate evict them at once? That ends the outage, but logs out the users whose sessions only they hold. Otherwise it pages and waits, while requests fail',
+    'When several members stop responding together, may Quorate evict them within a minute? That ends the outage, but logs out the users whose sessions only they hold. Otherwise it pages and waits, while requests fail',
     'yes',
   );
   return /^y/i.test(evicts) ? 'mitigation' : 'data';

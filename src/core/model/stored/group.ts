@@ -64,7 +64,23 @@ const Resync = v.looseObject({
 });
 export type Resync = DataOf<typeof Resync>;
 
-/** What is known about the cluster's backups (diagnosis/backups.ts). */
+export const MapSize = v.looseObject({ name: v.string(), owned: Count, backupCount: Count });
+
+/** The latest count of the maps' entries on all members (diagnosis/counted-copies.ts). */
+const CountedEntries = v.looseObject({
+  /** The earliest time at which a member can have measured. */
+  atMs: Ms,
+  /** How many counts these members have had, up to `SHORT_COUNTS`. */
+  times: Count,
+  /** On how many members the map with the fewest backups stores each entry, unless it is short. */
+  copies: Count,
+  /** The maps with fewer backup entries than their backup count calls for, and in how many successive counts. */
+  short: v.array(v.looseObject({ name: v.string(), owned: Count, missing: Count, times: Count })),
+  largest: v.array(MapSize),
+});
+export type CountedEntries = DataOf<typeof CountedEntries>;
+
+/** The one record of who holds copies of the cluster's data (diagnosis/backups.ts). */
 const Backups = v.looseObject({
   /** The members when backups were last in sync, and those that joined since. Empty: never known to be in sync. */
   members: v.array(
@@ -75,8 +91,17 @@ const Backups = v.looseObject({
        * outside the Auto Scaling group, and -1 for a member whose copies of the data are not trusted.
        */
       sinceMs: Ms,
+      /** The member's partition group. Absent: the member has joined since `copies` was confirmed. */
+      group: v.exactOptional(v.string()),
     }),
   ),
+  /** In how many partition groups every map entry was stored before any of `members` failed. Absent: unconfirmed. */
+  copies: v.exactOptional(Count),
+  counts: v.exactOptional(CountedEntries),
+  /** Earlier counts are outdated: at this time, backups came in sync or a link between members was broken. */
+  countFromMs: v.exactOptional(Ms),
+  /** Members that left the cluster, alone or together, while a counted copy of everything remained. */
+  copied: v.exactOptional(v.array(InstanceId)),
   /**
    * Members that left the cluster one at a time while backups were in sync, so that the cluster kept all of their data.
    */
@@ -222,7 +247,7 @@ const BackupConfig = v.looseObject({
   answer: v.exactOptional(v.string()),
 });
 
-/** The cluster when it was last healthy, with its backups in sync and their count known (diagnosis/redundancy.ts). */
+/** An extract of `Backups` that only version 0.5 reads. */
 const Redundancy = v.looseObject({
   /** The data is on the processes that ran on these instances at `sinceMs`. */
   holders: v.array(InstanceId),
@@ -230,7 +255,6 @@ const Redundancy = v.looseObject({
   /** On how many members each entry of each map is stored. */
   copies: Count,
 });
-export type Redundancy = DataOf<typeof Redundancy>;
 
 const MemberState = v.looseObject({
   address: Address,

@@ -5,6 +5,7 @@
 import * as v from 'valibot';
 import { InstanceId } from '../observed/identity.ts';
 import { type DataOf, OptionalTrue } from './fields.ts';
+import { MapSize } from './group.ts';
 
 const Ms = v.number();
 const MsOrNull = v.nullable(Ms);
@@ -42,9 +43,45 @@ const Holder = v.looseObject({
    * Nothing shows that the process left in an orderly way, as in a deployment.
    */
   isAbrupt: v.exactOptional(v.literal(true)),
+  /** The process ended without a sign of a failure, so it may have handed its data over. */
+  mayBeGraceful: v.exactOptional(v.boolean()),
 });
 export type Holder = DataOf<typeof Holder>;
 const Holders = v.array(Holder);
+
+/** The sessions that an incident cost (alerting/data-loss.ts). */
+const DataLoss = v.looseObject({
+  /** How many sessions were lost: `all`, `some` or `unknown`. */
+  extent: v.string(),
+  /** The estimated share of the sessions. Absent: there is no estimate. */
+  percent: v.exactOptional(v.number()),
+  /** When the first of the members left whose departure `percent` is based on, and what the incident had lost before. */
+  sinceMs: v.exactOptional(Ms),
+  earlierPercent: v.exactOptional(v.number()),
+  detail: v.string(),
+  /**
+   * Every member was replaced or restarted between two checks. Nothing else shows that this happened, so the loss is
+   * reported even though its extent is unknown.
+   */
+  isUnseen: v.exactOptional(v.literal(true)),
+  /** The extent is unknown, but sessions were probably lost, so the message is a page. */
+  isLikely: v.exactOptional(v.literal(true)),
+  /** No message has reported the loss yet. */
+  isPending: v.exactOptional(v.literal(true)),
+  atMs: Ms,
+});
+export type DataLoss = DataOf<typeof DataLoss>;
+
+/** An estimated loss that waits for the next entry count (alerting/loss-check.ts). */
+const LossCheck = v.looseObject({
+  estimate: v.omit(DataLoss, ['atMs']),
+  /** The maps as they were before the first member left. */
+  maps: v.array(MapSize),
+  /** When the last member left. */
+  leftAtMs: Ms,
+  untilMs: Ms,
+});
+export type LossCheck = DataOf<typeof LossCheck>;
 
 /** What announced departures put at risk (data/departures.ts). */
 const Departures = v.looseObject({
@@ -209,6 +246,7 @@ export const Summary = v.looseObject({
   holders: v.exactOptional(Holders),
   /** The members' last answer was that backups are not in sync. Present only with `holders`. */
   isOutOfSync: v.exactOptional(v.literal(true)),
+  lossCheck: v.exactOptional(LossCheck),
   departures: v.exactOptional(Departures),
   /** A copy of `Inventory.scaling`. */
   scaling: v.exactOptional(
@@ -275,29 +313,6 @@ const Affected = v.looseObject({
   isRehearsal: v.exactOptional(v.literal(true)),
 });
 export type Affected = DataOf<typeof Affected>;
-
-/** The sessions that an incident cost (alerting/data-loss.ts). */
-const DataLoss = v.looseObject({
-  /** How many sessions were lost: `all`, `some` or `unknown`. */
-  extent: v.string(),
-  /** The estimated share of the sessions. Absent: there is no estimate. */
-  percent: v.exactOptional(v.number()),
-  /** When the first of the members left whose departure `percent` is based on, and what the incident had lost before. */
-  sinceMs: v.exactOptional(Ms),
-  earlierPercent: v.exactOptional(v.number()),
-  detail: v.string(),
-  /**
-   * Every member was replaced or restarted between two checks. Nothing else shows that this happened, so the loss is
-   * reported even though its extent is unknown.
-   */
-  isUnseen: v.exactOptional(v.literal(true)),
-  /** The extent is unknown, but sessions were probably lost, so the message is a page. */
-  isLikely: v.exactOptional(v.literal(true)),
-  /** No message has reported the loss yet. */
-  isPending: v.exactOptional(v.literal(true)),
-  atMs: Ms,
-});
-export type DataLoss = DataOf<typeof DataLoss>;
 
 /** A part of an incident: from the first sign of trouble, or of a new outage, until the fleet has recovered. */
 const Episode = v.looseObject({

@@ -23,6 +23,7 @@ import { activeGroupState, evictionsOf, type State } from '../../model/state.ts'
 import type { Eviction } from '../../model/stored/eviction.ts';
 import type { HealthCheckSuspension } from '../../model/stored/reversible-changes.ts';
 import { blocksDestruction } from '../../safety/gate.ts';
+import { isAwaitedLastCopy } from '../../safety/silent-member.ts';
 import { endsInRestart } from '../restart-begin.ts';
 import { RECHECK_MS } from './resuming.ts';
 import { type Suspension, suspensionsOf } from './suspension-records.ts';
@@ -154,6 +155,7 @@ const protectsMembers = (tick: PlanContext, { instances }: Inventory, failing: r
     // A restart takes the member out of service from its kill until its target is healthy again.
     restartsAwaitingTarget(state).length > 0 ||
     state.evictions.some((each) => isAboutToRestart(tick, each)) ||
+    staying.some(({ facts }) => isAwaitedLastCopy(tick, facts)) ||
     staying.some(
       (node) => isDeregistered(node) || (isThreatened(node) && blocksDestruction(tick, node.instanceId).length > 0),
     )

@@ -42,17 +42,21 @@ export const syncedMembers = (
 ): readonly SyncedMember[] => {
   const side = activeGroupState(state);
   const byAddress = Map.groupBy(Object.entries(side.nodes), ([, { address }]) => address);
-  return backupsOf(side).members.map(({ address, sinceMs }) => {
+  return backupsOf(side).members.map(({ address, sinceMs, group }) => {
     const known = nodeAt(Object.fromEntries(byAddress.get(address) ?? []), address);
     if (known === undefined) {
       const isListed = core.length > 0 && core.every((id) => side.nodes[id]?.lastView?.includes(address) === true);
       const isIntact = sinceMs === 0 && isListed;
-      return { name: address, isSameProcess: isIntact, isIntact };
+      return { name: address, isSameProcess: isIntact, isIntact, ...(group && { group }) };
     }
-    const [name, { uuidSinceMs, isDismissed = false }] = known;
+    const [name, { uuidSinceMs, refusedAtMs, isDismissed = false }] = known;
     const isSameProcess = uuidSinceMs === sinceMs;
     const member = members.get(name);
+    // Copies may have moved to a successor at the same address, so its failure is a further loss.
+    const hasSuccessor = !isSameProcess && uuidSinceMs !== refusedAtMs;
+    const hasFailedTwice = hasSuccessor && member?.isListed === true && !member.isHealthy;
     return {
+      ...(group && !hasFailedTwice && { group }),
       name,
       isSameProcess,
       isIntact: isSameProcess && member?.isHealthy === true && !(isDismissed && member.isLeaving),

@@ -8,7 +8,7 @@ import type { Assessment, Diagnosed } from '../../model/actions.ts';
 import type { Diagnosis } from '../../model/diagnosis.ts';
 import { instanceIn } from '../../model/observation.ts';
 import type { InstanceId } from '../../model/observed/identity.ts';
-import { isLeaving } from '../../model/observed/lifecycle.ts';
+import { departureOf, isLeaving } from '../../model/observed/lifecycle.ts';
 import { getsTraffic } from '../../model/observed/traffic.ts';
 import { isEmptyAfterCrashes } from '../../model/restarts.ts';
 import { activeGroupState, hostOf } from '../../model/state.ts';
@@ -116,6 +116,7 @@ const memberFacts = (
     isFailedLaunch: slot === undefined && isFailedLaunch(diagnosed, instanceId, memory),
     isGone: isGone(diagnosed, instanceId, memory),
     isLeaving: instance !== undefined && isLeaving(instance),
+    isDeparting: instance !== undefined && inventory.ok && departureOf(instance, inventory.value, nowMs) !== null,
     reachesNoPeer: reachesNoPeer(diagnosed, instanceId),
     isOneOfTwo: isOneOfTwo(diagnosed, instanceId),
     holdsUpSplit: holdsUpSplit(diagnosed, instanceId),

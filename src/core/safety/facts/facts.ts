@@ -72,6 +72,8 @@ export interface MemberFacts extends Pick<Diagnosis, 'instanceId' | 'address' | 
   readonly isGone: boolean;
   /** Auto Scaling or an operator is removing the instance. */
   readonly isLeaving: boolean;
+  /** The instance still runs, but AWS is terminating it or has announced that. */
+  readonly isDeparting: boolean;
   /** The member passes its probes, but its links to all other healthy members are cut. */
   readonly reachesNoPeer: boolean;
   /** The cluster consists of this member and one healthy other. */
@@ -131,6 +133,8 @@ export interface SyncedMember {
    * intact while all healthy members list it.
    */
   readonly isIntact: boolean;
+  /** The member's partition group. Absent: the counted copies do not cover the loss of this member. */
+  readonly group?: string;
 }
 
 export interface ClusterFacts extends Pick<ClusterDiagnosis, 'condition' | 'because'> {

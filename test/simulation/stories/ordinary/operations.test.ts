@@ -62,9 +62,15 @@ it('a stop is learnt of although SSM takes 6 s each way', async () => {
   expect(actionsOf(played, 'kill', 'replace')).toEqual([]);
 });
 
+const POISON_IN_REFRESH = [{ at: at(11), what: 'refresh', everyMs: 180_000 }, FAULTS.poison(2, 34)] as const;
+
 it('a member that was killed in vain during an instance refresh is started again without policy.restart', async () => {
-  const played = await playOrdinary({}, [{ at: at(11), what: 'refresh', everyMs: 180_000 }, FAULTS.poison(2, 34)]);
+  const played = await playOrdinary({ backupCount: 2 }, POISON_IN_REFRESH);
   expect(actionsOf(played, 'kill', 'start', 'replace')).toEqual(['kill i-2', 'start i-2']);
+});
+
+it('a stalled member is not killed while a refresh terminates its only backups, even if it is next', async () => {
+  expect(actionsOf(await playOrdinary({}, POISON_IN_REFRESH), 'kill')).toEqual([]);
 });
 
 it('a fenced member that may hold the last copy is replaced only when an operator evicts it', async () => {

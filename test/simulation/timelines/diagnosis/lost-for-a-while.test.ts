@@ -8,7 +8,7 @@ const atS = (s: number): number => T0 + s * 1_000;
 const OK = w.works(1, 2, 3);
 
 describe('a quorum that was lost for a while', () => {
-  const policy = { ...POLICY, failover: 'act' as const };
+  const policy = { ...POLICY, failover: 'act' as const, lastCopyWaitMs: 0 };
   const lost = (inService: 'healthy' | 'unhealthy' = 'unhealthy'): w.Scene => ({
     sights: { 1: OK, 2: w.hung, 3: w.hung },
     instances: [1, 2, 3].map((n) => w.instance(n, n > 1 ? { target: inService } : {})),
@@ -58,7 +58,7 @@ describe('a quorum that was lost for a while', () => {
 
 describe('two members', () => {
   it('are not given up in a round in which one of them answers', () => {
-    const policy = { ...POLICY, failover: 'act' as const };
+    const policy = { ...POLICY, failover: 'act' as const, lastCopyWaitMs: 0 };
     const instances = [1, 2].map((n) => w.instance(n, { target: 'unhealthy' }));
     const pair = (first: ProbeResponses): w.Scene => ({ sights: { 1: first, 2: w.hung }, instances });
     const ok = w.works(1, 2);

@@ -10,6 +10,7 @@ import * as w from '../../../support/core/observations.ts';
 import type { Round } from '../../../support/members/evaluated.ts';
 import { afterAction, command, FAULTS } from '../../stories/faults.ts';
 import { actionsOf, play, secondOf } from '../../stories/play.ts';
+import { NO_LAST_COPY_WAIT } from '../../world/fleet.ts';
 
 const { T0, POLICY } = w;
 const ACTING = { ...POLICY, failover: 'act', standby: true } as const;
@@ -42,7 +43,10 @@ describe('newcomers that work together after Auto Scaling has replaced all membe
 
 describe('a member that hangs just after another one has stopped gracefully', () => {
   it('is evicted: three members fill three slots', async () => {
-    const played = await play(3, {}, [command('replace')(0, 3), afterAction('replace', FAULTS.hang(2, 10))]);
+    const played = await play(3, NO_LAST_COPY_WAIT, [
+      command('replace')(0, 3),
+      afterAction('replace', FAULTS.hang(2, 10)),
+    ]);
     expect(actionsOf(played, 'stop', 'kill')).toEqual(['stop i-3', 'kill i-2']);
     expect(secondOf(played, 'kill')! - secondOf(played, 'replace')!).toBeLessThan(35);
     expect(activeGroupState(played.state!).seats.map(({ instanceId }) => instanceId)).not.toContain('i-3');

@@ -7,6 +7,7 @@ import { actionsOf, lastBlocksOf, play, secondOf } from '../../stories/play.ts';
 import { reporting } from '../../stories/reporting.ts';
 import type { Script } from '../../world/drive.ts';
 import { at } from '../../world/faults.ts';
+import { NO_LAST_COPY_WAIT } from '../../world/fleet.ts';
 
 const { hang, 'host-gone': hostGone } = FAULTS;
 const zombie = processFault({ kind: 'zombie', goodIn10: 0 });
@@ -46,17 +47,25 @@ describe('a member that fails just after another one was killed', () => {
     ['hangs', hang],
     ['closes its connections, and so cannot hand over its data (I4)', zombie],
   ])('is evicted as fast as the first one when it %s', async (_, fault) => {
-    const played = await play(0.6, { nodes: 5 }, [fault(2), afterAction('kill', fault(4, 3))]);
+    const played = await play(0.6, { ...NO_LAST_COPY_WAIT, nodes: 5 }, [fault(2), afterAction('kill', fault(4, 3))]);
     expect(secondOf(played, 'kill i-4')! - secondOf(played, 'kill i-2')!).toBeLessThan(3 + PROMPT_S);
   });
 
   it('waits for the cooldown when only the probers find it unhealthy (I9)', async () => {
-    const played = await play(0.9, { nodes: 5, ...UNCONFIRMED }, [hang(2), afterAction('kill', hang(4, 3))]);
+    const played = await play(0.9, { ...NO_LAST_COPY_WAIT, nodes: 5, ...UNCONFIRMED }, [
+      hang(2),
+      afterAction('kill', hang(4, 3)),
+    ]);
     expect(secondOf(played, 'kill i-4')! - secondOf(played, 'kill i-2')!).toBeGreaterThan(29);
   });
 
   it('is left alone when it is the fourth in a row: kills do not fix that (I9)', async () => {
-    const played = await play(1.1, { nodes: 9 }, [hang(2), hang(4, 15), hang(5, 30), hang(6, 45)]);
+    const played = await play(1.1, { ...NO_LAST_COPY_WAIT, nodes: 9 }, [
+      hang(2),
+      hang(4, 15),
+      hang(5, 30),
+      hang(6, 45),
+    ]);
     expect(actionsOf(played, 'kill')).toEqual(['kill i-2', 'kill i-4', 'kill i-5']);
     expect(lastBlocksOf(played)).toContain('I9 i-6');
   });
@@ -81,22 +90,28 @@ describe('members that fail at the same time', () => {
     ['hang', hang],
     ['lose their hosts', hostGone],
   ])('are evicted one tick after the other when they %s', async (_, fault) => {
-    const played = await play(0.4, { nodes: 5 }, [fault(2), fault(4)]);
+    const played = await play(0.4, { ...NO_LAST_COPY_WAIT, nodes: 5 }, [fault(2), fault(4)]);
     expect(secondOf(played, 'kill i-4')! - secondOf(played, 'kill i-2')!).toBeLessThan(2);
   });
 
   it('never cost the remaining members their quorum (I3)', async () => {
-    const played = await play(0.6, { nodes: 5, failover: 'tell' }, [hang(2), hang(3), hang(4)]);
+    const played = await play(0.6, { ...NO_LAST_COPY_WAIT, nodes: 5, failover: 'tell' }, [hang(2), hang(3), hang(4)]);
     expect(actionsOf(played, 'kill')).toEqual([]);
   });
 
   it('wait for each other when only the probers find the second one unhealthy', async () => {
-    const played = await play(0.5, { nodes: 5, ...UNCONFIRMED }, [hang(2), hang(4)]);
+    const played = await play(0.5, { ...NO_LAST_COPY_WAIT, nodes: 5, ...UNCONFIRMED }, [hang(2), hang(4)]);
     expect(actionsOf(played, 'kill', 'replace').slice(0, 3)).toEqual(['kill i-2', 'replace i-2', 'kill i-4']);
   });
 
   it('count as one incident against the budget, and later ones do not (I9)', async () => {
-    const played = await play(0.8, { nodes: 11 }, [hang(2), hang(4), hang(5), hang(6, 30), hang(7, 31)]);
+    const played = await play(0.8, { ...NO_LAST_COPY_WAIT, nodes: 11 }, [
+      hang(2),
+      hang(4),
+      hang(5),
+      hang(6, 30),
+      hang(7, 31),
+    ]);
     expect(actionsOf(played, 'kill')).toEqual(['kill i-2', 'kill i-4', 'kill i-5', 'kill i-6', 'kill i-7']);
   });
 });

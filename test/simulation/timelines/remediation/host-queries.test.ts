@@ -126,5 +126,7 @@ it.each([
   const value = { metaspace: { usedBytes: 5, maxBytes: null }, heapAfterGc };
   const sight = { ...w.works(1, 2, 3), memory: { answer: 'ok', value, tookMs: 1 } } as const;
   const scenes = [{ fromMs: T0 + 5_000, scene: { sights: { 1: sight, 2: sight, 3: sight } } }];
-  expect(w.play(scenes, T0 + 300_000, { state: w.quorate(), policy, everyMs: 5_000 }).some(isAsking)).toBe(isAsked);
+  const steps = w.play(scenes, T0 + 300_000, { state: w.quorate(), policy, everyMs: 5_000 });
+  const topics = steps.flatMap(({ questions }) => questions.map(({ about }) => about ?? 'memory'));
+  expect([topics.includes('memory'), topics.includes('backups')]).toEqual([isAsked, policy.mode === 'act']);
 });

@@ -5,6 +5,7 @@ import { afterAction, command, FAULTS, once } from '../../stories/faults.ts';
 import { actionsOf, lastBlocksOf, play, secondOf } from '../../stories/play.ts';
 import type { Script } from '../../world/drive.ts';
 import { at, type Trouble } from '../../world/faults.ts';
+import { NO_LAST_COPY_WAIT } from '../../world/fleet.ts';
 import { runningAs, severed } from './support.ts';
 
 const { hang, stall } = FAULTS;
@@ -63,7 +64,7 @@ describe('an eviction whose kill failed', () => {
   const troubles = [killFails, stall(3), afterAction('kill', hang(2))];
 
   it('is blocked when another member fails meanwhile, and does not delay that eviction', async () => {
-    const played = await play(1, FIVE, troubles);
+    const played = await play(1, { ...FIVE, ...NO_LAST_COPY_WAIT }, troubles);
     expect(actionsOf(played, 'kill', 'fence', 'replace')).toEqual(['kill i-3', 'kill i-2', 'replace i-2']);
     expect(lastBlocksOf(played)).toEqual(['I13 i-3']);
   });

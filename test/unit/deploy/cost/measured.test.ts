@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { packed, unpacked } from '../../../../src/aws/store/packed-text.ts';
 import { createReporter } from '../../../../src/aws/telemetry/reporter.ts';
 import { textOfState } from '../../../../src/controller/state-row.ts';
-import type { State } from '../../../../src/core/model/state.ts';
+import { activeGroupState, type State, withGroupState, withNode } from '../../../../src/core/model/state.ts';
 import { lineBytes, roundMs, rowBytes } from '../../../../src/deploy/cost/measured.ts';
 import { QUIET } from '../../../support/aws/reports.ts';
 import { useWire } from '../../../support/aws/use-wire.ts';
@@ -26,13 +26,25 @@ const COUNTS = [
   { fromMs: T0 - 180_000, requests: 49_504, errors: 26, responseMs: 115 },
 ];
 
+/** Adds each host's backup configuration, and the counts of five maps. */
+const withCopies = (state: State): State => {
+  const { core, backups } = activeGroupState(state);
+  const backupConfig = { askedAtMs: T0 - 1, readAtMs: T0 - 1, answer: 'backups=2 groups=no' };
+  const names = ['spring:session:sessions', 'carts', 'shop.domain.Product', 'rate-limits', 'login-tickets'];
+  const largest = names.map((name, at) => ({ name, owned: 481_937 >> at, backupCount: 2 }));
+  const counts = { atMs: T0 - 1, times: 3, copies: 3, short: [], largest };
+  const members = backups!.members.map((each, at) => ({ ...each, group: core[at]! }));
+  const read = core.reduce((next, id) => withNode(next, id, { backupConfig }), state);
+  return withGroupState(read, state.active, { backups: { ...backups!, members, counts, copies: 3 } });
+};
+
 /** The state of a fleet that has been healthy for a while, each member since a different time. */
 const stateOf = (nodes: number): string => {
   const all = Array.from({ length: nodes }, (_, index) => index + 1);
   const sights = Object.fromEntries(all.map((n) => [n, inSync(...all)]));
-  const state = play([{ fromMs: T0 - 20_000, scene: { sights } }], T0).at(-1)?.state;
+  const state = withCopies(play([{ fromMs: T0 - 20_000, scene: { sights } }], T0).at(-1)!.state);
   let times = 0;
-  const summary = { ...state?.summary, counts: COUNTS, countsRead: { atMs: T0 - 1_234 } };
+  const summary = { ...state.summary, counts: COUNTS, countsRead: { atMs: T0 - 1_234 } };
   // Fill the list of the longest unresponsive periods, as in a fleet whose members pause occasionally.
   const longest = [9_214, 7_530, 5_871, 3_406, 2_093, 1_048].map((lastedMs, at) => ({
     instanceId: `i-${(at % nodes) + 1}`,

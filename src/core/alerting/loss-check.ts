@@ -1,0 +1,64 @@
+/**
+ * Members that shut down gracefully hand their data over, however close together they leave, but from outside that looks
+ * like a loss. So an estimated loss waits for the next entry count, and is dropped if that shows the maps unchanged.
+ */
+import { type DataAccount, isGone } from '../data/account.ts';
+import { backupsOf } from '../diagnosis/backups.ts';
+import type { Assessment } from '../model/actions.ts';
+import { activeGroupState } from '../model/state.ts';
+import type { LossCheck } from '../model/stored/history.ts';
+
+/** The longest delay of the page. A deployment that does lose sessions goes on meanwhile. */
+const CHECK_MS = 60_000;
+/** Half of the smallest loss, which is one of Hazelcast's 271 partitions. A map that has grown by more could hide one. */
+const UNCHANGED = 0.5 / 271;
+/** A smaller map may have hardly an entry in a lost partition. */
+const ENTRIES_MIN = 2_000;
+
+/** A small map cannot show that nothing was lost. It can show a loss that a large cache has already made up. */
+const allowedChangeOf = (owned: number): number => (owned >= ENTRIES_MIN ? UNCHANGED * owned : Math.sqrt(owned));
+
+type Estimate = LossCheck['estimate'];
+
+/**
+ * @param fresh the estimate, if it is new in this tick
+ * @returns the loss to report now, and the check that goes on
+ */
+export const checkLoss = (
+  tick: Assessment,
+  account: DataAccount,
+  fresh: Estimate | null,
+): { readonly loss: Estimate | null; readonly lossCheck?: LossCheck } => {
+  const { state, cluster, observation } = tick;
+  const { nowMs } = observation;
+  const known = state.summary?.lossCheck;
+  const check = fresh === null ? known : checkOf(tick, account, fresh);
+  if (check === undefined) return { loss: null };
+  const { estimate, maps, leftAtMs, untilMs } = check;
+  const isPossible =
+    maps.some(({ owned }) => owned >= ENTRIES_MIN) &&
+    cluster.core.length > 1 &&
+    state.failover === null &&
+    state.incident?.loss?.isPending !== true &&
+    account.holders.filter(isGone).every(({ mayBeGraceful }) => mayBeGraceful === true);
+  if (!isPossible || nowMs >= untilMs) return { loss: estimate };
+  const { counts } = backupsOf(activeGroupState(state));
+  if (counts === undefined || counts.atMs < leftAtMs) return { loss: null, lossCheck: check };
+  const isUnchanged = maps.every(({ name, owned }) =>
+    counts.largest.some((now) => now.name === name && Math.abs(now.owned - owned) <= allowedChangeOf(owned)),
+  );
+  return { loss: isUnchanged ? null : estimate };
+};
+
+/** Further departures join the check that is under way, because the count must cover them all. */
+const checkOf = ({ state, observation: { nowMs } }: Assessment, account: DataAccount, fresh: Estimate): LossCheck => {
+  const known = state.summary?.lossCheck;
+  if (known !== undefined) {
+    const isSmaller = (fresh.percent ?? 100) < (known.estimate.percent ?? 100);
+    return { ...known, estimate: isSmaller ? known.estimate : fresh, leftAtMs: nowMs };
+  }
+  const { atMs = Infinity, largest = [] } = backupsOf(activeGroupState(state)).counts ?? {};
+  // A map with more backups than the sessions could have survived without them.
+  const maps = largest.filter(({ backupCount }) => backupCount <= account.backups.count);
+  return { estimate: fresh, maps: atMs < (fresh.sinceMs ?? 0) ? maps : [], leftAtMs: nowMs, untilMs: nowMs + CHECK_MS };
+};

@@ -1,0 +1,48 @@
+/**
+ * The one question that the rules for data (I4, I13) ask: if this member went now, together with all that have failed,
+ * would a copy of every map entry remain on members that will stay?
+ */
+import { backupsOf } from '../diagnosis/backups.ts';
+import type { Assessment } from '../model/actions.ts';
+import { type CopyAnswer, copyRemains } from '../model/copies.ts';
+import { type InstanceId, isSame } from '../model/observed/identity.ts';
+import { activeGroupState } from '../model/state.ts';
+import type { MemberFacts, SyncedMember } from './facts/facts.ts';
+
+interface RemainingCopy {
+  readonly answer: CopyAnswer;
+  /**
+   * Says which other member's copies do not count. `null`: none, so this is a single failure. A single failure is
+   * remedied whatever the answer, because one backup covers it, and a map without backups is meant to lose entries.
+   */
+  readonly otherLoss: string | null;
+}
+
+/** @param responding members that still respond, and so keep their copies although they are not healthy */
+export const remainingCopy = (
+  { facts, state, policy }: Assessment,
+  member: MemberFacts,
+  responding: readonly InstanceId[] = [],
+): RemainingCopy => {
+  const { instanceId } = member;
+  const { synced } = facts.cluster;
+  const hasFailed = ({ name, isIntact, isSameProcess }: SyncedMember): boolean =>
+    !(isIntact || (isSameProcess && responding.includes(name))) || state.evictions.some(isSame({ instanceId: name }));
+  // Copies on departing instances count only where waiting would save nothing: the member is silent, outside the
+  // cluster, or is to hand its data over because it departs too. The sooner it goes, the more time new backups have.
+  const isWorthKeeping = member.isResponsive && member.isListed && !(member.isDeparting && member.isHealthy);
+  const departs = ({ name }: SyncedMember): boolean => isWorthKeeping && facts.members.get(name)?.isDeparting === true;
+  const lost = synced.filter((each) => each.name === instanceId || hasFailed(each) || departs(each));
+
+  const others = lost.filter(({ name }) => name !== instanceId);
+  const other = others.find(hasFailed) ?? others[0];
+  const how =
+    other && hasFailed(other) ? 'has failed or left since backups were last in sync' : 'is about to be terminated';
+  const backups = backupsOf(activeGroupState(state));
+  const isRecorded = synced.some(({ name }) => name === instanceId) || backups.copied?.includes(instanceId) === true;
+  return {
+    // `prefer: data` never goes down to the last copy on the strength of a count.
+    answer: isRecorded && policy.prefer !== 'data' ? copyRemains(backups, lost) : 'unknown',
+    otherLoss: other === undefined ? null : `${other.name} ${how}`,
+  };
+};

@@ -1,0 +1,25 @@
+/** Reports the maps whose entries have fewer backups than their configuration says, as the controller has counted them. */
+import { RAISING_BACKUPS } from '../../views/copies.ts';
+import type { AuditFinding } from './evaluate.ts';
+import type { AuditFacts } from './facts.ts';
+
+/** The finding's row in docs/audit.md. */
+export const MISSING_COPIES = 'missing copies';
+
+export const missingCopyFindings = ({ controller }: AuditFacts): readonly AuditFinding[] => {
+  const read = controller.ok ? controller.value.shortfall : undefined;
+  if (read === undefined) return [];
+  return [
+    {
+      name: MISSING_COPIES,
+      severity: 'high',
+      read,
+      costs: [{ effect: 'entries can be lost', when: 'as many members fail as there should be backups' }],
+      remedy:
+        'if you have raised backup-count, restart or replace every member once more, gracefully and one at a time',
+      commands: [],
+      flags: [],
+      source: RAISING_BACKUPS,
+    },
+  ];
+};

@@ -1,0 +1,182 @@
+/** Nothing is destroyed unless a counted copy remains, apart from a single failure and the end of the wait. */
+import { describe, expect, it } from 'vitest';
+import type { Played, Script } from '../world/drive.ts';
+import { at, type Trouble } from '../world/faults.ts';
+import { FASTEST_CHECK, PRODUCTION, SET_UP } from '../world/fleet.ts';
+import { event, FAULTS, inZone, processFault, serviceFault, terminating } from './faults.ts';
+import { actionsOf, endingOf, lastBlocksOf, play, secondOf } from './play.ts';
+
+const { hang, crash, stall } = FAULTS;
+const pause = (seconds: number) => processFault({ kind: 'pause', lastsMs: seconds * 1_000 });
+const offline = (seconds: number) => processFault({ kind: 'offline', lastsMs: seconds * 1_000 });
+const DEFAULTS = { ...PRODUCTION, nodes: 5, failover: 'tell', policy: { restart: true } } as const;
+const RECOMMENDED = { ...SET_UP, failover: 'tell' } as const;
+
+const destructionsOf = (played: Played) => actionsOf(played, 'kill', 'fence', 'replace', 'terminate');
+const statusOf = ({ statuses }: Played) => statuses.at(-1)?.text.replace(/\s+/g, ' ');
+const pagesOf = ({ messages }: Played) => messages.filter(({ kind }) => kind === 'page');
+
+const UNCONFIRMED: readonly (readonly [string, Partial<Script>, string])[] = [
+  ['a raised backup count', { hasRaisedBackups: true }, 'the map sessions lacks 5,500 backups of its 27,100 entries'],
+  ['a count changed in code', { backupCount: 1, configAnswer: 'config backups=2 groups=no' }, '2 of every map entry'],
+  ['a lower count for an empty map', { configAnswer: 'config backups=1 groups=no' }, '2 of every map entry'],
+  ['a second member in the JVM', { configAnswer: 'config second' }, 'use one Hazelcast instance'],
+  ['asynchronous backups', { configAnswer: 'config backups=2 groups=no async' }, 'set async-backup-count to 0'],
+  ['statistics off', { configAnswer: 'config backups=2 groups=no nostats' }, 'set statistics-enabled to true'],
+  ['custom partition groups', { configAnswer: 'config backups=2 groups=CUSTOM' }, 'not by member, host or zone'],
+  ['metrics off', { hidesEntryCounts: true }, "turn on Hazelcast's metrics"],
+];
+
+it.each(UNCONFIRMED)('with %s, a majority that pauses is not killed, and status says why', async (_, fleet, words) => {
+  const played = await play(3, { ...SET_UP, failover: 'rebuild', ...fleet }, [pause(25)(1, 10), pause(25)(2, 10)]);
+  expect([destructionsOf(played), played.users.lostShare]).toEqual([[], 0]);
+  expect(statusOf(played)).toContain(words);
+});
+
+it('a raised backup count does not hide the loss when two members crash', async () => {
+  const played = await play(2, { ...DEFAULTS, backupCount: 2, hasRaisedBackups: true }, [crash(1, 20), crash(2, 20)]);
+  expect(played.users.lostShare).toBeGreaterThan(0);
+  expect(played.state?.incident?.loss?.extent).toBe('some');
+});
+
+it.each<readonly [string, Partial<Script>]>([
+  ['a count changed in code', { configAnswer: 'config backups=2 groups=no' }],
+  ['a count that nothing checks', { configAnswer: 'config backups=2 groups=no', hidesEntryCounts: true }],
+  ['no backups', { backupCount: 0 }],
+])("after a deployment has outdated doctor's reading, a loss is paged with %s", async (_, fleet) => {
+  const deployment = [1, 2, 3].map((member) => serviceFault('stop', 2_000)(member, 50 * member - 50));
+  const crashes = fleet.backupCount === 0 ? [crash(1, 200)] : [crash(1, 200), crash(2, 200)];
+  const played = await play(5, { ...DEFAULTS, nodes: 3, stopsGracefully: true, ...fleet }, [...deployment, ...crashes]);
+  expect(played.state?.incident?.loss).toMatchObject({ extent: 'some', percent: 33 });
+});
+
+describe('silent members that hold the last copy', () => {
+  it.each([
+    [5, 2],
+    [6, 2],
+    [9, 3],
+  ])('survive a zone outage of 15 s among %i members', async (nodes, count) => {
+    const played = await play(3, { ...DEFAULTS, nodes }, inZone(offline(15), 2, count));
+    expect([destructionsOf(played), played.users.lostShare, endingOf(played).left]).toEqual([[], 0, []]);
+  });
+
+  it('survive a pause just after a crash', async () => {
+    const played = await play(3, { ...DEFAULTS, resyncMs: 45_000 }, [crash(1), pause(14)(3, 4)]);
+    expect(destructionsOf(played)).not.toContain('kill i-3');
+    expect(played.users.lostShare).toBe(0);
+  });
+
+  it('are drained, kept from Auto Scaling and paged for, and get requests again', async () => {
+    const fleet = { ...DEFAULTS, policy: {}, hasElbChecks: true, healthCheck: FASTEST_CHECK };
+    const played = await play(4, fleet, inZone(offline(50), 2, 2));
+    expect(actionsOf(played, 'deregister', 'register')).toEqual([
+      'deregister i-2',
+      'deregister i-5',
+      'register i-2',
+      'register i-5',
+    ]);
+    expect(pagesOf(played)).toHaveLength(1);
+    expect(pagesOf(played)[0]?.atMs).toBeLessThan(at(20));
+    expect([played.users.lostShare, endingOf(played).left]).toEqual([0, []]);
+  });
+
+  it.each<readonly [string, Partial<Script>, number]>([
+    ['after 60 s', {}, 60],
+    ['after policy.lastCopyWait', { policy: { lastCopyWaitMs: 30_000 } }, 30],
+    ['after their tolerance if that is 0', { policy: { lastCopyWaitMs: 0 } }, 10],
+    ['after their tolerance if another zone has a copy', { placesByZone: true }, 10],
+    ['after their tolerance if there is a second backup', { backupCount: 2 }, 10],
+    ['after 60 s if that backup is not counted', { backupCount: 2, hidesEntryCounts: true }, 60],
+  ])('are evicted %s', async (_, fleet, atS) => {
+    const played = await play(1.5, { ...DEFAULTS, ...fleet }, inZone(hang, 2, 2));
+    expect(secondOf(played, 'kill i-2')).toBeGreaterThan(atS);
+    expect(secondOf(played, 'kill i-5')).toBeLessThan(atS + 8);
+  });
+
+  it.each([
+    [1, 60],
+    [2, 20],
+  ] as const)('and take the quorum with them are rebuilt: with %i backups, after %i s', async (backupCount, atS) => {
+    const played = await play(2, { failover: 'rebuild', backupCount }, [hang(1), hang(2)]);
+    expect(secondOf(played, 'kill')).toBeGreaterThan(atS);
+    expect(secondOf(played, 'kill')).toBeLessThan(atS + 8);
+  });
+
+  it('get their time if they are in two zones, although copies are placed by zone', async () => {
+    const played = await play(2, { ...DEFAULTS, placesByZone: true }, [pause(25)(2), pause(25)(3)]);
+    expect(destructionsOf(played)).toEqual([]);
+  });
+
+  it('are fenced as soon as EC2 shows that they cannot return', async () => {
+    const ended: Trouble = { at: at(15), what: 'ended', nodes: [1, 4] };
+    const played = await play(2, DEFAULTS, [...inZone(FAULTS['host-gone'], 2, 2), ended]);
+    expect(secondOf(played, 'fence')).toBeLessThan(35);
+  });
+
+  it('wait without a limit with prefer: data, whatever the count', async () => {
+    const played = await play(2, { ...DEFAULTS, backupCount: 2, policy: { prefer: 'data' } }, inZone(hang, 2, 2));
+    expect([destructionsOf(played), lastBlocksOf(played)]).toEqual([[], ['I13 i-2', 'I13 i-5']]);
+  });
+});
+
+it.each<readonly [string, Partial<Script>, readonly Trouble[]]>([
+  ['without backups', { backupCount: 0 }, []],
+  ['with unread counts', { hidesEntryCounts: true, hidesBackupCount: true }, []],
+  [
+    'soon after a restart, if members cannot report on their backups',
+    { reportsBackups: false, startAtMs: at(-420) },
+    [serviceFault('stop', 5_000)(3, -90)],
+  ],
+  ['beside one that is being terminated', {}, [terminating('Terminating:Wait')(3, -15)]],
+])('a single hung member is evicted after its tolerance %s', async (_, fleet, troubles) => {
+  const played = await play(1, { ...DEFAULTS, ...fleet }, [...troubles, hang(2)]);
+  expect(secondOf(played, 'kill i-2')).toBeLessThan(14);
+});
+
+describe('a stalled member', () => {
+  const afterCrash = [crash(2), stall(3, 7)];
+
+  it.each<readonly [string, Partial<Script>]>([
+    ['restarted', RECOMMENDED],
+    ['replaced', { ...DEFAULTS, nodes: 3, backupCount: 2, policy: {} }],
+  ])('with two backups is evicted after a crash, once the %s member gives quorum', async (_, fleet) => {
+    const played = await play(6, fleet, afterCrash);
+    expect(actionsOf(played, 'kill')).toContain('kill i-3');
+    expect([played.users.lostShare, played.users.unreachableShare]).toEqual([0, 0]);
+  });
+
+  it.each<readonly [string, Partial<Script>, readonly Trouble[]]>([
+    ['after a crash, if a map lacks copies', { ...RECOMMENDED, hasRaisedBackups: true }, afterCrash],
+    ['after two crashes', { nodes: 7, backupCount: 2 }, [crash(1), ...afterCrash]],
+    ['beside another one, although a copy would remain', { backupCount: 2 }, [stall(2), stall(3)]],
+    ['if its backups are on an instance that is being terminated', {}, [FAULTS['in-hook'](2), stall(3, 20)]],
+  ])('is spared %s', async (_, fleet, troubles) => {
+    const played = await play(2, { ...DEFAULTS, ...fleet }, troubles);
+    expect(actionsOf(played, 'kill')).not.toContain('kill i-3');
+    expect(lastBlocksOf(played)).toContain('I13 i-3');
+  });
+
+  it('is evicted beside an instance that is being terminated, if a third copy stays', async () => {
+    const played = await play(2, { ...DEFAULTS, backupCount: 2 }, [FAULTS['in-hook'](2), stall(3, 20)]);
+    expect([actionsOf(played, 'kill'), played.users.lostShare]).toEqual([['kill i-3'], 0]);
+  });
+});
+
+describe('members that are stopped some seconds apart', () => {
+  const stops = [serviceFault('stop', 5_000)(2), serviceFault('stop', 5_000)(3, 7), event(110, () => {})];
+
+  it('cause no page if the counts show that they handed their data over', async () => {
+    const played = await play(4, { ...DEFAULTS, stopsGracefully: true }, stops);
+    expect([played.users.lostShare, pagesOf(played), played.state?.incident?.loss]).toEqual([0, [], undefined]);
+  });
+
+  it.each<readonly [string, Partial<Script>]>([
+    ['the counts show a loss', {}],
+    ['there are no counts', { hidesEntryCounts: true }],
+    ['new backups take too long for a count', { resyncMs: 600_000 }],
+  ])('page if %s', async (_, fleet) => {
+    const played = await play(2, { ...DEFAULTS, ...fleet }, stops);
+    expect(played.users.lostShare).toBeGreaterThan(0);
+    expect(played.state?.incident?.loss?.extent).toBe('some');
+  });
+});
