@@ -75,11 +75,11 @@ export const watchOfPreviousVersion = async (scratch: string, commit = PREVIOUS_
     await built.watch({ ...deps, store: asText(deps.store, built.rowOf, built.textOfState) }, options);
 };
 
-/** Builds the controller of 0.4.0. @param scratch the folder in which that version is built */
-export const loopOfLastRelease = async (scratch: string): Promise<typeof runLoop> => {
+/** Builds the controller of 0.4.0, or of a later commit. @param scratch the folder in which that version is built */
+export const loopOfLastRelease = async (scratch: string, commit = LAST_RELEASE): Promise<typeof runLoop> => {
   const contents = `export { runLoop } from './src/controller/loop.ts';
     export { rowOf, textOfState } from './src/controller/state-row.ts';`;
-  const built = await import(await buildFirst(join(scratch, LAST_RELEASE), contents, LAST_RELEASE));
+  const built = await import(await buildFirst(join(scratch, commit), contents, commit));
   return async (deps, options) =>
     await built.runLoop({ ...deps, store: asText(deps.store, built.rowOf, built.textOfState) }, options);
 };

@@ -1,0 +1,81 @@
+/** A rollback to version 0.5.0 in each state that it does not know ends no worse than that version alone. */
+
+import { beforeAll, describe, expect, inject, it } from 'vitest';
+import { runLoop } from '../../../src/controller/loop.ts';
+import { activeGroupState, type State } from '../../../src/core/model/state.ts';
+import { hasFirstVersion, loopOfLastRelease } from '../failover/first-version.ts';
+import { event, FAULTS, inZone, once, processFault, serviceFault } from '../stories/faults.ts';
+import { actionsOf, endingOf } from '../stories/play.ts';
+import { story } from '../stories/story.ts';
+import { drive, type Script } from '../world/drive.ts';
+import type { Trouble } from '../world/faults.ts';
+import { SET_UP } from '../world/fleet.ts';
+
+const { hang, crash, stall } = FAULTS;
+const pause = processFault({ kind: 'pause', lastsMs: 25_000 });
+const stop = serviceFault('stop', 5_000);
+const FIVE = { nodes: 5, hasElbChecks: true } as const;
+const RAISED = { ...SET_UP, hasRaisedBackups: true } as const;
+const BLIP = inZone(processFault({ kind: 'offline', lastsMs: 40_000 }), 2, 2);
+
+const isBlocked = ({ summary }: State): boolean => summary?.holds?.some(({ rail }) => rail === 'I13') === true;
+
+const STATES: readonly (readonly [string, Partial<Script>, readonly Trouble[], (state: State) => boolean])[] = [
+  ['silent last copies are awaited', FIVE, BLIP, isBlocked],
+  [
+    'they have returned, and are still drained',
+    FIVE,
+    BLIP,
+    ({ aside, summary }) => aside.some(({ isOut }) => isOut) && summary?.holds?.length === 0,
+  ],
+  [
+    'a majority hangs with counted copies',
+    SET_UP,
+    [hang(1), hang(2)],
+    ({ summary }) => summary?.suspects?.length === 2,
+  ],
+  ['a majority pauses and a map lacks copies', RAISED, [pause(1), pause(2)], isBlocked],
+  [
+    'a count has permitted the eviction of a stalled member',
+    SET_UP,
+    [crash(2), stall(3, 7)],
+    ({ evictions }) => evictions.length > 0,
+  ],
+  [
+    'members have left together with a counted copy',
+    { ...FIVE, backupCount: 2, bootMs: 60_000 },
+    [serviceFault('stop', 60_000)(2), serviceFault('stop', 60_000)(3)],
+    (state) => activeGroupState(state).backups?.copied?.length === 2,
+  ],
+  ['the other copy is about to be terminated', FIVE, [FAULTS['in-hook'](2), stall(3, 40)], isBlocked],
+  [
+    'a loss is being checked',
+    { ...FIVE, stopsGracefully: true },
+    [stop(2), stop(3, 7)],
+    ({ summary }) => summary?.lossCheck !== undefined,
+  ],
+];
+
+describe.skipIf(!hasFirstVersion)('version 0.5.0', () => {
+  let released: typeof runLoop;
+  beforeAll(async () => {
+    released = await loopOfLastRelease(inject('scratch'), '7093773c');
+  });
+  const deploys = (atS: number, loop = released): Trouble => event(atS, (stage) => stage.deploy(loop));
+  const playWith = async (fleet: Partial<Script>, ...troubles: readonly Trouble[]) =>
+    await drive(story('', 7, { failover: 'tell', ...fleet }, troubles).script);
+
+  it.each(STATES)('takes over while %s', async (_, fleet, faults, isDue) => {
+    const alone = await playWith(fleet, ...faults, deploys(-29));
+    const rollback = once(({ state }) => state !== null && isDue(state), deploys(0));
+    const rolledBack = await playWith(fleet, ...faults, rollback);
+    expect(rolledBack.users.lostShare).toBeLessThanOrEqual(alone.users.lostShare);
+    expect([rolledBack.wrongs, endingOf(rolledBack).left, rolledBack.state?.aside]).toEqual([[], [], []]);
+  });
+
+  it('kills a majority although a map lacks copies, and an upgrade does not trust its record', async () => {
+    const faults = [deploys(-29), pause(1), pause(2)];
+    expect((await playWith(RAISED, ...faults)).users.lostShare).toBeGreaterThan(0);
+    expect(actionsOf(await playWith(RAISED, ...faults, deploys(2, runLoop)), 'kill')).toEqual([]);
+  });
+});
