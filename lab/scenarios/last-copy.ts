@@ -9,6 +9,7 @@ import {
 import { changeUserData, GROUP } from '../aws/world/world.ts';
 import { readUserData } from '../hosts/user-data.ts';
 import { bulkOutcomes } from '../measure/bulk-sessions.ts';
+import { untilShortfallSeen } from '../run/stage/backups.ts';
 import { bulkCopiesOn, intactBulk } from '../run/stage/bulk-sessions.ts';
 import { type Stage, untilFormed } from '../run/stage/stage.ts';
 import { loseCommands } from './commands.ts';
@@ -58,8 +59,6 @@ const SILENT_LAST_COPY = {
 const running = ({ region, hypervisor }: Stage) => region.instances.all().filter(({ id }) => hypervisor.isOn(id));
 
 const BETWEEN_STEPS_MS = 8_000;
-/** Time for Quorate to read the new members' configuration, and to count their entries. */
-const AFTER_DEPLOYMENT_MS = 25_000;
 
 const untilStable = async (stage: Stage, size: number): Promise<void> => {
   await untilFormed(stage, size);
@@ -88,7 +87,7 @@ const deploySecondBackup = async (stage: Stage): Promise<void> => {
     await untilStable(stage, DEFAULT_SIZE);
   }
   await clients.autoScaling.send(new ResumeProcessesCommand(REBALANCING));
-  await sleep(AFTER_DEPLOYMENT_MS);
+  await untilShortfallSeen(stage);
 };
 
 /** All members but the one that lacks the most sessions. */

@@ -38,9 +38,16 @@ export const untilBackupsSeen = async (stage: Stage, size: number): Promise<void
   await untilStored(stage, v.object({ backups }), { withinMs: IN_SYNC_WITHIN_MS, what: 'backups in sync' });
 };
 
-/** Until the hosts have reported the backup count, Quorate restarts no hung majority. */
+/** Until the hosts have reported the backup count and the entries confirm it, Quorate restarts no hung majority. */
 export const untilBackupsCounted = async (stage: Stage): Promise<void> =>
   await untilStored(stage, v.object({ redundancy: v.object({}) }), {
     withinMs: IN_SYNC_WITHIN_MS,
     what: 'the backup count',
   });
+
+/** Waits until `status` and `audit` would name a map that lacks copies, which takes three counts. */
+export const untilShortfallSeen = async (stage: Stage): Promise<void> => {
+  const short = v.looseTuple([v.object({ times: v.literal(3) })]);
+  const backups = v.object({ counts: v.object({ short }) });
+  await untilStored(stage, v.object({ backups }), { withinMs: IN_SYNC_WITHIN_MS, what: 'the missing backups' });
+};
