@@ -12,10 +12,12 @@ export const nameOf = (act: Action): string => {
   return `${act.kind} ${act.side}${act.kind === 'scale' ? ` to ${act.desired}` : ''}`;
 };
 
+export type Timed = readonly [atMs: number, words: string];
+
 /**
  * Formats events in time order. An event that occurs more than twice is shown at its first and last time, with a count.
  */
-const timeline = (events: readonly (readonly [atMs: number, words: string])[]): string => {
+export const timeline = (events: readonly Timed[]): string => {
   const shown = [...Map.groupBy(events, ([, text]) => text).values()].flatMap((same) =>
     same.length <= 2 ? same : [same[0]!, [same.at(-1)![0], `${same[0]![1]} (#${same.length})`] as const],
   );

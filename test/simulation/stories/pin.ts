@@ -1,38 +1,49 @@
 import { describe, expect, it } from 'vitest';
 import { describeBreach } from '../../../lab/user-judge/view.ts';
 import { classify } from '../search/classes.ts';
-import { judge, type Rule } from '../search/findings.ts';
+import { type Judged, judge, type Rule } from '../search/findings.ts';
 import { failuresOf } from '../world/drive.ts';
 import { lineOf } from './line.ts';
-import { isSelected, pinnedLineOf } from './sample.ts';
+import { isSelected, pinnedLineOf, pinnedTraceOf } from './sample.ts';
 import type { Story } from './story.ts';
+import { traceOf } from './trace.ts';
 
 const ABOUT_WHOLE_STORY: readonly Rule[] = ['worse', 'not-recovered', 'left-over'];
+const HINT = 'If the change is intended, run `npm run test:decisions -- -u` and give the reason in the commit';
 
-/** Runs the stories through the real controller loop, and compares the results with pinned/FILE.txt. */
+/** What the judges find in a story, apart from the trade-offs of the manual. */
+const findingsOf = (judged: Judged): readonly string[] => {
+  const isExcused = classify(judged).some(({ standing }) => standing === 'trade-off');
+  const whole = judged.findings.filter(({ rule }) => ABOUT_WHOLE_STORY.includes(rule) && !isExcused);
+  return [...whole.map(({ rule, detail }) => `${rule}: ${detail}`), ...failuresOf(judged.played).map(describeBreach)];
+};
+
+/** Runs each story through the real controller loop, and compares the results with pinned/FILE.txt and traces/FILE.txt. */
 export const pin = (file: string, stories: readonly Story[]): void => {
-  const played = stories.filter(({ name }) => isSelected(file, name));
+  const selected = stories.filter(({ name }) => isSelected(file, name));
+  const lines = new Map(stories.map(({ name }) => [name, pinnedLineOf(file, name)]));
+  const traces = new Map(stories.map(({ name }) => [name, pinnedTraceOf(file, name)]));
 
-  describe(`${played.length} of ${stories.length} stories`, () => {
-    const unknown: string[] = [];
-
-    it('match their pins; if the change is intended, run `npm run test:decisions -- -u` and give the reason in the commit', async () => {
-      const lines = new Map(stories.map(({ name }) => [name, pinnedLineOf(file, name)]));
-      for (const { name, script } of played) {
+  describe(`${selected.length} of ${stories.length} stories`, () => {
+    for (const { name, script } of selected) {
+      it(name, async () => {
         const judged = await judge({ ...script, skipsCalmTicks: true });
-        const { played: result, comparison } = judged;
-        lines.set(name, `${lineOf(name, result)}${comparison === null ? '' : ` | ${comparison.verdict} with Quorate`}`);
-        const isExcused = classify(judged).some(({ standing }) => standing === 'trade-off');
-        const whole = judged.findings.filter(({ rule }) => ABOUT_WHOLE_STORY.includes(rule) && !isExcused);
-        unknown.push(...whole.map(({ rule, detail }) => `${name}: ${rule}: ${detail}`));
-        const failures = failuresOf(result);
-        unknown.push(...failures.map((each) => `${name}: ${describeBreach(each)}`));
-      }
-      await expect(`${[...lines.values()].join('\n')}\n`).toMatchFileSnapshot(`pinned/${file}.txt`);
-    });
+        const { played, comparison } = judged;
+        const line = `${lineOf(name, played)}${comparison === null ? '' : ` | ${comparison.verdict} with Quorate`}`;
+        const trace = traceOf(name, played);
+        lines.set(name, line);
+        traces.set(name, trace);
 
-    it('have no failure but the trade-offs of the manual', () => {
-      expect(unknown).toEqual([]);
+        expect.soft(findingsOf(judged)).toEqual([]);
+        if (expect.getState().snapshotState.snapshotUpdateState === 'all') return;
+        expect(`${line}\n${trace}`, HINT).toBe(`${pinnedLineOf(file, name)}\n${pinnedTraceOf(file, name)}`);
+      });
+    }
+
+    // With `-u`, this test writes the files. Otherwise it finds the pins of stories that were removed.
+    it('are all that is pinned', async () => {
+      await expect(`${[...lines.values()].join('\n')}\n`, HINT).toMatchFileSnapshot(`pinned/${file}.txt`);
+      await expect(`${[...traces.values()].join('\n\n')}\n`, HINT).toMatchFileSnapshot(`traces/${file}.txt`);
     });
   });
 };

@@ -5,17 +5,19 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 
-const FOLDER = join(import.meta.dirname, 'pinned');
+/** The entries of the golden files in a folder, keyed by file and story name. Each entry begins with that name. */
+const entriesIn = (folder: string, separator: string): ReadonlyMap<string, string> =>
+  new Map(
+    readdirSync(join(import.meta.dirname, folder)).flatMap((file) =>
+      readFileSync(join(import.meta.dirname, folder, file), 'utf8')
+        .trimEnd()
+        .split(separator)
+        .map((entry) => [`${basename(file, '.txt')} ${entry.split(/ \| |\n/)[0]}`, entry] as const),
+    ),
+  );
 
-/** The lines of the golden files, keyed by file and story name. */
-const PINNED: ReadonlyMap<string, string> = new Map(
-  readdirSync(FOLDER).flatMap((file) =>
-    readFileSync(join(FOLDER, file), 'utf8')
-      .trimEnd()
-      .split('\n')
-      .map((line) => [`${basename(file, '.txt')} ${line.split(' | ')[0]}`, line] as const),
-  ),
-);
+const PINNED = entriesIn('pinned', '\n');
+const TRACES = entriesIn('traces', '\n\n');
 
 /** The actions that only undo an earlier one. Whether a story lasts until them makes no other outcome. */
 const UNDOING = ['register', 'unsuspend', 'lift', 'exitStandby', 'endPreview', 'endCarry'];
@@ -39,6 +41,7 @@ const shortestOfOutcome = new Map(
 );
 
 export const pinnedLineOf = (file: string, name: string): string | undefined => PINNED.get(`${file} ${name}`);
+export const pinnedTraceOf = (file: string, name: string): string | undefined => TRACES.get(`${file} ${name}`);
 
 /** Whether the story runs. A new story, which has no line in the golden file yet, always runs. */
 export const isSelected = (file: string, name: string): boolean => {

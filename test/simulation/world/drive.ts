@@ -38,6 +38,8 @@ export interface Script extends Story {
 export interface Played {
   readonly truth: Truth;
   readonly acts: readonly Done[];
+  /** The read-only queries to hosts. */
+  readonly queries: readonly Done[];
   readonly reports: readonly TickReport[];
   /** The harmful actions, in order of time. */
   readonly harms: readonly Harm[];
@@ -91,7 +93,7 @@ const play = async (script: Script): Promise<Played> => {
     }
   }
   if (stage.hasPendingEvents) throw new Error('the story ended before one of its events was due');
-  const { acts, reports, users, onCall, store } = stage;
+  const { acts, queries, reports, users, onCall, store } = stage;
   const harms = [...stage.harms, ...harmfulConsequences(truth, acts)].toSorted((a, b) => a.atMs - b.atMs);
   const wrongs = harms.map(describeHarm);
   const { messages, statuses } = onCall;
@@ -99,6 +101,7 @@ const play = async (script: Script): Promise<Played> => {
   return {
     truth,
     acts,
+    queries,
     reports,
     harms,
     wrongs,

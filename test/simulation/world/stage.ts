@@ -49,6 +49,7 @@ export class Stage {
   readonly truth: Truth;
   readonly store = new MemoryStore();
   readonly acts: Done[] = [];
+  readonly queries: Done[] = [];
   readonly reports: TickReport[] = [];
   readonly harms: Harm[] = [];
   readonly users: Users;
@@ -310,7 +311,10 @@ export class Stage {
       actuator: {
         perform: async (act) => (await this.#perform([act]))[0]!,
         performBatch: async (acts) => await this.#perform(acts),
-        ask: async (question) => (await this.#call([question]))[0]!,
+        ask: async (question) => {
+          this.queries.push({ atMs: truth.nowMs, act: question });
+          return (await this.#call([question]))[0]!;
+        },
         commandResults: async ({ commandId, instanceIds }) => {
           const results = instanceIds.map((instanceId) => ({
             commandId,
