@@ -7,10 +7,10 @@ import { isAllGone } from '../../../../src/core/failover/verify.ts';
 import type { Assessment } from '../../../../src/core/model/actions.ts';
 import type { Diagnosis } from '../../../../src/core/model/diagnosis.ts';
 import type { CommandStatus } from '../../../../src/core/model/observed/commands.ts';
-import { activeGroupState, type State, withNode } from '../../../../src/core/model/state.ts';
-import type { Eviction, EvictionStep } from '../../../../src/core/model/stored/eviction.ts';
-import type { FailureDebt, MemberState, Streak } from '../../../../src/core/model/stored/group.ts';
-import type { HostOutage, HostRecord, HostReport } from '../../../../src/core/model/stored/host-record.ts';
+import { activeGroupState } from '../../../../src/core/model/state.ts';
+import type { EvictionStep } from '../../../../src/core/model/stored/eviction.ts';
+import type { FailureDebt, Streak } from '../../../../src/core/model/stored/group.ts';
+import type { HostReport } from '../../../../src/core/model/stored/host-record.ts';
 import { withFacts } from '../../../../src/core/safety/facts/compute.ts';
 import { quorumThatDropped } from '../../../../src/core/safety/facts/dropped-member.ts';
 import type { MemberFacts } from '../../../../src/core/safety/facts/facts.ts';
@@ -22,17 +22,19 @@ import { blocksDuringRestart } from '../../../../src/core/safety/restart-grace.t
 import { blocksUntilRechecked } from '../../../../src/core/safety/silent-member.ts';
 import { blocksDroppedMember } from '../../../../src/core/safety/stale-member.ts';
 import {
-  addressOf,
-  idOf,
-  instance,
-  inventoryOf,
-  result,
-  T0,
-  withActiveGroup,
-} from '../../../support/core/observations.ts';
+  all,
+  type Change,
+  core,
+  evicting,
+  host,
+  memory,
+  node,
+  observed,
+  state,
+  thirdInstance,
+} from '../../../support/core/changes.ts';
+import { addressOf, result, T0, withActiveGroup } from '../../../support/core/observations.ts';
 import { decide, PARTLY_STALLED, STALLED, type Timeline } from '../../../support/core/timeline.ts';
-
-type Change = (situation: Assessment) => Assessment;
 
 /**
  * Returns the assessment after 12 seconds. Kills are disabled, so that the faulty member is still present.
@@ -52,61 +54,6 @@ const ask = <T>(
   return rule(situation, situation.facts.members.get(instanceId)!);
 };
 
-const all =
-  (...changes: readonly Change[]): Change =>
-  (situation) =>
-    changes.reduce((each, change) => change(each), situation);
-const state =
-  (change: Partial<State>): Change =>
-  (each) => ({ ...each, state: { ...each.state, ...change } });
-const memory =
-  (n: number, change: Partial<MemberState>): Change =>
-  (each) => ({ ...each, state: withNode(each.state, idOf(n), change) });
-const node =
-  (n: number, change: Partial<Diagnosis>): Change =>
-  (each) => ({
-    ...each,
-    nodes: each.nodes.map((one) => (one.instanceId === idOf(n) ? { ...one, ...change } : one)),
-  });
-const core =
-  (...ns: number[]): Change =>
-  (each) => ({ ...each, cluster: { ...each.cluster, core: ns.map(idOf) } });
-const observed =
-  (change: Partial<Assessment['observation']>): Change =>
-  (each) => ({ ...each, observation: { ...each.observation, ...change } });
-const thirdInstance = (change: Parameters<typeof instance>[1]): Change =>
-  observed({
-    inventory: { ok: true, value: inventoryOf([instance(1), instance(2), instance(3, change)]) },
-  });
-const host =
-  (change: Partial<HostRecord>, outage: Partial<HostOutage> = {}): Change =>
-  (each) =>
-    state({
-      asked: each.state.asked!.map((one) => ({
-        ...one,
-        ...change,
-        outage: { ...one.outage!, ...outage },
-      })),
-    })(each);
-const evicting = (n: number, change: Partial<Eviction> = {}): Change =>
-  state({
-    evictions: [
-      {
-        fence: 1,
-        instanceId: idOf(n),
-        address: addressOf(n),
-        condition: 'Stuck',
-        failingSinceMs: T0,
-        startedAtMs: T0,
-        confirmedAtMs: T0,
-        evictedAtMs: null,
-        begunBy: 'tolerance',
-        orderId: null,
-        rungs: [],
-        ...change,
-      },
-    ],
-  });
 const SUSPICION = { evidence: 'silence', sinceMs: T0, ripeAtMs: T0 + 99_000, cause: '' } as const;
 
 it('the permit does not block an action on an instance that is no longer known', () => {
