@@ -1,6 +1,6 @@
 /**
- * Upgrades a fleet that the previous release deployed, and rolls it back, as docs/upgrading.md describes. The test
- * needs the git history.
+ * What a team does with the tarballs, on one fleet of real members: an audit, a deployment of the previous release, an
+ * upgrade, a rehearsal and a rollback, as docs/upgrading.md describes. The test needs the git history.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
@@ -9,14 +9,15 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parseDocument } from 'yaml';
+import { GROUP } from '../../../lab/aws/world/world.ts';
 import { run } from '../../../lab/sandbox/command.ts';
 import { missingTools } from '../../../lab/setup/tools.ts';
 import manifest from '../../../package.json' with { type: 'json' };
 import { RELEASE_COMMITS } from '../../support/package/releases.ts';
-import { isThorough } from '../hazelcast/selection.ts';
 import { startRegion, stopRegion, userEnvironment } from './region.ts';
 
 const PREVIOUS = { version: '0.4.0', commit: RELEASE_COMMITS['0.4.0'] };
+const TARBALL = `quorate-${manifest.version}.tgz`;
 /** The definition that docs/getting-started.md gives. */
 const QUORATE = 'quorate() { "$(npm root)/.bin/quorate" "$@"; }';
 const GIT = 'git -c user.name=operator -c user.email=ops@example.com';
@@ -29,7 +30,7 @@ const OVERLAP_MS = 65_000;
 const QUIET_MS = 300_000;
 const POLL = { timeout: 120_000, interval: 2_000 };
 
-describe.skipIf(!isThorough || missingTools().length > 0)(`a fleet of ${PREVIOUS.version}`, () => {
+describe.skipIf(missingTools().length > 0)('a fleet of real members', () => {
   const environment = userEnvironment();
   let base = '';
   let folder = '';
@@ -46,6 +47,8 @@ describe.skipIf(!isThorough || missingTools().length > 0)(`a fleet of ${PREVIOUS
     if (exitCode !== 0) throw new Error(`${line} exited with ${exitCode}:\n${stdout}${stderr}`);
     return stdout;
   };
+  const install = async (tarball: string, into: string): Promise<string> =>
+    await runCommand(`echo '{ "private": true }' > package.json && npm install --save-dev ../${tarball}`, into);
   const commit = async (subject: string): Promise<string> =>
     await runCommand(`git add -A && ${GIT} commit -qm ${subject}`);
   const untilHealthy = async (): Promise<void> => {
@@ -77,12 +80,32 @@ describe.skipIf(!isThorough || missingTools().length > 0)(`a fleet of ${PREVIOUS
     await runCommand(`npm pack --silent --pack-destination ${base}`, '.');
     await runCommand(`git archive ${PREVIOUS.commit} | tar -x -C ${previous}`, '.');
     await runCommand('npm ci && npm pack --silent --pack-destination ..', previous);
-    await runCommand(`echo '{ "private": true }' > package.json`);
-    await runCommand(`npm install --save-dev ../quorate-${PREVIOUS.version}.tgz`);
     const started = await startRegion('--unprepared');
     ({ region } = started);
     environment['AWS_ENDPOINT_URL'] = started.told['AWS_ENDPOINT_URL'] ?? '';
     environment['AWS_REGION'] = started.told['AWS_REGION'] ?? '';
+  }, 3 * STEP_MS);
+
+  afterAll(async () => {
+    await stopRegion(region);
+    // Delete the folder in the background, because npm has installed thousands of files in it.
+    spawn('rm', ['-rf', base], { detached: true, stdio: 'ignore' }).unref();
+  }, STEP_MS);
+
+  it('is audited before anything is deployed', async () => {
+    const trial = join(base, 'trial');
+    mkdirSync(trial);
+    await install(TARBALL, trial);
+
+    // The audit exits with 1, because the fleet has findings.
+    const audit = await runCommand(`quorate audit --group ${GROUP} --hosts || [ $? = 1 ]`, trial);
+
+    expect(audit).toMatch(/a member hangs +5m 15s /);
+    expect(audit).toContain('Quorate fits this fleet');
+  });
+
+  it(`is watched by version ${PREVIOUS.version}`, async () => {
+    await install(`quorate-${PREVIOUS.version}.tgz`, folder);
     await runCommand('quorate init --staging --email ops@example.com --yes');
     // Allow two kills per member slot, because both rehearsals may pick the same slot.
     const file = join(folder, 'fleets.yml');
@@ -92,18 +115,11 @@ describe.skipIf(!isThorough || missingTools().length > 0)(`a fleet of ${PREVIOUS
     writeFileSync(file, fleets.toString());
     await runCommand('quorate deploy && git init -q');
     await commit('first');
-  }, 3 * STEP_MS);
-
-  afterAll(async () => {
-    await stopRegion(region);
-    // Delete the folder in the background, because npm has installed thousands of files in it.
-    spawn('rm', ['-rf', base], { detached: true, stdio: 'ignore' }).unref();
-  }, STEP_MS);
+    await untilHealthy();
+  });
 
   it('evicts a hung member after the upgrade', { timeout: 2 * STEP_MS }, async () => {
-    await untilHealthy();
-    const tarball = `quorate-${manifest.version}.tgz`;
-    await runCommand(`cp ../${tarball} vendor/ && npm install --save-dev ./vendor/${tarball}`);
+    await runCommand(`cp ../${TARBALL} vendor/ && npm install --save-dev ./vendor/${TARBALL}`);
     await commit('upgrade');
     await expectEvictionWith(manifest.version, OVERLAP_MS);
   });
