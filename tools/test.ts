@@ -1,6 +1,6 @@
 /** `npm test`, `npm run test:quick` and `.ci/run`: the jobs of a tier and of the tiers below it (tools/test/jobs.ts). */
 import { Command, Option } from 'commander';
-import { jobsUpTo } from './test/jobs.ts';
+import { jobsUpTo, QUICK } from './test/jobs.ts';
 import { INTERRUPTED, report, runJobs } from './test/run-jobs.ts';
 
 const { quick, ci } = new Command('npm test --')
@@ -12,6 +12,6 @@ const { quick, ci } = new Command('npm test --')
   .parse()
   .opts<{ readonly quick?: true; readonly ci?: true }>();
 
-const jobs = jobsUpTo(quick ? 'quick' : ci ? 'ci' : 'test');
-const results = await runJobs(jobs, { isStrict: process.env['CI'] === 'true', isGrouped: true });
+const jobs = quick ? [QUICK] : jobsUpTo(ci ? 'ci' : 'test');
+const results = await runJobs(jobs, { isStrict: process.env['CI'] === 'true' });
 process.exitCode = results === null ? INTERRUPTED : report(results);

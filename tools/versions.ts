@@ -1,19 +1,20 @@
 /**
- * `npm run test:versions -- [--only VERSION]...`: runs the jobs of the `versions` tier (tools/test/jobs.ts). With
+ * `npm run test:versions -- [--only VERSION]...`: runs the end-to-end tests of `test:full`, and the journey. With
  * `--only`, runs just the adapter's contract tests against real members of those releases. Downloads missing releases.
  * Exits with 1 if a case fails.
  */
 import { parseArgs } from 'node:util';
 import { RELEASES } from '../test/e2e/hazelcast/releases.ts';
-import { isVitestJob, JOBS, type Job } from './test/jobs.ts';
+import { ALL_CASES, JOBS, type Job } from './test/jobs.ts';
 import { INTERRUPTED, report, runJobs } from './test/run-jobs.ts';
 
 const jobsFor = (versions: readonly string[]): readonly Job[] => {
-  const all = JOBS.filter(({ tier }) => tier === 'versions');
-  if (versions.length === 0) return all;
-  return all
-    .filter((job) => isVitestJob(job) && job.project === 'versions')
-    .map((job) => ({ ...job, environment: { VERSIONS: versions.join(',') } }));
+  if (versions.length === 0)
+    return [...ALL_CASES, ...JOBS.filter(({ name }) => ['session-replication', 'journey'].includes(name))];
+  return ALL_CASES.filter(({ name }) => name.startsWith('versions.')).map((job) => ({
+    ...job,
+    environment: { VERSIONS: versions.join(',') },
+  }));
 };
 
 const { values, positionals } = parseArgs({

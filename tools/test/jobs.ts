@@ -1,14 +1,14 @@
 /**
- * Every test job, in the order in which it runs. CONTRIBUTING.md has the tiers' budgets, and test/repository/tools/jobs.test.ts checks that each test
- * file is in a job. A test's folder decides its job, and so its tier.
+ * Every test job but the lab scenarios, in the order in which it runs. A job is one run of vitest or of a script. A
+ * test's folder decides its job, and so its tier; test/repository/tools/jobs.test.ts checks that it has exactly one.
  */
 import { basename } from 'node:path';
 import { RELEASES } from '../../test/e2e/hazelcast/releases.ts';
-import { filesIn, type Group, PROJECTS, type Project } from './projects.ts';
+import { filesIn } from './projects.ts';
 import type { Requirement } from './requirements.ts';
 
-/** Each tier includes those before it. `test:full -- --fast` ends with `full`. */
-export const TIERS = ['quick', 'test', 'ci', 'full', 'versions', 'scenarios'] as const;
+/** `npm test`, `.ci/run`, `test:release` and `test:full`. Each includes those before it. */
+const TIERS = ['test', 'ci', 'release', 'full'] as const;
 export type Tier = (typeof TIERS)[number];
 
 interface JobBase {
@@ -17,14 +17,17 @@ interface JobBase {
   readonly tier: Tier;
   readonly needs?: readonly Requirement[];
   readonly environment?: Readonly<Record<string, string>>;
+  /** Besides the code and the job's own tests, a change to these voids its stored result (inputs.ts). */
+  readonly reads?: readonly ('docs' | 'tests')[];
+  /** The job plays this lab scenario with its default options. */
+  readonly scenario?: string;
+  /** The job runs some cases of its files. `test:full` runs all of them instead, in jobs of `ALL_CASES`. */
+  readonly isSample?: true;
 }
 
 export interface VitestJob extends JobBase {
-  readonly project: Project;
-  /** Globs of folders. End-to-end tests take minutes each, so their jobs name single files. */
+  /** Globs of folders or files. */
   readonly paths: readonly string[];
-  /** In `npm test`, consecutive jobs of one group share a vitest run, and with it their environment. */
-  readonly group?: Group;
 }
 
 interface ScriptJob extends JobBase {
@@ -34,75 +37,45 @@ interface ScriptJob extends JobBase {
 
 export type Job = VitestJob | ScriptJob;
 
-const QUICK: readonly Job[] = [
-  {
-    name: 'unit',
-    title: 'safety rules, configuration, CLI, reports, adapters and docs',
-    tier: 'quick',
-    project: 'unit',
-    paths: ['test/unit', 'test/repository', 'lab/test/unit'],
-    group: 'computing',
-  },
-];
+export const isVitestJob = (job: Job): job is VitestJob => 'paths' in job;
+
+export const filesOf = ({ paths }: Pick<VitestJob, 'paths'>): readonly string[] =>
+  filesIn({ include: paths.flatMap((path) => [path, `${path}/**`]) });
+
+/** `npm run test:quick`: the part of the job `unit` that plays no timeline. */
+export const QUICK: VitestJob = {
+  name: 'unit',
+  title: 'safety rules, configuration, CLI, reports, adapters and docs',
+  tier: 'test',
+  paths: ['test/unit', 'test/repository', 'lab/test/unit'],
+  reads: ['docs', 'tests'],
+};
 
 const TEST: readonly Job[] = [
   {
-    name: 'timelines',
-    title: 'diagnosis and eviction in simulated time',
-    tier: 'test',
-    project: 'simulation',
-    paths: ['test/simulation/timelines'],
-    group: 'computing',
-  },
-  {
-    name: 'story-sample',
-    title: 'one pinned story for each outcome',
-    tier: 'test',
-    project: 'decisions',
-    paths: ['test/simulation/stories/{singles,named,untidy,found,pairs,failovers,coverage}.test.ts'],
-    group: 'computing',
+    ...QUICK,
+    title: 'unit tests, docs, simulated timelines, and one pinned story for each outcome',
+    paths: [
+      ...QUICK.paths,
+      'test/simulation/timelines',
+      'test/simulation/stories/{singles,named,untidy,found,pairs,failovers}.test.ts',
+    ],
     environment: { STORIES: 'sample' },
   },
   {
     name: 'aws-calls',
-    title: "the AWS SDK's requests, with throttling and lost replies",
+    title: "the AWS SDK's requests, the state table, the host scripts, and the packaged stack",
     tier: 'test',
-    project: 'process',
-    paths: ['test/integration/aws-calls'],
-    group: 'waiting',
-  },
-  {
-    name: 'state-table',
-    title: 'conditional writes and pauses on an emulated DynamoDB',
-    tier: 'test',
-    project: 'contract',
-    paths: ['test/integration/state-table'],
-    group: 'waiting',
-  },
-  {
-    name: 'host-scripts',
-    title: 'the scripts that kill, stop and start a member',
-    tier: 'test',
-    needs: ['linux'],
-    project: 'host',
-    paths: ['test/integration/host/actions'],
-    group: 'waiting',
-  },
-  {
-    name: 'package',
-    title: "the packaged stack's resources and IAM permissions, and the released interfaces",
-    tier: 'test',
-    project: 'process',
-    paths: ['test/integration/package'],
-    group: 'waiting',
+    paths: ['test/integration/{aws-calls,state-table,package}', 'test/integration/host/actions'],
+    reads: ['docs'],
   },
   {
     name: 'eviction',
     title: 'a hung member of real Hazelcast, evicted by the packaged functions',
     tier: 'test',
     needs: ['lab', 'functions'],
-    project: 'lab',
     paths: ['test/e2e/fleet/hung-member.test.ts'],
+    scenario: 'hung-member',
   },
 ];
 
@@ -112,23 +85,14 @@ const CI: readonly Job[] = [
     title: 'format, types, lint and dead code',
     tier: 'ci',
     script: ['tools/check.ts'],
+    reads: ['tests'],
   },
   {
     name: 'stories',
-    title: 'the other pinned stories',
+    title: "the other pinned stories, simulated failovers, and the random search's own tests",
     tier: 'ci',
-    project: 'decisions',
-    paths: ['test/simulation/stories'],
-    group: 'computing',
+    paths: ['test/simulation/{stories,failover,search}'],
     environment: { STORIES: 'rest' },
-  },
-  {
-    name: 'search-tests',
-    title: "the random search's own tests",
-    tier: 'ci',
-    project: 'simulation',
-    paths: ['test/simulation/search'],
-    group: 'computing',
   },
   {
     name: 'search',
@@ -141,194 +105,150 @@ const CI: readonly Job[] = [
     title: 'a failover with sessions on real Hazelcast',
     tier: 'ci',
     needs: ['lab', 'filters', 'functions'],
-    project: 'lab',
     paths: ['test/e2e/fleet/quorum-loss.test.ts'],
+    scenario: 'quorum-loss',
   },
   {
     name: 'fences',
     title: 'fences with routes, nftables and iptables',
     tier: 'ci',
     needs: ['linux', 'filters'],
-    project: 'fence',
     paths: ['test/integration/fence'],
-  },
-  {
-    name: 'installed',
-    title: 'the tarball, installed and deployed',
-    tier: 'ci',
-    needs: ['lab'],
-    project: 'lab',
-    paths: ['test/e2e/fleet/installed.test.ts'],
   },
 ];
 
-const FULL: readonly Job[] = [
+const RELEASE: readonly Job[] = [
   {
     name: 'simulations',
-    title: 'property tests, and the long simulated timelines',
-    tier: 'full',
-    project: 'simulation',
-    paths: ['test/simulation/{long-timelines,failover,properties}'],
-  },
-  {
-    name: 'large-copy',
-    title: 'a copy of ten million sessions in simulated time',
-    tier: 'full',
-    project: 'simulation',
-    paths: ['test/simulation/large-copy'],
-  },
-  {
-    name: 'slow-commands',
-    title: 'commands that wait in real time',
-    tier: 'full',
-    project: 'process',
-    paths: ['test/integration/commands'],
+    title: 'property tests, long timelines, and a copy of ten million sessions in simulated time',
+    tier: 'release',
+    paths: ['test/simulation/{long-timelines,properties,large-copy}'],
   },
   {
     name: 'npm-package',
     title: 'npm run package',
-    tier: 'full',
+    tier: 'release',
     needs: ['functions'],
     script: ['tools/package.ts'],
   },
   {
     name: 'templates',
     title: 'the templates of other fleets, deployment guards and cold starts',
-    tier: 'full',
+    tier: 'release',
     needs: ['functions'],
-    project: 'process',
     paths: ['test/integration/templates'],
+    reads: ['docs'],
   },
   {
     name: 'probes',
-    title: 'probes and child processes on real sockets',
-    tier: 'full',
-    project: 'process',
-    paths: ['test/integration/probes', 'lab/test/process'],
+    title: 'probes, commands and child processes, in real time',
+    tier: 'release',
+    paths: ['test/integration/{probes,commands}', 'lab/test/process'],
   },
   {
     name: 'report-page',
     title: 'the incident report in Chromium',
-    tier: 'full',
+    tier: 'release',
     needs: ['browser'],
-    project: 'process',
     paths: ['test/integration/report-page'],
   },
   {
     name: 'hosts',
     title: 'the other host scripts, also on real JVMs',
-    tier: 'full',
+    tier: 'release',
     needs: ['lab'],
-    project: 'host',
     paths: ['test/integration/host/other', 'lab/test/host'],
   },
   {
-    name: 'eviction-faults',
-    title: 'evictions with lost replies, throttling and handovers',
-    tier: 'full',
-    needs: ['moto'],
-    project: 'contract',
-    paths: ['test/integration/eviction'],
-  },
-  {
     name: 'contracts',
-    title: 'the packaged functions and the CLI on an emulated AWS',
-    tier: 'full',
+    title: "the packaged functions and the CLI on an emulated AWS, also with earlier releases'",
+    tier: 'release',
     needs: ['moto', 'functions'],
-    project: 'contract',
-    paths: ['test/integration/aws'],
-  },
-  {
-    name: 'releases',
-    title: "earlier releases' CLI with these functions, and the reverse",
-    tier: 'full',
-    needs: ['moto', 'functions'],
-    project: 'contract',
-    paths: ['test/integration/releases'],
+    paths: ['test/integration/{aws,eviction,releases}'],
+    reads: ['docs'],
   },
   {
     name: 'emulator',
     title: "the lab's emulated AWS",
-    tier: 'full',
+    tier: 'release',
     needs: ['moto', 'functions'],
-    project: 'contract',
     paths: ['lab/test/emulator'],
+    reads: ['docs'],
   },
   {
     name: 'members',
-    title: 'probes against Hazelcast 2.6 and 5.7',
-    tier: 'full',
+    title: 'probes against Hazelcast 2.6 and 5.7, and the sessions of one framework',
+    tier: 'release',
     needs: ['lab'],
-    project: 'versions',
-    paths: ['test/e2e/hazelcast/{versions,client-probe,read-member}.test.ts'],
+    paths: ['test/e2e/hazelcast/{versions,client-probe,read-member,entry-counts,replication/frameworks}.test.ts'],
+    isSample: true,
   },
   {
     name: 'session-replication',
     title: 'session replication between real clusters',
-    tier: 'full',
+    tier: 'release',
     needs: ['lab'],
-    project: 'versions',
-    paths: ['test/e2e/hazelcast/replication'],
+    paths: ['test/e2e/hazelcast/replication/{replication,expiry}.test.ts'],
+  },
+  {
+    name: 'installed',
+    title: 'the tarball, installed, deployed and removed',
+    tier: 'release',
+    needs: ['lab'],
+    paths: ['test/e2e/fleet/installed.test.ts'],
+  },
+  {
+    name: 'journey',
+    title: 'from the tarball: audit, deploy, rehearse, upgrade and roll back',
+    tier: 'release',
+    needs: ['lab', 'filters'],
+    paths: ['test/e2e/fleet/journey.test.ts'],
   },
 ];
 
+const EXTRAS: Readonly<Record<string, Pick<Job, 'needs' | 'reads'>>> = {
+  'lab.by-hand': { needs: ['awsCli'], reads: ['docs'] },
+  'lab.failover': { needs: ['filters'] },
+  'lab.first-look': { needs: ['filters'], reads: ['docs'] },
+  'lab.getting-started': { needs: ['filters'], reads: ['docs'] },
+  'lab.hosts': { needs: ['filters'] },
+  'versions.cfn-lint': { reads: ['docs'] },
+};
+
+const VERSIONS = RELEASES.map(({ version }) => version).join(',');
+const EARLIER: readonly Job[] = [...TEST, ...CI, ...RELEASE];
+const ranWhole = EARLIER.filter(isVitestJob).flatMap((job) => (job.isSample ? [] : filesOf(job)));
+
 /**
- * With `VERSIONS`, these files run all their cases (test/e2e/hazelcast/selection.ts). A freeze of 65 s outlasts the
- * client's heartbeat timeout.
+ * The other end-to-end tests, with a job for each file, because each takes minutes. With `VERSIONS`, a file runs all its
+ * cases (test/e2e/hazelcast/selection.ts). A freeze of 65 s outlasts the client's heartbeat timeout.
  */
-const EVERY_VERSION = {
-  VERSIONS: RELEASES.map(({ version }) => version).join(','),
-  FREEZE_S: '65',
-  INSTALL_FROM: 'git',
-};
-
-const EXTRA_NEEDS: Readonly<Record<string, readonly Requirement[]>> = {
-  'test/e2e/fleet/by-hand.test.ts': ['awsCli'],
-  'test/e2e/fleet/failover.test.ts': ['filters'],
-  'test/e2e/fleet/first-look.test.ts': ['filters'],
-  'test/e2e/fleet/getting-started.test.ts': ['filters'],
-  'test/e2e/fleet/hosts.test.ts': ['filters'],
-};
-
-/** One job for each file, because each file takes minutes. */
-const versionJobs = (project: 'versions' | 'lab', exclude: readonly string[] = []): readonly Job[] =>
-  filesIn({ ...PROJECTS[project], exclude }).map((file) => ({
-    name: `${project}.${basename(file, '.test.ts')}`,
+const BY_FILE = filesIn({ include: ['test/e2e/**'], exclude: ranWhole }).map((file): VitestJob => {
+  const name = `${file.startsWith('test/e2e/fleet/') ? 'lab' : 'versions'}.${basename(file, '.test.ts')}`;
+  return {
+    ...EXTRAS[name],
+    name,
     title: `${file}, all cases`,
-    tier: 'versions',
-    needs: ['lab', 'functions', ...(EXTRA_NEEDS[file] ?? [])],
-    project,
+    tier: 'full',
+    needs: ['lab', 'functions', ...(EXTRAS[name]?.needs ?? [])],
     paths: [file],
-    environment: EVERY_VERSION,
-  }));
+    environment: { VERSIONS, FREEZE_S: '65' },
+  };
+});
 
-export const JOBS: readonly Job[] = [
-  ...QUICK,
-  ...TEST,
-  ...CI,
-  ...FULL,
-  ...versionJobs('versions'),
-  ...versionJobs('lab', ['test/e2e/fleet/{hung-member,quorum-loss}.test.ts']),
+export const ALL_CASES: readonly VitestJob[] = [
+  ...BY_FILE,
+  {
+    name: 'lab.installed',
+    title: 'the package from a git URL, until it restarts a hung member',
+    tier: 'full',
+    needs: ['lab'],
+    paths: ['test/e2e/fleet/installed.test.ts'],
+    environment: { VERSIONS, INSTALL_FROM: 'git' },
+  },
 ];
 
-export const jobsUpTo = (last: Tier): readonly Job[] =>
-  JOBS.filter(({ tier }) => TIERS.indexOf(tier) <= TIERS.indexOf(last));
+export const JOBS: readonly Job[] = [...EARLIER, ...ALL_CASES];
 
-export const isVitestJob = (job: Job): job is VitestJob => 'project' in job;
-
-const groupOf = (job: Job): Group | undefined => (isVitestJob(job) ? job.group : undefined);
-
-/** Splits the jobs into batches that can share a run, and keeps their order. */
-export const batchesOf = (jobs: readonly Job[]): readonly (readonly Job[])[] => {
-  const batches: Job[][] = [];
-  for (const job of jobs) {
-    const group = groupOf(job);
-    const last = batches.at(-1);
-    if (group !== undefined && last?.every((each) => groupOf(each) === group)) last.push(job);
-    else batches.push([job]);
-  }
-  return batches;
-};
-
-export const filesOf = ({ project, paths }: VitestJob): readonly string[] =>
-  filesIn({ include: paths.flatMap((path) => [path, `${path}/**`]) }, filesIn(PROJECTS[project]));
+export const jobsUpTo = (last: Tier, jobs: readonly Job[] = JOBS): readonly Job[] =>
+  jobs.filter(({ tier, isSample }) => TIERS.indexOf(tier) <= TIERS.indexOf(last) && !(isSample && last === 'full'));

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CHECKOUT } from './projects.ts';
 
-/** Ends a job that hangs. The longest job takes about 15 minutes on two cores. */
+/** Ends a job that hangs. The longest job takes about 22 minutes on two cores. */
 const RUN_TIMEOUT_MS = 2_400_000;
 /** How long to wait for the remaining output after a script has exited. */
 const OUTPUT_WITHIN_MS = 5_000;
@@ -16,23 +16,17 @@ export interface Options {
   /** Interrupts the script, as Ctrl+C does. */
   readonly signal?: AbortSignal;
   /**
-   * Node can deadlock while it exits (https://github.com/nodejs/node/issues/54918). A script whose output matches `result`
-   * has done its work, and is killed if it has not exited `withinMs` later.
+   * Node can deadlock while it exits (https://github.com/nodejs/node/issues/54918). A script that prints
+   * something once it `hasResult` has done its work, and is killed if it has not exited `withinMs` later.
    */
-  readonly exits?: { readonly result: RegExp; readonly withinMs: number };
+  readonly exits?: { readonly hasResult: () => boolean; readonly withinMs: number };
 }
 
-export interface Outcome {
-  /** The script exited with 0, or printed its result and then did not exit. */
-  readonly isComplete: boolean;
-  /** The standard output. */
-  readonly output: string;
-}
-
+/** @returns whether the script exited with 0, or had its result and then did not exit */
 export const runScript = async (
   args: readonly string[],
   { environment, onOutput = () => {}, signal, exits }: Options,
-): Promise<Outcome> => {
+): Promise<boolean> => {
   const child = spawn(process.execPath, args, {
     cwd: CHECKOUT,
     stdio: ['ignore', 'pipe', 'pipe'],
@@ -42,14 +36,12 @@ export const runScript = async (
   });
   const interrupt = (): void => void child.kill('SIGINT');
   signal?.addEventListener('abort', interrupt);
-  let output = '';
   let deadline: NodeJS.Timeout | undefined;
   let didNotExit = false;
   child.stderr.setEncoding('utf8').on('data', onOutput);
   child.stdout.setEncoding('utf8').on('data', (chunk: string) => {
-    output += chunk;
     onOutput(chunk);
-    if (deadline !== undefined || exits === undefined || !exits.result.test(output)) return;
+    if (deadline !== undefined || exits === undefined || !exits.hasResult()) return;
     deadline = setTimeout(() => {
       didNotExit = child.kill('SIGKILL');
     }, exits.withinMs);
@@ -63,5 +55,5 @@ export const runScript = async (
   signal?.removeEventListener('abort', interrupt);
   if (didNotExit) onOutput('killed, as it did not exit after its result\n');
   else if (child.signalCode !== null) onOutput(`ended by ${child.signalCode}\n`);
-  return { isComplete: didNotExit || child.exitCode === 0, output };
+  return didNotExit || child.exitCode === 0;
 };

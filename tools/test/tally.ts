@@ -1,14 +1,14 @@
 /** The results of test jobs, and the summary table at the end of a run. Pure. */
 import * as v from 'valibot';
 
-/** `npm run test:full` stores this. */
+/** `test:release` and `test:full` store this. */
 export const JobResult = v.object({
   job: v.string(),
   passed: v.number(),
   failed: v.number(),
   /** The tests that skipped themselves, as `FILE > NAME`. */
   skipped: v.array(v.string()),
-  /** The failed tests, in the same format. A job can also fail without a failed test, in a hook or a build. */
+  /** The failed tests, in the same format, and the files that failed in an import or a hook. */
   failures: v.array(v.string()),
   seconds: v.number(),
   /** The tools without which the job could not run. */
@@ -17,6 +17,7 @@ export const JobResult = v.object({
   earlierFailures: v.exactOptional(v.number()),
 });
 export type JobResult = v.InferOutput<typeof JobResult>;
+export type Counts = Omit<JobResult, 'job' | 'seconds'>;
 
 export const hasFailed = ({ failed }: JobResult): boolean => failed > 0;
 
@@ -41,6 +42,11 @@ const rowOf = (result: JobResult, width: number): string => {
   return `${name}${`${Math.round(seconds)} s`.padStart(8)}  ${countsOf([result])}${earlier}`;
 };
 
+const totalLine = (results: readonly JobResult[], width: number): string => {
+  const seconds = results.reduce((total, each) => total + each.seconds, 0);
+  return `${' '.repeat(9)}${'total'.padEnd(width)}${`${Math.round(seconds)} s`.padStart(8)}  ${(seconds / 60).toFixed(1)} min`;
+};
+
 const skippedLines = (results: readonly JobResult[]): readonly string[] => {
   const byFile = Map.groupBy(
     results.flatMap(({ skipped }) => skipped),
@@ -62,9 +68,10 @@ const leftOutLines = (results: readonly JobResult[]): readonly string[] => {
 
 /** The last line is `N passed, N failed`, which CI systems read. */
 export const closingLines = (results: readonly JobResult[]): readonly string[] => {
-  const width = Math.max(...results.map(({ job }) => job.length));
+  const width = Math.max('total'.length, ...results.map(({ job }) => job.length));
   return [
     ...results.map((result) => rowOf(result, width)),
+    totalLine(results, width),
     '',
     ...skippedLines(results),
     ...leftOutLines(results),

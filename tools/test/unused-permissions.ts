@@ -1,20 +1,22 @@
-/**
- * `node unused-permissions.ts FOLDER`: runs the final check of `npm run lab -- all` on the stored results of the
- * scenario jobs.
- */
+/** Runs the final check of `npm run lab -- all` on the stored results of the jobs that play a scenario. */
 import { existsSync, readFileSync } from 'node:fs';
 import { validate } from '../../lab/measure/result.ts';
 import { unusedPermissions } from '../../lab/measure/unused-permissions.ts';
-import { SCENARIOS } from '../../lab/scenarios/all.ts';
-import { measurementsOf } from './scenario-jobs.ts';
+import { digestOf, readSource } from './inputs.ts';
+import { JOBS } from './jobs.ts';
+import { CHECKOUT } from './projects.ts';
+import { SCENARIO_JOBS } from './scenario-jobs.ts';
+import { measurementsOf, RESULTS, readResult } from './stored-results.ts';
 
-const [folder = ''] = process.argv.slice(2);
-const files = SCENARIOS.map(({ name }) => measurementsOf(folder, name));
-const absent = files.filter((file) => !existsSync(file)).length;
+const source = readSource(CHECKOUT);
+const jobs = [...JOBS, ...SCENARIO_JOBS].filter(({ scenario }) => scenario !== undefined);
+const absent = jobs.filter(
+  (job) => readResult(RESULTS, job.name, digestOf(job, source)) === null || !existsSync(measurementsOf(job.name)),
+);
 
 const problems =
-  absent > 0
-    ? [`${absent} of ${files.length} scenarios have no result on this source: run them first`]
-    : unusedPermissions(files.map((file) => validate(JSON.parse(readFileSync(file, 'utf8')))));
+  absent.length > 0
+    ? [`${absent.length} of ${jobs.length} scenarios have no result on this source: run them first`]
+    : unusedPermissions(jobs.map(({ name }) => validate(JSON.parse(readFileSync(measurementsOf(name), 'utf8')))));
 for (const problem of problems) console.error(problem);
 process.exitCode = problems.length === 0 ? 0 : 1;

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { expect } from 'vitest';
-import type { ScenarioResult } from '../../../lab/measure/result.ts';
+import { type ScenarioResult, writeResults } from '../../../lab/measure/result.ts';
 import { shortcomings } from '../../../lab/measure/verdict.ts';
 import { type RunOptions, rehearseWithFiles } from '../../../lab/run/launch.ts';
 import { mustRun } from '../../../lab/sandbox/command.ts';
@@ -32,6 +32,8 @@ const OPTIONS: Omit<RunOptions, 'build'> = {
 export const runScenario = async (scenario: string): Promise<ScenarioResult> => {
   const build = await createPackages().for({ ...OPTIONS, ...packageOf(scenario) });
   const { result, recording, report } = await rehearseWithFiles(scenario, { ...OPTIONS, build }, 'file');
+  // `test:full` looks for unused IAM permissions in the results of all scenarios.
+  if (process.env['MEASUREMENTS'] !== undefined) await writeResults(process.env['MEASUREMENTS'], [result]);
   expect(shortcomings(result), `the run's logs are beside ${recording}`).toEqual([]);
   // The scenarios suspend member processes. The report can say so only if evidence was collected from the hosts.
   expect(readFileSync(report!, 'utf8')).toContain('The process was suspended');

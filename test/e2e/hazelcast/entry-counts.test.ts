@@ -1,4 +1,4 @@
-/** Tests the entry counts in the metrics of real members. This file runs in `npm run test:versions`. */
+/** Tests the entry counts in the metrics of real members. */
 import { describe, expect, it } from 'vitest';
 import { entryCountsOf } from '../../../src/prober/entries/sums.ts';
 import { withElements, withoutRest } from './releases.ts';

@@ -15,7 +15,7 @@ export const isThorough = requestedVersions !== undefined;
 
 /**
  * The releases that `npm run test:versions` selects.
- * @param defaultVersions the versions to test otherwise, as in `test:full -- --fast`
+ * @param defaultVersions the versions to test otherwise, as in `test:release`
  */
 export const selectedReleases = (defaultVersions: readonly string[]): readonly Release[] =>
   RELEASES.filter(({ version }) => (requestedVersions ?? defaultVersions).includes(version));

@@ -1,5 +1,5 @@
 /**
- * `npm run test:versions` tests every Hazelcast release line. `test:full -- --fast` tests 2.6, which ran in the
+ * `npm run test:versions` tests every Hazelcast release line. `test:release` tests 2.6, which ran in the
  * original incident, and the newest line.
  */
 import { describe } from 'vitest';

@@ -1,8 +1,11 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { expect, inject, it } from 'vitest';
-import { readResult, revisionOf, storeResult } from '../../../tools/test/stored-results.ts';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { describe, expect, inject, it } from 'vitest';
+import { digestOf, readSource } from '../../../tools/test/inputs.ts';
+import { JOBS } from '../../../tools/test/jobs.ts';
+import { SCENARIO_JOBS } from '../../../tools/test/scenario-jobs.ts';
+import { readResult, storeResult } from '../../../tools/test/stored-results.ts';
 import type { JobResult } from '../../../tools/test/tally.ts';
 
 const newFolder = (): string => mkdtempSync(join(inject('scratch'), 'results-'));
@@ -15,46 +18,64 @@ const passed: JobResult = {
   seconds: 1,
 };
 
-it('distinguishes every state of the source', () => {
+describe('the inputs of a job', () => {
   const folder = newFolder();
-  const author = ['-c', 'user.name=a', '-c', 'user.email=a@example.com', '-c', 'commit.gpgsign=false'];
-  const git = (...args: string[]) => execFileSync('git', [...author, ...args], { cwd: folder, encoding: 'utf8' });
-  const after = (file: string, text: string): string => {
-    writeFileSync(join(folder, file), text);
-    return revisionOf(folder);
-  };
-  git('init', '--quiet');
-  writeFileSync(join(folder, 'tracked'), 'one');
-  git('add', '.');
-  git('commit', '--quiet', '--message', 'first');
+  execFileSync('git', ['init', '--quiet'], { cwd: folder });
+  writeFileSync(join(folder, '.gitignore'), '.lab/');
+  const NAMES = ['unit', 'check', 'aws-calls', 'eviction', 'scenario.island'];
+  const jobs = [...JOBS, ...SCENARIO_JOBS].filter(({ name }) => NAMES.includes(name));
+  const digests = () => jobs.map((job) => digestOf(job, readSource(folder)));
 
-  const clean = revisionOf(folder);
-  expect(git('rev-parse', 'HEAD').startsWith(clean)).toBe(true);
-  const changed = [after('tracked', 'two'), after('tracked', 'three')];
-  expect(after('tracked', 'one')).toBe(clean);
-  const untracked = [after('new', 'one'), after('new', 'two')];
+  it.each([
+    ['README.md', ['unit', 'aws-calls']],
+    ['docs/fleets.schema.json', ['unit', 'aws-calls']],
+    ['test/e2e/fleet/hung-member.test.ts', ['unit', 'eviction', 'check']],
+    ['test/support/runbook.ts', NAMES],
+    ['src/core/step.ts', NAMES],
+    ['package-lock.json', NAMES],
+    ['.lab/logs/run.log', []],
+  ])('a new, changed or deleted %s voids the results of %j', (file, names) => {
+    const path = join(folder, file);
+    mkdirSync(dirname(path), { recursive: true });
+    for (const change of [() => writeFileSync(path, 'one'), () => writeFileSync(path, 'two'), () => rmSync(path)]) {
+      const before = digests();
+      change();
+      const voided = digests().flatMap((digest, index) => (digest === before[index] ? [] : jobs[index]!.name));
+      expect(new Set(voided)).toEqual(new Set(names));
+    }
+  });
 
-  expect(new Set([clean, ...changed, ...untracked]).size).toBe(5);
+  it('include its environment', () => {
+    const job = JOBS.find(({ name }) => name === 'eviction')!;
+    expect(digestOf({ ...job, environment: { A: '1' } }, new Map())).not.toBe(digestOf(job, new Map()));
+  });
+});
+
+it('does not use a result of other inputs, or count it as an earlier failure', () => {
+  const folder = newFolder();
+  storeResult(folder, { ...passed, failed: 1 }, 'old', '');
+  expect(readResult(folder, 'unit', 'inputs')).toBeNull();
+  expect(storeResult(folder, passed, 'inputs', '')).toEqual(passed);
 });
 
 it('keeps the count and the log of a failure when the job passes later', () => {
   const folder = newFolder();
-  storeResult(folder, { ...passed, failed: 1 }, 'what went wrong');
-  storeResult(folder, passed, 'all is well');
-  storeResult(folder, passed, 'all is well');
+  storeResult(folder, { ...passed, failed: 1 }, 'inputs', 'what went wrong');
+  storeResult(folder, passed, 'inputs', 'all is well');
+  storeResult(folder, passed, 'inputs', 'all is well');
 
-  expect(readResult(folder, 'unit')).toEqual({ ...passed, earlierFailures: 1 });
+  expect(readResult(folder, 'unit', 'inputs')).toEqual({ ...passed, earlierFailures: 1 });
   expect(readFileSync(join(folder, 'unit.failure-1.log'), 'utf8')).toBe('what went wrong');
 });
 
 it('does not count a missing tool as an earlier failure', () => {
   const folder = newFolder();
-  storeResult(folder, { ...passed, failed: 1, missing: ['Chromium'] }, '');
-  expect(storeResult(folder, passed, '')).toEqual(passed);
+  storeResult(folder, { ...passed, failed: 1, missing: ['Chromium'] }, 'inputs', '');
+  expect(storeResult(folder, passed, 'inputs', '')).toEqual(passed);
 });
 
 it('treats a job whose result file is absent or corrupt as not run', () => {
   const folder = newFolder();
   writeFileSync(join(folder, 'unit.json'), '{"job":');
-  expect([readResult(folder, 'unit'), readResult(folder, 'other')]).toEqual([null, null]);
+  expect([readResult(folder, 'unit', 'inputs'), readResult(folder, 'other', 'inputs')]).toEqual([null, null]);
 });

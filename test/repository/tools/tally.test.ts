@@ -16,6 +16,7 @@ it('names each failed test just above the closing line, which counts all jobs', 
   expect(closingLines([passed, failed])).toEqual([
     'ok       unit     42 s  5 passed, 0 failed',
     'FAILED   hosts    42 s  5 passed, 1 failed',
+    '         total    83 s  1.4 min',
     '',
     'Failed: test/a.test.ts > kills',
     '10 passed, 1 failed',

@@ -29,7 +29,7 @@ interface SetUp {
   readonly hasStore?: boolean;
 }
 
-/** `test:full -- --fast` runs only this setup, which combines the two settings that are hardest to replicate. */
+/** `test:release` runs only this setup, which combines the two settings that are hardest to replicate. */
 const DEFAULT_SETUP: SetUp = {
   name: 'Spring Session in OBJECT format, with a shared write-behind MapStore',
   framework: SPRING_SESSION,

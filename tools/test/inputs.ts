@@ -1,0 +1,30 @@
+/** Decides whether a job's stored result still holds, by a digest of the files that the job can read. */
+import { execFileSync } from 'node:child_process';
+import { hash } from 'node:crypto';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { filesOf, isVitestJob, type Job } from './jobs.ts';
+
+/** The digest of each file, whether committed or not. Files that git ignores are left out. */
+export type Source = ReadonlyMap<string, string>;
+
+/** @throws Error outside a git checkout */
+export const readSource = (checkout: string): Source => {
+  const args = ['ls-files', '-z', '--cached', '--others', '--exclude-standard'];
+  const files = execFileSync('git', args, { cwd: checkout, encoding: 'utf8', stdio: 'pipe' }).split('\0');
+  const present = files.filter((file) => file !== '' && existsSync(join(checkout, file))).toSorted();
+  return new Map(present.map((file) => [file, hash('sha256', readFileSync(join(checkout, file)))]));
+};
+
+const DOCS = /^docs\/|\.md$/;
+/** Tests, and the tools that choose them. The digest covers a job's own command, so it need not cover the job lists. */
+const TESTS = /\.test\.ts$|^tools\/(mutat|test\/(scenario-)?jobs\.ts)/;
+
+export const digestOf = (job: Job, source: Source): string => {
+  const { reads = [], environment } = job;
+  const command = isVitestJob(job) ? filesOf(job) : job.script;
+  const isRead = (file: string): boolean =>
+    DOCS.test(file) ? reads.includes('docs') : !TESTS.test(file) || reads.includes('tests') || command.includes(file);
+  const files = [...source].filter(([file]) => isRead(file));
+  return hash('sha256', JSON.stringify({ command, environment, files })).slice(0, 16);
+};
