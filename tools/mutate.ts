@@ -1,99 +1,74 @@
-/**
- * `npm run test:mutations [-- --search NAME...]`: plants each known fault in a copy of the checkout, and fails unless a test
- * catches it. With `--search`, it switches safety rules off, and the random search must fail within three minutes. The
- * checkout itself is never changed.
- */
-import { execFileSync, spawnSync } from 'node:child_process';
-import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
-import { MUTATIONS, type Mutation } from './test/mutations.ts';
-import { SEARCH_MUTATIONS } from './test/search-mutations.ts';
+/** `npm run test:mutations`: plants faults, to show what the tests catch. The checkout itself is never changed. */
+import { randomInt } from 'node:crypto';
+import { Command, Option } from 'commander';
+import { areAllCaught } from './mutations/check-named.ts';
+import { checkOperands } from './mutations/check-operands.ts';
+import { MUTATIONS } from './mutations/named.ts';
+import { SEARCH_MUTATIONS } from './mutations/named-for-search.ts';
+import { CORE, drawSample, operandsAt } from './mutations/operands.ts';
+import { reportLines, reportOf } from './mutations/report.ts';
+import { wholeFrom } from './test/number-options.ts';
+import { filesIn, IN_PROCESS_TESTS } from './test/projects.ts';
 
-const CHECKOUT = resolve(import.meta.dirname, '..');
-
-const copyCheckout = (copy: string): void => {
-  const args = ['ls-files', '-z', '--cached', '--others', '--exclude-standard'];
-  const files = execFileSync('git', args, { cwd: CHECKOUT, encoding: 'utf8' }).split('\0');
-  for (const file of files.filter((each) => each !== '' && existsSync(join(CHECKOUT, each)))) {
-    cpSync(join(CHECKOUT, file), join(copy, file));
-  }
-  symlinkSync(join(CHECKOUT, 'node_modules'), join(copy, 'node_modules'));
-};
-
-/** Runs tests up to the first failure. A file that does not load fails the run, but catches nothing. */
-const runTests = (copy: string, path: string): { hasPassed: boolean; hasFailedTest: boolean } => {
-  const report = join(copy, 'report.json');
-  rmSync(report, { force: true });
-  const args = ['run', '--bail=1', '--reporter=json', `--outputFile=${report}`, path];
-  const { status } = spawnSync(join(copy, 'node_modules/.bin/vitest'), args, { cwd: copy, stdio: 'ignore' });
-  const hasFailedTest = existsSync(report) && JSON.parse(readFileSync(report, 'utf8')).numFailedTests > 0;
-  return { hasPassed: status === 0, hasFailedTest };
-};
-
-/** The search passes CI with this seed, so a new class is the work of the fault. */
-const SEARCH = ['tools/search.ts', '--seed', '1', '--minutes', '3', '--bail', '--json'];
-
-const isCaughtBySearch = (copy: string, rule: string): boolean => {
-  const { stdout } = spawnSync(process.execPath, SEARCH, {
-    cwd: copy,
-    encoding: 'utf8',
-    stdio: ['ignore', 'pipe', 'ignore'],
-  });
-  const { seconds, stories, classes }: SearchResult = JSON.parse(stdout);
-  const found = classes.filter(({ standing }) => standing === 'new').map(({ name }) => name);
-  console.log(
-    `  after ${stories} stories and ${Math.round(seconds)} s, the new classes are: ${found.join(', ') || 'none'}`,
-  );
-  return found.includes(rule);
-};
-
-interface SearchResult {
-  readonly seconds: number;
-  readonly stories: number;
-  readonly classes: readonly { readonly name: string; readonly standing: string }[];
+interface Options {
+  readonly search?: true;
+  readonly random?: number;
+  readonly seed?: number;
+  readonly in?: readonly string[];
+  readonly tests?: readonly string[];
+  readonly json?: true;
 }
 
-const isCaught = (copy: string, { file, from, to, caughtBy }: Mutation): boolean => {
-  const source = readFileSync(join(copy, file), 'utf8');
-  writeFileSync(join(copy, file), source.replace(from, to));
-  const result = isSearch ? isCaughtBySearch(copy, caughtBy) : runTests(copy, caughtBy).hasFailedTest;
-  writeFileSync(join(copy, file), source);
-  return result;
-};
+const command: Command = new Command('npm run test:mutations --')
+  .description('Plants faults in the source. Without --random, fails unless each named fault is caught.')
+  .argument('[name...]', 'only these named faults')
+  .addOption(new Option('--search', 'switch safety rules off, which the random search must notice').conflicts('random'))
+  .option('--random <N>', `drop N random operands of && and || in ${CORE}, and report the share caught`, wholeFrom(1))
+  .option('--seed <S>', 'the same seed draws the same operands from the same source (default: a new one)', wholeFrom(0))
+  .option('--in <place...>', 'draw only from these folders or files, or at FILE:LINE[:COLUMN]')
+  .option('--tests <path...>', 'run only these folders or files (default: every unit test and simulation)')
+  .option('--json', 'print the result as JSON')
+  .showHelpAfterError('(npm run test:mutations -- --help lists the options)')
+  .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2));
 
-const passWithoutFault = (copy: string, mutations: readonly Mutation[]): boolean => {
-  const paths = [...new Set(mutations.map(({ caughtBy }) => caughtBy))];
-  console.log('Running the tests without a fault ...');
-  const failing = paths.find((path) => !runTests(copy, path).hasPassed);
-  if (failing !== undefined) console.error(`The tests fail without a fault. Fix them first: npx vitest run ${failing}`);
-  return failing === undefined;
-};
-
-const mutate = (copy: string, mutations: readonly Mutation[]): boolean => {
-  if (!isSearch && !passWithoutFault(copy, mutations)) return false;
-  const caught = mutations.filter((mutation) => {
-    const result = isCaught(copy, mutation);
-    console.log(`${result ? 'caught' : 'MISSED'} ${mutation.name}: ${mutation.fault}`);
-    return result;
-  });
-  console.log(`${caught.length} of ${mutations.length} caught`);
-  return caught.length === mutations.length;
-};
-
-const isSearch = process.argv.includes('--search');
-const known = isSearch ? SEARCH_MUTATIONS : MUTATIONS;
-const names = process.argv.slice(2).filter((each) => each !== '--search');
-const unknown = names.filter((name) => known.every((mutation) => mutation.name !== name));
-if (unknown.length > 0) {
-  console.error(`Unknown: ${unknown.join(', ')}. The mutations are: ${known.map(({ name }) => name).join(', ')}`);
-  process.exit(2);
-}
-const copy = mkdtempSync(join(tmpdir(), 'quorate-mutations-'));
-try {
-  copyCheckout(copy);
+const checkNamed = (names: readonly string[], { search, ...others }: Options): number => {
+  const [stray] = Object.keys(others);
+  if (stray !== undefined) command.error(`error: --${stray} needs --random`);
+  const known = search ? SEARCH_MUTATIONS : MUTATIONS;
+  const knownNames = known.map(({ name }) => name);
+  const unknown = names.find((name) => !knownNames.includes(name));
+  if (unknown !== undefined) command.error(`error: no fault is named ${unknown}. There are: ${knownNames.join(', ')}`);
   const selected = known.filter(({ name }) => names.length === 0 || names.includes(name));
-  process.exitCode = mutate(copy, selected) ? 0 : 1;
-} finally {
-  rmSync(copy, { recursive: true, force: true });
-}
+  return areAllCaught(selected, search === true) ? 0 : 1;
+};
+
+const testFilesAt = (path: string): readonly string[] => {
+  const files = filesIn({ include: [path, `${path.replace(/\/$/, '')}/**`] }, IN_PROCESS_TESTS);
+  return files.length > 0 ? files : command.error(`error: ${path} has no unit test or simulation`);
+};
+
+const operandsIn = (place: string): ReturnType<typeof operandsAt> => {
+  const operands = operandsAt(place);
+  return operands.length > 0 ? operands : command.error(`error: ${place} has no && or ||, or is not in ${CORE}`);
+};
+
+const checkRandom = async (count: number, options: Options): Promise<number> => {
+  if (command.args.length > 0) command.error('error: --random takes no named fault; to name a file, use --in');
+  const { seed = randomInt(2 ** 31), in: places = [CORE], tests, json } = options;
+  const files = tests === undefined ? IN_PROCESS_TESTS : [...new Set(tests.flatMap(testFilesAt))];
+  const candidates = [...new Map(places.flatMap(operandsIn).map((each) => [each.id, each])).values()];
+  const sample = drawSample(candidates, count, seed);
+  console.error(`Dropping ${sample.length} of ${candidates.length} operands, drawn with --seed ${seed}.`);
+  const checked = await checkOperands(sample, files, console.error);
+  if ('failing' in checked) {
+    console.error(`These tests fail without a fault. Fix them first:\n  ${checked.failing.join('\n  ')}`);
+    return 1;
+  }
+  const report = reportOf(seed, checked.verdicts);
+  console.log(json ? JSON.stringify(report, null, 2) : `\n${reportLines(report).join('\n')}`);
+  return 0;
+};
+
+const options = command.parse().opts<Options>();
+process.exitCode =
+  options.random === undefined ? checkNamed(command.args, options) : await checkRandom(options.random, options);

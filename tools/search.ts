@@ -1,21 +1,13 @@
-/** `npm run test:search`: plays random stories on all cores, and fails on a finding of a new class (CONTRIBUTING.md). */
+/** `npm run test:search`: plays random stories on all cores, and fails on a finding of a new class (test/simulation/README.md). */
 import { randomInt } from 'node:crypto';
-import { Command, InvalidArgumentError, Option } from 'commander';
+import { Command, Option } from 'commander';
 import type { Outcome } from '../test/simulation/search/play.ts';
 import { describeStory, progressLine, summaryLines } from '../test/simulation/search/report.ts';
 import { Tally } from '../test/simulation/search/tally.ts';
 import { Threads } from '../test/simulation/search/threads.ts';
+import { numberThat, wholeFrom } from './test/number-options.ts';
 
 const PROGRESS_EVERY_MS = 10_000;
-
-const numberThat =
-  (isAllowed: (value: number) => boolean, allowed: string) =>
-  (text: string): number => {
-    if (text.trim() === '' || !isAllowed(Number(text))) throw new InvalidArgumentError(`Give ${allowed}.`);
-    return Number(text);
-  };
-const wholeFrom = (min: number): ((text: string) => number) =>
-  numberThat((value) => Number.isSafeInteger(value) && value >= min, `a whole number from ${min}`);
 
 interface Options {
   readonly seed: number;
@@ -102,7 +94,7 @@ if (json) {
   for (const { name, example } of toShrink.toReversed()) say(`\n${describeStory(name, shrunk.get(name) ?? example)}`);
   say(`\n${summaryLines(tally, seconds).join('\n')}`);
   say(`To play one story again: npm run test:search -- --seed ${seed} --story N`);
-  const failed = ['FAILED (CONTRIBUTING.md, "Random search", says what to do):', ...failures].join('\n  ');
+  const failed = ['FAILED (test/simulation/README.md, "Random search", says what to do):', ...failures].join('\n  ');
   say(`\n${failures.length === 0 ? 'Passed.' : failed}`);
 }
 process.exitCode = failures.length > 0 ? 1 : isInterrupted ? 130 : 0;

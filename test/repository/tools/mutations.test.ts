@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { MUTATIONS, type Mutation } from '../../../tools/test/mutations.ts';
-import { SEARCH_MUTATIONS } from '../../../tools/test/search-mutations.ts';
+import { MUTATIONS, type Mutation } from '../../../tools/mutations/named.ts';
+import { SEARCH_MUTATIONS } from '../../../tools/mutations/named-for-search.ts';
 
 const matchesOnce = ({ file, from }: Mutation) => readFileSync(file, 'utf8').split(from).length === 2;
 

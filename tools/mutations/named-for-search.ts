@@ -1,6 +1,6 @@
 /** Safety rules that are switched off, to show that the random search notices. `tools/mutate.ts --search` plants them. */
 import type { HarmRule } from '../../test/simulation/world/harm.ts';
-import type { Mutation } from './mutations.ts';
+import type { Mutation } from './named.ts';
 
 export interface SearchMutation extends Mutation {
   /** The rule of the judge that must find a new class. */
