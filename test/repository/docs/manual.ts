@@ -8,6 +8,8 @@ export const PAGES: readonly string[] = [
   'CHANGELOG.md',
   'SECURITY.md',
   'src/aws/README.md',
+  'test/README.md',
+  'test/simulation/README.md',
   ...globSync('lab/*.md'),
   ...globSync('docs/**/*.md'),
 ];
