@@ -56,7 +56,7 @@ export interface LabOptions extends ConditionOptions {
   readonly seed: number;
   /**
    * How long a run without Quorate continues after the fault, in seconds. The default depends on the controller
-   * (`OFF_CAP_S`) and the scenario.
+   * (`OFF_CAP_S`) and the scenario. For a series of faults, it is the length of the series.
    */
   readonly cap?: number;
   readonly json?: string;
@@ -182,10 +182,10 @@ export const readLabOptions = (argv: readonly string[]): LabOptions => {
     .option('--no-restart', 'Quorate replaces a failed member instead of restarting it on its host')
     .option('--watch <s>', 'end the run this long after the fault, to compare controllers', count)
     .option('--settle <s>', 'with --watch: end sooner, this long after recovery', count)
-    .option('--seed <n>', 'random seed for simulated users', count, 1)
+    .option('--seed <n>', 'random seed for simulated users, and for the faults of long-life', count, 1)
     .option(
       '--cap <s>',
-      `how long a run without Quorate continues after the fault (default: ${OFF_CAP_S.off} without a controller, ${LONGEST_CAP_S} with AWS, plus --instance-boot and --app-start)`,
+      `how long a run without Quorate continues after the fault (default: ${OFF_CAP_S.off} without a controller, ${LONGEST_CAP_S} with AWS, plus --instance-boot and --app-start), or how long long-life lasts`,
       count,
     )
     .option('--json <file>', 'write the result as JSON (an array for several runs)')

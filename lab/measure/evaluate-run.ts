@@ -45,7 +45,10 @@ export const judge = async (
   const groupOf = (address: string): string | null => instances.find((each) => each.address === address)?.group ?? null;
   const crossed = run.calls.filter((call) => isCrossedTicket(call, groupOf));
   const calls = run.calls.map((call) => (crossed.includes(call) ? { ...call, failed: false } : call));
-  const unexpected = options.controller === 'on' ? await surprises(stage, run, outcome) : [];
+  const unexpected = [
+    ...(outcome.stepProblems ?? []),
+    ...(options.controller === 'on' ? await surprises(stage, run, outcome) : []),
+  ];
   const measured = measure({
     setting: settingOf(run, {
       bootMs: newcomer === null ? null : newcomer.workedAtMs - newcomer.sinceMs,

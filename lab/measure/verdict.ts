@@ -7,12 +7,15 @@ import { describeBreach } from '../user-judge/view.ts';
 import type { ScenarioResult } from './result.ts';
 
 /** Describes each problem of a result; empty if there is none. A run without Quorate has no guarantees. */
-export const shortcomings = (result: ScenarioResult): readonly string[] => {
+export const shortcomings = (result: ScenarioResult): readonly string[] =>
+  shortcomingsAgainst(
+    findScenario(result.scenario, { isTuned: result.tuned === true, isRecommended: result.recommended === true }),
+    result,
+  );
+
+/** As `shortcomings`, for a scenario that cannot be looked up by its name, such as a step of a series. */
+export const shortcomingsAgainst = (scenario: Scenario | undefined, result: ScenarioResult): readonly string[] => {
   if (result.controller !== 'on') return [];
-  const scenario = findScenario(result.scenario, {
-    isTuned: result.tuned === true,
-    isRecommended: result.recommended === true,
-  });
   return [
     ...(scenario?.mustSpare === true
       ? meddling(result, scenario.mayDrain === true)

@@ -19,6 +19,7 @@ import { WATCHES } from './controllers.ts';
 import { PLAN } from './interfaces.ts';
 import { playFault } from './play-fault.ts';
 import type { Outcome, PlayOptions, Run } from './run.ts';
+import { playSeries } from './series/play-series.ts';
 import { intactBulk, loadBulk } from './stage/bulk-sessions.ts';
 import { startController } from './stage/controller.ts';
 import { playersOf } from './stage/players.ts';
@@ -38,7 +39,7 @@ export const play = async (given: Scenario, asked: PlayOptions): Promise<Scenari
   const startedAtMs = Date.now();
   const load = loadOf(scenario, options);
   const full = createStory(process.stdout, { startedAtMs, fullPerSecond: load.perSecond });
-  const story = options.isBrief === true ? brief(full) : full;
+  const story = options.isBrief === true || scenario.deck ? brief(full) : full;
   const tally = createTally(startedAtMs);
   const run: Run = { scenario, options, story, startedAtMs, calls: [], ticks: [] };
   const size = scenario.size ?? DEFAULT_SIZE;
@@ -79,7 +80,7 @@ export const play = async (given: Scenario, asked: PlayOptions): Promise<Scenari
     const judgeUsers = controller === 'on' && build !== null ? watchUserView(stage, run, build) : null;
     stage.clients.begin();
     const users = setInterval(() => story.users(tally.take(Date.now())), 1_000);
-    const outcome = await playFault(stage, run).finally(() => clearInterval(users));
+    const outcome = await (scenario.deck ? playSeries : playFault)(stage, run).finally(() => clearInterval(users));
     const census = await stage.clients.finish(CENSUS_PATIENCE_MS);
     const breaches = await judgeUsers?.(outcome, census);
     await stopListening();

@@ -42,7 +42,7 @@ export interface PlayOptions extends Tuning {
   readonly seed: number;
   /** When the fault is injected: from 0, as a health check of the victim begins, to 1. The default is any time. */
   readonly checkPhase?: number;
-  /** How long a run without Quorate is watched after the fault. */
+  /** How long a run without Quorate is watched after the fault, or how long a series of faults lasts. */
   readonly offCapMs: number;
   /**
    * Fixes the run's length, so that runs with different controllers are comparable: the run lasts this long after the
@@ -103,4 +103,6 @@ export interface Outcome {
   readonly launched: readonly string[];
   /** The launched instance that was healthy first. */
   readonly newcomer: Newcomer | null;
+  /** What went wrong in the steps of a series. */
+  readonly stepProblems?: readonly string[];
 }

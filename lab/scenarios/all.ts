@@ -22,6 +22,7 @@ import { LARGE } from './large.ts';
 import { LAST_COPY } from './last-copy.ts';
 import { LATE_SUCCESSORS } from './late-successors.ts';
 import { loneMember } from './lone-member.ts';
+import { longLife } from './long-life.ts';
 import { NO_TRAFFIC_SCENARIOS } from './no-traffic.ts';
 import { databaseDown } from './outage.ts';
 import { PAGED } from './paged.ts';
@@ -61,15 +62,20 @@ export const THEMES: readonly Theme[] = [
   { title: 'Impact that no eviction ends', scenarios: replacing(IMPACT) },
   { title: 'Healthy members get no traffic', scenarios: NO_TRAFFIC_SCENARIOS },
   { title: 'Notifications', scenarios: replacing([...PAGED, databaseDown]) },
+  { title: 'One fleet, many faults', scenarios: [longLife] },
   { title: 'Checking the setup', scenarios: [doctorFindsMistakes] },
 ];
 
 export const SCENARIOS: readonly Scenario[] = THEMES.flatMap(({ scenarios }) => scenarios);
 
-/** The run's settings change what some scenarios expect. */
-export const findScenario = (name: string, { isTuned, isRecommended }: Tuning = {}): Scenario | undefined => {
+export const findScenario = (name: string, tuning: Tuning = {}): Scenario | undefined => {
   const scenario = SCENARIOS.find((each) => each.name === name);
-  if (scenario === undefined || !(isTuned || isRecommended)) return scenario;
+  return scenario && adaptedTo(tuning, scenario);
+};
+
+/** The run's settings change what some scenarios expect. */
+export const adaptedTo = ({ isTuned, isRecommended }: Tuning, scenario: Scenario): Scenario => {
+  if (!(isTuned || isRecommended)) return scenario;
   return {
     ...scenario,
     ...scenario.whenJvmExits,

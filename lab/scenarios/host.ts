@@ -11,7 +11,7 @@ export const vanish = async (stage: Stage, { victim }: Cast): Promise<number> =>
   return await at(stage.faults.cutLink(victim.instanceId));
 };
 
-const hostVanishes: Scenario = {
+export const hostVanishes: Scenario = {
   name: 'host-vanishes',
   title: 'A host drops off the network',
   story:
@@ -71,7 +71,7 @@ const ghost: Scenario = {
 const DRAIN_S = 10;
 const RETIRES_IN_MS = 14 * 24 * 3_600_000;
 
-const leftInGoodOrder = (played: Played): readonly string[] => [
+export const leftInGoodOrder = (played: Played): readonly string[] => [
   ...(commands(played).some(({ document }) => document.endsWith('stop-member'))
     ? []
     : ['the member was not asked to leave in good order']),

@@ -106,7 +106,7 @@ export const untilSafe = async ({ truth }: Stage, nodes: readonly Pick<FleetMemb
 
 const ANSWER_WITHIN_MS = 1_000;
 
-const isSafe = async (address: string): Promise<boolean> => {
+export const isSafe = async (address: string): Promise<boolean> => {
   const url = `http://${address}:5701/hazelcast/health/cluster-safe`;
   const signal = AbortSignal.timeout(ANSWER_WITHIN_MS);
   return await fetch(url, { signal }).then(
@@ -134,7 +134,7 @@ const RESTARTED_IN_PLACE = {
 
 const { standby: _standby, ...withoutStandby } = quorumLoss;
 
-const majorityHang: Scenario = {
+export const majorityHang: Scenario = {
   ...withoutStandby,
   ...RESTARTED_IN_PLACE,
   name: 'majority-hang',

@@ -68,7 +68,7 @@ const inOneCluster = ({ stage, victim, peers }: Played): readonly string[] => {
   return each(addresses, (address) => stage.truth.cluster().includes(address), 'is not in one cluster with the others');
 };
 
-const fencedMasterRestarts: Scenario = {
+export const fencedMasterRestarts: Scenario = {
   ...hang,
   name: 'fenced-master-restarts',
   title: 'The master hangs, is fenced, and is restarted on its host',

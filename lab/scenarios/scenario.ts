@@ -157,7 +157,7 @@ export interface Scenario {
   readonly javaOptions?: string;
   /**
    * How long a run without Quorate must last to show its outcome, in seconds, if that is longer than the lab's default
-   * of one minute.
+   * of one minute. For a series, it is the length of every run.
    */
   readonly offCapS?: number;
   /** How long the fault takes to start hurting users if nothing is done; 0 when absent. */
@@ -206,6 +206,8 @@ export interface Scenario {
    * the run measures the last one.
    */
   readonly strike: (stage: Stage, cast: Cast) => Promise<number | Readonly<Record<string, number>>>;
+  /** Makes the scenario a series: these faults strike the fleet one after another, in place of `strike` (run/series). */
+  readonly deck?: readonly Card[];
   /** For a transient fault: how long it lasts, and what ends it. */
   readonly passes?: {
     readonly afterMs: number;
@@ -227,6 +229,17 @@ export interface Scenario {
   readonly whenRecommended?: Partial<Pick<Scenario, 'restarts' | 'isOver' | 'expect'>>;
   /** What differs with `--tuned` or `--recommended`, where systemd restarts a JVM that crashes or runs out of memory. */
   readonly whenJvmExits?: Partial<Pick<Scenario, 'removesItself' | 'mayStay' | 'expect'>>;
+}
+
+/** One fault of a series. The series has its own fleet, so the fault's settings for the fleet have no effect. */
+export interface Card {
+  readonly fault: Scenario;
+  /** Takes the place of `fault` if Quorate has restarted the victim before, because it then replaces the instance. */
+  readonly afterRestart?: Scenario;
+  /** The role of the first victim. If absent, the seed picks any member. */
+  readonly role?: 'master' | 'member';
+  /** The victim's process exits, which counts towards a crash loop. */
+  readonly isCrash?: true;
 }
 
 /** Scenarios of one theme. */

@@ -6,7 +6,7 @@ import { commandsOfKind, DEREGISTRATION_ACTIONS, kills, named, once, onlyActions
 import { fullCollection } from './real-gc.ts';
 import { at, type Cast, KILL_GOAL_MS, type Played, type Scenario } from './scenario.ts';
 
-const killedMember: Scenario = {
+export const killedMember: Scenario = {
   name: 'killed-member',
   title: 'A member crashes',
   story:
@@ -51,7 +51,7 @@ const diagnosedAndKilled = (played: Played): readonly string[] =>
     ? killedWithoutFence(played)
     : named(played, 'Zombie: does not answer, but is still a cluster member');
 
-const hungMember: Scenario = {
+export const hungMember: Scenario = {
   ...hang,
   name: 'hung-member',
   title: 'A member hangs',
@@ -130,7 +130,7 @@ const hungMemberElb: Scenario = {
   whenTuned: { removesItself: true },
 };
 
-const hungMaster: Scenario = {
+export const hungMaster: Scenario = {
   ...hungMember,
   name: 'hung-master',
   title: 'The master hangs',
@@ -140,7 +140,7 @@ const hungMaster: Scenario = {
   strikes: 'master',
 };
 
-const metaspaceZombie: Scenario = {
+export const metaspaceZombie: Scenario = {
   name: 'metaspace-zombie',
   title: 'A member runs out of Metaspace, as in the incident',
   story:
@@ -159,7 +159,7 @@ const metaspaceZombie: Scenario = {
   whenJvmExits: { removesItself: true, mayStay: true, expect: () => [] },
 };
 
-const stuckMember: Scenario = {
+export const stuckMember: Scenario = {
   name: 'stuck-member',
   title: "All of a member's partition threads are stuck",
   story:

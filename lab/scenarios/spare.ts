@@ -19,7 +19,7 @@ const toleratedOnly = (played: Played): readonly string[] => [
   ...(played.launched.length === 0 ? [] : ['an instance was launched']),
 ];
 
-const shortPause: Scenario = {
+export const shortPause: Scenario = {
   ...hang,
   name: 'short-pause',
   title: 'A member pauses for six seconds',

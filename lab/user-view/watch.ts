@@ -114,7 +114,7 @@ const readStatus = async (build: string): Promise<Omit<SeenStatus, 'atMs'>> => {
  * Reads Quorate's notifications from the emulated email, which receives all of them, including pages. Test messages are
  * skipped.
  */
-const messagesOf = ({ region }: Stage): readonly SeenMessage[] =>
+export const messagesOf = ({ region }: Stage): readonly SeenMessage[] =>
   region.mails
     .filter(({ moment }) => moment !== 'test')
     // EventBridge delivers at least once, so a call that timed out may deliver its message a second time.

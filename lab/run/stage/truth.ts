@@ -6,7 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as v from 'valibot';
 import { PLAN } from '../interfaces.ts';
-import type { Lists } from './departures.ts';
+import type { Departures, Lists } from './departures.ts';
 import { createDepartures } from './departures.ts';
 import { addressesIn } from './member-list.ts';
 
@@ -32,6 +32,8 @@ export interface Truth {
   firstGoneAtMs(address: string): number | null;
   /** Returns when the address last refused a connection, which shows that no member was running there. */
   refusedAtMs(address: string): number | null;
+  /** Returns a view of the same polls that knows only the departures from now on. */
+  fromNow(): Truth;
   stop(): Promise<void>;
 }
 
@@ -49,7 +51,7 @@ export interface PolledHost {
 export const watchTruth = (hosts: () => readonly PolledHost[], port: number = PLAN.memberPort): Truth => {
   let lists: Lists = new Map();
   let groups: ReadonlyMap<string, string | null> = new Map();
-  const departures = createDepartures();
+  const trackers: Departures[] = [];
   const refusals = new Map<string, number>();
   const stopping = new AbortController();
   const loop = async (): Promise<void> => {
@@ -59,27 +61,34 @@ export const watchTruth = (hosts: () => readonly PolledHost[], port: number = PL
       lists = new Map(answers.map(({ address, list }) => [address, list]));
       for (const { address } of answers.filter(({ isRefused }) => isRefused)) refusals.set(address, Date.now());
       groups = new Map(asked.map(({ address, group }) => [address, group]));
-      departures.note(lists, groups);
+      for (const departures of trackers) departures.note(lists, groups);
       await sleep(POLL_EVERY_MS, undefined, { signal: stopping.signal }).catch(() => {});
     }
   };
   const looping = loop();
-  return {
-    lists: () => lists,
-    cluster: (group) =>
-      agreed(
-        group === undefined
-          ? lists
-          : new Map([...lists].filter(([address]) => (groups.get(address) ?? group) === group)),
-      ),
-    goneAtMs: (address) => departures.of(address),
-    firstGoneAtMs: (address) => departures.firstOf(address),
-    refusedAtMs: (address) => refusals.get(address) ?? null,
-    stop: async () => {
-      stopping.abort();
-      await looping;
-    },
+  const fromNow = (): Truth => {
+    const departures = createDepartures();
+    departures.note(lists, groups);
+    trackers.push(departures);
+    return {
+      lists: () => lists,
+      cluster: (group) =>
+        agreed(
+          group === undefined
+            ? lists
+            : new Map([...lists].filter(([address]) => (groups.get(address) ?? group) === group)),
+        ),
+      goneAtMs: (address) => departures.of(address),
+      firstGoneAtMs: (address) => departures.firstOf(address),
+      refusedAtMs: (address) => refusals.get(address) ?? null,
+      fromNow,
+      stop: async () => {
+        stopping.abort();
+        await looping;
+      },
+    };
   };
+  return fromNow();
 };
 
 /**
