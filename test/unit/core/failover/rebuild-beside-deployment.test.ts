@@ -1,0 +1,34 @@
+/** A rebuild in a group that somebody else is changing. */
+import { expect, it } from 'vitest';
+import { planRebuild } from '../../../../src/core/failover/rebuild.ts';
+import { blocksOf } from '../../../../src/core/model/actions.ts';
+import { toForwardPhase } from '../../../../src/core/model/stored/failover.ts';
+import { tickOf } from '../../../../src/core/plan.ts';
+import { all, observed, state } from '../../../support/core/changes.ts';
+import { failoverTo } from '../../../support/core/failover.ts';
+import * as w from '../../../support/core/observations.ts';
+import { decide } from '../../../support/core/timeline.ts';
+
+const { situation } = decide({ nodes: { 2: { 1: 'hung' }, 3: { 1: 'hung' } }, untilS: 20 });
+const otherActors = [{ kind: 'instanceRefresh', detail: 'instance refresh r-1' }] as const;
+const inventory = {
+  ok: true,
+  value: w.inventoryOf(
+    [1, 2, 3].map((n) => w.instance(n)),
+    { otherActors },
+  ),
+} as const;
+
+const planAfter = (waitedMs: number) => {
+  const phaseSinceMs = situation.observation.nowMs - waitedMs;
+  const failover = toForwardPhase(failoverTo({ path: 'rebuild', to: 'blue', phaseSinceMs }), 'replace');
+  return planRebuild(tickOf(all(observed({ inventory }), state({ failover }))(situation)), failover).plan;
+};
+
+it('a rebuild waits for an instance refresh until the launch deadline, and then replaces the failed members', () => {
+  const waiting = planAfter(w.POLICY.launchDeadlineMs - 1_000);
+
+  expect(w.actionKindsOf(waiting)).toEqual([]);
+  expect(blocksOf(waiting)).toMatchObject([{ rail: 'I5', reason: expect.stringContaining('r-1') }]);
+  expect(w.actionKindsOf(planAfter(w.POLICY.launchDeadlineMs))).toEqual(['kill', 'replace', 'kill', 'replace']);
+});
