@@ -86,13 +86,22 @@ const tryQuickest = async (faults: readonly Fault[], say: Say): Promise<void> =>
 const tryTogether = async (runner: TestRunner, faults: readonly Fault[], say: Say): Promise<void> => {
   for (let open = faults.filter(isOpen); open.length > 0; open = open.filter(isOpen)) {
     const tests = [...new Set(open.flatMap(({ untried }) => [...untried]))];
-    say(`Dropping ${open.length} operands together, for ${tests.length} tests ...`);
+    say(`Dropping the rest together (operands: ${open.length}, tests: ${tests.length}) ...`);
     const failed = await runWithout(runner, open, tests);
     if (failed.length === 0) return;
     for (const fault of open) {
       const own = failed.filter((test) => fault.untried.delete(test));
       if (own.length > 0) await tryAlone(runner, fault, own, say);
     }
+  }
+};
+
+const dismissFalseCatches = async (runner: TestRunner, faults: readonly Fault[], say: Say): Promise<void> => {
+  const catchers = new Set(faults.flatMap(({ caughtBy }) => caughtBy ?? []));
+  if (catchers.size === 0) return;
+  for (const test of await runWithout(runner, [], [...catchers])) {
+    say(`Not counted, because it also fails without a fault when it runs alone: ${test.name}`);
+    for (const fault of faults) if (fault.caughtBy === test) fault.caughtBy = null;
   }
 };
 
@@ -105,7 +114,7 @@ export const checkOperands = async (
   say: Say,
 ): Promise<{ readonly verdicts: readonly Verdict[] } | { readonly failing: readonly string[] }> => {
   const onAllCores = { maxWorkers: availableParallelism(), reporter: new Progress({ write: say }) };
-  say(`Running ${files.length} test files without a fault ...`);
+  say(`Running the tests without a fault (files: ${files.length}) ...`);
   const watched = await withRunner({ ...onAllCores, bail: false }, async (runner) => {
     return await runner.run(files.map(wholeFile), { action: 'watch', operands });
   });
@@ -116,14 +125,10 @@ export const checkOperands = async (
     const dependent = tests.filter(({ decisive }) => decisive.includes(operand.id));
     return { operand, dependent, untried: new Set(dependent), caughtBy: null };
   });
-  say(`Dropping each of the ${faults.filter(isOpen).length} operands that a test depends on ...`);
+  say(`Dropping each operand that a test depends on (${faults.filter(isOpen).length} of ${faults.length}) ...`);
   await tryQuickest(faults, say);
-  const failing = await withRunner({ ...onAllCores, bail: true }, async (runner) => {
-    await tryTogether(runner, faults, say);
-    const catchers = faults.flatMap(({ caughtBy }) => caughtBy ?? []);
-    return catchers.length === 0 ? [] : await runWithout(runner, [], catchers);
-  });
-  if (failing.length > 0) return { failing: failing.map(({ name }) => `${name} (when it runs alone)`) };
+  await withRunner({ ...onAllCores, bail: true }, async (runner) => await tryTogether(runner, faults, say));
+  await withRunner({ ...onAllCores, bail: false }, async (runner) => await dismissFalseCatches(runner, faults, say));
   const verdicts = faults.map(({ operand, dependent, caughtBy }) => {
     return { operand, dependentTests: dependent.length, caughtBy: caughtBy?.name ?? null };
   });

@@ -21,6 +21,10 @@ declare module 'vitest' {
   }
 }
 
+declare global {
+  var decisiveOperands: Set<string> | undefined;
+}
+
 const install = ({ action, operands }: Planting): Set<string> => {
   const found = new Set<string>();
   Object.assign(globalThis, { [WATCH]: createWatch(found) });
@@ -42,9 +46,8 @@ const install = ({ action, operands }: Planting): Set<string> => {
 };
 
 // A worker runs this file before each test file, but loads the source only once.
-const worker = globalThis as { decisiveOperands?: Set<string> };
-worker.decisiveOperands ??= install(inject('planting'));
-const decisive = worker.decisiveOperands;
+globalThis.decisiveOperands ??= install(inject('planting'));
+const decisive = globalThis.decisiveOperands;
 
 const takeDecisive = (): readonly string[] => {
   const ids = [...decisive];
