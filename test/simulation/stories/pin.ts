@@ -9,7 +9,7 @@ import type { Story } from './story.ts';
 import { traceOf } from './trace.ts';
 
 const ABOUT_WHOLE_STORY: readonly Rule[] = ['worse', 'not-recovered', 'left-over'];
-const HINT = 'If the change is intended, run `npm run test:decisions -- -u` and give the reason in the commit';
+const HINT = 'after an intended change, run `npm run test:decisions -- -u` and give the reason in the commit';
 
 /** What the judges find in a story, apart from the trade-offs of the manual. */
 const findingsOf = (judged: Judged): readonly string[] => {
@@ -24,26 +24,25 @@ export const pin = (file: string, stories: readonly Story[]): void => {
   const lines = new Map(stories.map(({ name }) => [name, pinnedLineOf(file, name)]));
   const traces = new Map(stories.map(({ name }) => [name, pinnedTraceOf(file, name)]));
 
-  describe(`${selected.length} of ${stories.length} stories`, () => {
-    for (const { name, script } of selected) {
-      it(name, async () => {
-        const judged = await judge({ ...script, skipsCalmTicks: true });
-        const { played, comparison } = judged;
-        const line = `${lineOf(name, played)}${comparison === null ? '' : ` | ${comparison.verdict} with Quorate`}`;
-        const trace = traceOf(name, played);
-        lines.set(name, line);
-        traces.set(name, trace);
+  describe(`${selected.length} of ${stories.length} stories (${HINT})`, () => {
+    it.each(selected.map(({ name, script }) => [name, script] as const))('%s', async (name, script) => {
+      const judged = await judge({ ...script, skipsCalmTicks: true });
+      const { played, comparison } = judged;
+      const line = `${lineOf(name, played)}${comparison === null ? '' : ` | ${comparison.verdict} with Quorate`}`;
+      const trace = traceOf(name, played);
+      lines.set(name, line);
+      traces.set(name, trace);
 
-        expect.soft(findingsOf(judged)).toEqual([]);
-        if (expect.getState().snapshotState.snapshotUpdateState === 'all') return;
-        expect(`${line}\n${trace}`, HINT).toBe(`${pinnedLineOf(file, name)}\n${pinnedTraceOf(file, name)}`);
-      });
-    }
+      const isUpdating = expect.getState().snapshotState.snapshotUpdateState === 'all';
+      const pinned = isUpdating ? [line, trace] : [pinnedLineOf(file, name), pinnedTraceOf(file, name)];
+      expect.soft(findingsOf(judged)).toEqual([]);
+      expect(`${line}\n${trace}`).toBe(pinned.join('\n'));
+    });
 
     // With `-u`, this test writes the files. Otherwise it finds the pins of stories that were removed.
     it('are all that is pinned', async () => {
-      await expect(`${[...lines.values()].join('\n')}\n`, HINT).toMatchFileSnapshot(`pinned/${file}.txt`);
-      await expect(`${[...traces.values()].join('\n\n')}\n`, HINT).toMatchFileSnapshot(`traces/${file}.txt`);
+      await expect(`${[...lines.values()].join('\n')}\n`).toMatchFileSnapshot(`pinned/${file}.txt`);
+      await expect(`${[...traces.values()].join('\n\n')}\n`).toMatchFileSnapshot(`traces/${file}.txt`);
     });
   });
 };
