@@ -1,0 +1,88 @@
+/** What Quorate concludes from target health and from application checks, and what it does while they are unavailable. */
+import { describe, expect, it } from 'vitest';
+import { expectedIdleMembers } from '../../../../src/core/diagnosis/no-traffic.ts';
+import { withOptionalReads } from '../../../../src/core/diagnosis/optional-reads.ts';
+import { applicationsFailingUsers, isPartlyServed } from '../../../../src/core/diagnosis/request-failures.ts';
+import { instanceIn } from '../../../../src/core/model/observation.ts';
+import type { Instance, Inventory } from '../../../../src/core/model/observed/inventory.ts';
+import { activeGroupState, INITIAL_STATE, type State, withNode } from '../../../../src/core/model/state.ts';
+import * as w from '../../../support/core/observations.ts';
+import { judged } from '../../../support/members/evaluated.ts';
+
+const { T0 } = w;
+const QUORATE = w.quorate();
+
+describe('optional reads', () => {
+  /** The instance as it is diagnosed, when AWS has reported the same for `forS` seconds. */
+  const instanceAfter = (state: State, change: Partial<Instance>, forS: number, inventory: Partial<Inventory> = {}) => {
+    const scene = { sights: {}, instances: [w.instance(1, change)], inventory };
+    const read = (before: State, nowMs: number) =>
+      withOptionalReads(before, judged(before, w.observationAt(nowMs, scene)));
+    return instanceIn(read(read(state, T0).state, T0 + 1_000 * forS).observation, 'i-1');
+  };
+
+  it.each<[string, string, State, { forS?: number } & Partial<Inventory>]>([
+    ['the fleet has never had a target group', 'unknown', INITIAL_STATE, {}],
+    ['the group has a target group', 'unregistered', INITIAL_STATE, { hasTargetGroup: true }],
+    ['the target group was detached a minute ago', 'unregistered', QUORATE, { forS: 60 }],
+    ['the target group was detached an hour ago', 'unknown', QUORATE, { forS: 3_600 }],
+  ])('an instance without target health, when %s, is %s', (_, target, state, { forS = 1, ...inventory }) => {
+    expect(instanceAfter(state, { target: 'unknown' }, forS, inventory)?.target).toBe(target);
+  });
+
+  it.each([
+    [299, 'unread', true],
+    [300, 'unknown', undefined],
+  ])('that fail are waited for for five minutes: after %i s, target health is %s', (forS, target, isUnread) => {
+    const instance = instanceAfter(QUORATE, { target: 'unread', areImpairmentsUnread: true }, forS);
+
+    expect([instance?.target, instance?.areImpairmentsUnread]).toEqual([target, isUnread]);
+  });
+});
+
+it.each([
+  ['a launch hook holds it', true, 'Pending:Wait', null],
+  ['a launch hook held it, but its instance is missing', false, 'Pending:Wait', T0],
+  ['it was deregistered outside an incident', false, 'unregistered', null],
+])('a healthy member without traffic is expected to get some if %s: %s', (_, isExpected, cause, missingSinceMs) => {
+  const state = withNode(QUORATE, 'i-3', { noTraffic: { sinceMs: T0, cause }, missingSinceMs });
+
+  expect(expectedIdleMembers(state)).toHaveLength(isExpected ? 1 : 0);
+});
+
+describe('failed application checks', () => {
+  it.each([
+    ['only miss the probe deadline', [], w.NO_ANSWER],
+    ['get an error', ['i-3'], w.CLOSED],
+  ])('of a slow member that %s show failing requests on %j', (_, failing, application) => {
+    const state = withNode(QUORATE, 'i-3', { late: { sinceMs: T0, seenAtMs: T0, tookMs: 900, crawlingSinceMs: null } });
+    const observation = judged(state, w.observationAt(T0, w.withVictim({ ...w.works(1, 2, 3), application })));
+
+    expect(applicationsFailingUsers(w.POLICY, activeGroupState(state).nodes, observation)).toEqual(failing);
+  });
+
+  it.each([
+    ['were blocked from the start', false, w.NO_CONNECTION],
+    ['have passed before', true, w.works().application],
+  ])('on all members, which %s, are an outage: %s', (_, isOutage, first) => {
+    const withChecks = (application: typeof first): w.Scene => {
+      const sight = { ...w.works(1, 2, 3), application };
+      return { sights: { 1: sight, 2: sight, 3: sight } };
+    };
+    const scenes = [
+      { fromMs: T0, scene: withChecks(first) },
+      { fromMs: T0 + 20_000, scene: withChecks(w.CLOSED) },
+    ];
+
+    expect(w.activeGroupAfter(w.play(scenes, T0 + 20_000, { everyMs: 5_000 }).at(-1))?.usersFail != null).toBe(
+      isOutage,
+    );
+  });
+
+  it('mean partial service only while the load balancer routes around them', () => {
+    const lasting = { symptomsSinceMs: T0 - 600_000, lastTickMs: T0 };
+
+    expect(isPartlyServed({ ...lasting, usersFail: null })).toBe(true);
+    expect(isPartlyServed({ ...lasting, usersFail: { sinceMs: T0, ripeAtMs: T0 } })).toBe(false);
+  });
+});
