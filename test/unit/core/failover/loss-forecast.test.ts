@@ -1,0 +1,58 @@
+/** The session loss that Quorate announces for a failover or a rebuild. */
+import { expect, it } from 'vitest';
+import { extentOfForecast, forecastLoss, withForecast } from '../../../../src/core/failover/forecast.ts';
+import type { Assessment } from '../../../../src/core/model/actions.ts';
+import { REPLICATED_MEMBERS_MAX } from '../../../../src/core/model/size-limits.ts';
+import { observed, state } from '../../../support/core/changes.ts';
+import { failoverTo } from '../../../support/core/failover.ts';
+import { idOf, T0, withActiveGroup } from '../../../support/core/observations.ts';
+import { decide, type Timeline } from '../../../support/core/timeline.ts';
+
+const assessmentOf = (nodes: Timeline['nodes']): Assessment =>
+  decide({ nodes, untilS: 12, policy: { sessions: true, fleetKillsMax: 0 } }).situation;
+const ONE_DOWN = assessmentOf({ 3: { 1: 'down' } });
+const TWO_DOWN = assessmentOf({ 2: { 1: 'down' }, 3: { 1: 'down' } });
+
+/** @param isPending no message has reported the loss yet */
+const havingLost = (situation: Assessment, percent: number, isPending: boolean): Assessment => {
+  const loss = {
+    extent: percent === 100 ? 'all' : 'some',
+    percent,
+    detail: '',
+    atMs: T0,
+    ...(isPending && { isPending: true as const }),
+  };
+  return state({ incident: { ...situation.state.incident!, loss } })(situation);
+};
+
+it.each<[string, string, string, Assessment]>([
+  ['one member is down', 'none', 'no sessions', ONE_DOWN],
+  ['one is down after an unreported loss', 'some', 'about 40 %', havingLost(ONE_DOWN, 40, true)],
+  ['one is down after a reported loss', 'none', 'no further sessions', havingLost(ONE_DOWN, 40, false)],
+  ['two members are down', 'some', 'about 33 %', TWO_DOWN],
+  ['two are down after a larger, unreported loss', 'some', 'about 60 %', havingLost(TWO_DOWN, 60, true)],
+  ['two are down after a larger, reported loss', 'some', 'about 33 %', havingLost(TWO_DOWN, 60, false)],
+  ['two are down after an unreported total loss', 'all', 'every session', havingLost(TWO_DOWN, 100, true)],
+  ['two are down after a reported total loss', 'some', 'about 33 %', havingLost(TWO_DOWN, 100, false)],
+])('when %s, the expected loss is %s: %s', (_, extent, words, situation) => {
+  const expected = forecastLoss(situation, 'rebuild');
+  expect(expected).toContain(words);
+  expect(extentOfForecast(expected)).toBe(extent);
+});
+
+it('a cluster that is too large for session replication loses every session only in a failover', () => {
+  const seats = Array.from({ length: REPLICATED_MEMBERS_MAX + 1 }, (_, at) => ({
+    seat: at + 1,
+    instanceId: idOf(at + 1),
+  }));
+  const large = { ...ONE_DOWN, state: withActiveGroup(ONE_DOWN.state, { seats }) };
+  expect(extentOfForecast(forecastLoss(large, 'move'))).toBe('all');
+  expect(extentOfForecast(forecastLoss(large, 'repair'))).toBe('none');
+});
+
+it('a failover updates its forecast, but keeps the last one while the group cannot be read', () => {
+  const failover = failoverTo({ expected: 'no sessions' });
+  const unreadable = observed({ inventory: { ok: false, error: 'throttled' } })(TWO_DOWN);
+  expect(withForecast(TWO_DOWN, failover).expected).toContain('about 33 %');
+  expect(withForecast(unreadable, failover).expected).toBe('no sessions');
+});
