@@ -1,6 +1,7 @@
 /** When a host is asked to kill its member if it stays silent, alone or with others, and what follows its answer. */
 import { describe, expect, it } from 'vitest';
 import type { Assessment, PlanAndState } from '../../../../src/core/model/actions.ts';
+import type { Suspicion } from '../../../../src/core/model/diagnosis.ts';
 import { activeGroupState, type State } from '../../../../src/core/model/state.ts';
 import type { GroupState } from '../../../../src/core/model/stored/group.ts';
 import type { WitnessedKill } from '../../../../src/core/model/stored/restart.ts';
@@ -14,7 +15,17 @@ import {
   withWitnessedTolerance,
 } from '../../../../src/core/remediation/witnessed-kill.ts';
 import { withFacts } from '../../../../src/core/safety/facts/compute.ts';
-import { all, type Change, evicting, host, memory, observed, state } from '../../../support/core/changes.ts';
+import {
+  all,
+  type Change,
+  evicting,
+  host,
+  memory,
+  node,
+  observed,
+  state,
+  thirdInstance,
+} from '../../../support/core/changes.ts';
 import { failoverTo } from '../../../support/core/failover.ts';
 import { addressOf, EVICTIONS_ONLY, idOf, result, T0, withActiveGroup } from '../../../support/core/observations.ts';
 import { decide, type Timeline } from '../../../support/core/timeline.ts';
@@ -51,6 +62,10 @@ const NEARLY_DUE = assessmentOf({ 3: HANGS }, 9);
 const TWO_HUNG = assessmentOf({ 2: HANGS, 3: HANGS });
 const fast = policy({ witnessedToleranceMs: 3_000 });
 const slowPeer = memory(2, { late: { sinceMs: T0, seenAtMs: T0, tookMs: 900, crawlingSinceMs: null } });
+const DEBT = { failedMs: 2_000, faultMs: null, sinceMs: T0, owedMs: 1_000, atMs: T0 };
+const resyncing = group(() => ({ resync: { sinceMs: T0, safeRounds: 0 } }));
+const suspected = (n: number, change: Partial<Suspicion>): Change =>
+  node(n, { suspicion: { ...HUNG.nodes[2]!.suspicion!, ...change } });
 const { streaks } = activeGroupState(NEARLY_DUE.state).nodes['i-3']!;
 const probers = (reached: boolean, quietSinceMs: number | null = null): Change =>
   memory(3, {
@@ -77,6 +92,14 @@ it.each<[string, number, Change]>([
   ['another member is slow', 10_000, slowPeer],
   ['one prober gets answers again', 10_000, probers(false, T0 + 9_000)],
   ['only one peer has failed to reach it', 10_000, group(({ cuts }) => ({ cuts: cuts.slice(0, 1) }))],
+  ['another member has failed recently', 10_000, memory(2, { owed: { 'probe-a': DEBT } })],
+  [
+    'a newer member fails too',
+    10_000,
+    group(({ nodes }) => ({ nodes: { ...nodes, 'i-4': { ...nodes['i-3']!, address: addressOf(4) } } })),
+  ],
+  ['backups are not in sync', 10_000, resyncing],
+  ['the probers can connect to it', 10_000, probers(true)],
 ])('in the profile fast, when %s, a failing member has a tolerance of %i ms', (_, toleranceMs, change) => {
   const situation = all(fast, probers(false), change)(NEARLY_DUE);
   expect(withWitnessedTolerance(situation.policy, situation.state).silenceToleranceMs).toBe(toleranceMs);
@@ -89,16 +112,31 @@ it.each<[string, boolean, Change]>([
   ['the victim of another eviction may still be listed', false, evicting(9)],
   ['the victim of another eviction has left', true, evicting(9, { evictedAtMs: T0 })],
   ['a failover is in progress', false, state({ failover: failoverTo() })],
-  ['backups are not in sync', false, group(() => ({ resync: { sinceMs: T0, safeRounds: 0 } }))],
+  ['backups are not in sync', false, resyncing],
   ['another member is slow', false, slowPeer],
+  ['the rate limit has been reached', false, policy({ fleetKillsMax: 0 })],
+  ['the tolerance has ended after all', false, suspected(3, { ripeAtMs: T0 + 9_000 })],
 ])('just before its tolerance ends, a member gets a timed kill when %s: %s', (_, isSent, change) => {
   expect(killsOf(planWitnessedKill(tickAfter(all(fast, change), NEARLY_DUE)))).toEqual(isSent ? ['i-3'] : []);
+});
+
+it.each<[string, true | undefined, Change]>([
+  ['at the first failed round', undefined, suspected(3, { sinceMs: T0 + 9_000, ripeAtMs: T0 + 19_000 })],
+  ['just before the tolerance ends', true, all()],
+])('a kill that is sent %s is timed, and applies to a busy process too: %s', (_, isTimed, change) => {
+  const planned = planWitnessedKill(tickAfter(all(fast, change), NEARLY_DUE));
+  const kills = planned?.plan.kind === 'act' ? planned.plan.acts.filter((act) => act.kind === 'kill') : [];
+  expect([kills.map(({ evenIfBusy }) => evenIfBusy), planned?.state.witnessedKill?.isTimed]).toEqual([
+    [isTimed],
+    isTimed,
+  ]);
 });
 
 it.each<[string, boolean, WitnessedKill]>([
   ['a timed kill is outstanding', false, killOf(3, { isTimed: true })],
   ['the outstanding kill spares a busy process', true, killOf(3)],
   ['SSM has not accepted the timed kill', true, killOf(3, { isTimed: true, commandId: null })],
+  ['the timed kill is for another member', true, killOf(9, { isTimed: true })],
   ['the timed kill has expired', true, killOf(3, { isTimed: true, notAfterMs: T0 + 12_000 })],
 ])('after the tolerance, the usual eviction begins when %s: %s', (_, isBegun, witnessedKill) => {
   expect(planNext(tickAfter(state({ fence: 1, witnessedKill }), HUNG)).state.evictions).toHaveLength(isBegun ? 1 : 0);
@@ -119,6 +157,12 @@ describe('a conditional kill', () => {
     ['has no answer 30 s after it expired', [], HUNG, state({ witnessedKill: killOf(3, { notAfterMs: T0 - 18_000 }) })],
     ['has no answer when an eviction begins', ['eviction 2'], HUNG, all(sent, evicting(3, { fence: 2 }))],
     ['was carried out', ['eviction 1'], HUNG, all(sent, killed)],
+    [
+      'was carried out with quorum, while the survivors hold all data',
+      ['eviction 1'],
+      HUNG,
+      all(sent, killed, threeCopies),
+    ],
     ['was carried out during an eviction', ['eviction 2'], HUNG, all(sent, killed, evicting(3, { fence: 2 }))],
     ['was carried out on an instance that has left the group', [], HUNG, all(sent, killed, unknown)],
     ['was carried out as one of several', ['restart'], HUNG, all(state({ majorityKills: [killOf(3)] }), killed)],
@@ -135,18 +179,11 @@ describe('a conditional kill', () => {
   });
 
   it.each([
-    [1, 'c-2'],
-    [2, 'c-1'],
-  ])('takes the command id only from the kill with its own fence number (%i: %s)', (fence, commandId) => {
-    const call = {
-      instanceId: 'i-3',
-      fence,
-      hosts: [],
-      startedAtMs: T0,
-      finishedAtMs: T0,
-      detail: '',
-      commandId: 'c-2',
-    };
+    [1, 'i-3', 'c-2'],
+    [2, 'i-3', 'c-1'],
+    [1, 'i-2', 'c-1'],
+  ])('takes the command id only from its own call (fence number %i on %s: %s)', (fence, instanceId, commandId) => {
+    const call = { instanceId, fence, hosts: [], startedAtMs: T0, finishedAtMs: T0, detail: '', commandId: 'c-2' };
     const next = withWitnessedOutcome(sent(HUNG).state, { ...call, kind: 'kill', outcome: 'done' });
     expect(next.witnessedKill?.commandId).toBe(commandId);
   });
@@ -156,6 +193,8 @@ describe('to restart members that hang together', () => {
   const DROPPED = { 1: 'hung', 10: 'dropped' } as const;
   const BOTH = ['i-2', 'i-3'];
   const unaccepted = state({ majorityKills: [2, 3].map((n) => killOf(n, { isTimed: true, commandId: null })) });
+  const accepted = (third: string | null): Change =>
+    state({ majorityKills: [killOf(2, { isTimed: true }), killOf(3, { isTimed: true, commandId: third })] });
   const secondDeclined: Change = (each) =>
     state({
       asked: each.state.asked!.map((one) => (one.instanceId === 'i-2' ? { ...one, killDeadlineMs: T0 + 14_000 } : one)),
@@ -176,6 +215,12 @@ describe('to restart members that hang together', () => {
     ['SSM has not accepted the kills', BOTH, TWO_HUNG, unaccepted],
     ['SSM has not accepted them 5 s after the tolerance', [], assessmentOf({ 2: HANGS, 3: HANGS }, 16), unaccepted],
     ['one is already being restarted', ['i-3'], TWO_HUNG, restarting],
+    ['SSM has accepted both kills', [], TWO_HUNG, accepted('c-2')],
+    ['SSM has accepted only one kill', ['i-3'], TWO_HUNG, accepted(null)],
+    ['the tolerance of one has not ended', [], TWO_HUNG, suspected(2, { ripeAtMs: T0 + 13_000 })],
+    ['one host has no SSM agent', [], TWO_HUNG, thirdInstance({ agentOnline: false })],
+    ['both answer with errors', [], TWO_HUNG, all(...[2, 3].map((n) => suspected(n, { evidence: 'fault' })))],
+    ['one has crashed', ['i-3'], assessmentOf({ 2: { 1: 'down' }, 3: HANGS }), all()],
     ['one is being evicted', [], TWO_HUNG, evicting(2)],
     [
       'an instance that never joined hangs too',

@@ -31,6 +31,7 @@ import {
   idOf,
   instance,
   inventoryOf,
+  result,
   T0,
   withActiveGroup,
 } from '../../../support/core/observations.ts';
@@ -85,7 +86,8 @@ describe('the killed victim counts as out of the cluster', () => {
     ns.map((n) => ({ address: addressOf(n), sinceMs: activeGroupState(DOWN.state).nodes[idOf(n)]!.uuidSinceMs }));
   const synced = (...ns: number[]): Change => group({ backups: { ...backups!, members: members(...ns) } });
   const alone = all(cluster('QuorumLost', 1), synced(1, 2, 3));
-  const stalled = node(2, { suspicion: { evidence: 'stuck', sinceMs: T0, ripeAtMs: T0, cause: '' } });
+  const stall = { evidence: 'stuck', sinceMs: T0, ripeAtMs: T0, cause: '' } as const;
+  const stalled = node(2, { suspicion: stall });
   const neverJoined = all(cluster('Forming'), memory(3, { coreUuid: null, hasWorked: false }));
   const noCluster = group({ seats: [] });
 
@@ -101,6 +103,12 @@ describe('the killed victim counts as out of the cluster', () => {
       true,
       all(alone, group({ seats: seats.slice(0, 2) })),
     ],
+    [
+      'no member of two can be asked',
+      false,
+      all(cluster('QuorumLost'), synced(1, 2, 3), group({ seats: seats.slice(0, 2) })),
+    ],
+    ['it is stalled, and only its own list names it', true, all(node(3, { suspicion: stall }), lists(3, 1, 2, 3))],
     ['it never joined, and there is no cluster', true, all(neverJoined, noCluster)],
     ['it never joined, and the expected members are down', false, neverJoined],
     ['it never joined, and a cluster is forming', false, all(neverJoined, noCluster, core(1))],
@@ -115,12 +123,20 @@ describe('the eviction of a member that has left the cluster ends', () => {
     observed({ inventory: { ok: true, value: inventoryOf([instance(1), instance(2)], more) } });
   const ghost = memory(3, { condition: 'Ghost' });
   const outside = all(ghost, missing({ outside: ['i-3'] }));
+  const { 'i-3': _third, ...others } = activeGroupState(DOWN.state).nodes;
+  const forgotten: Change = (each) => ({
+    ...each,
+    nodes: each.nodes.slice(0, 2),
+    state: withActiveGroup(each.state, { nodes: others }),
+  });
   const inHook = thirdInstance({ lifecycle: 'Terminating:Wait' });
 
   it.each<[string, boolean, Change]>([
     ['its instance is terminated', true, terminated],
     ['its instance is still shutting down', false, all(ghost, thirdInstance({ ec2State: 'shutting-down' }))],
     ['one inventory omits its instance', false, missing()],
+    ['AWS reports its instance as departed', true, missing({ departed: ['i-3'] })],
+    ['its instance is no longer tracked', true, all(missing(), forgotten)],
     ['its instance has been missing for long', true, all(ghost, missing())],
     ['the inventory cannot be read', false, all(ghost, observed({ inventory: { ok: false, error: 'throttled' } }))],
     ['EC2 still runs its instance outside the group', false, outside],
@@ -188,6 +204,11 @@ describe('after an operator has detached the victim', () => {
       'detached',
       evicting(3, { rungs: [KILLED, step('fence', 'skipped')] }),
     ],
+    [
+      'Auto Scaling has refused to terminate it',
+      'detached',
+      evicting(3, { rungs: [KILLED, step('replace', 'failed')] }),
+    ],
     ['an operator commanded the eviction', 'replace', all(evicting(3, { begunBy: 'order', rungs: [KILLED] }), dropped)],
   ])('and %s, the result is: %s', (_, outcome, change) => {
     expect(outcomeOf(change)).toBe(outcome);
@@ -196,9 +217,13 @@ describe('after an operator has detached the victim', () => {
 
 describe('with restarts enabled, the eviction of a killed member', () => {
   const restarted = (change: Change) => planOf(all(policy({ restart: true }), killed, change)(DOWN)).state;
+  const pending = evicting(3, { rungs: [step('kill', 'pending', { commandId: 'c-1' })] });
+  const confirmed = observed({ commands: [result(3, 'c-1', { status: 'succeeded', detail: 'killed' })] });
   const fenced = fencedOn(peer(1, 'done'));
 
   it.each<[string, boolean, Change]>([
+    ['its host has not confirmed the kill', false, pending],
+    ['its host has just confirmed the kill', true, all(pending, confirmed)],
     ['it is fenced', true, fenced],
     ['it is fenced, and its peers disagree on their master', false, all(fenced, lists(2, 2, 1))],
     ['it is not fenced, and its peers disagree on their master', true, lists(2, 2, 1)],

@@ -1,11 +1,10 @@
-/** When an eviction is diagnosed anew, resumed or given up, and when it lets the next one begin. */
+/** When an eviction is diagnosed anew, resumed or given up. */
 import { describe, expect, it } from 'vitest';
 import { type Assessment, blocksOf } from '../../../../src/core/model/actions.ts';
 import type { Eviction, EvictionStep, FencedHost } from '../../../../src/core/model/stored/eviction.ts';
 import { tickOf } from '../../../../src/core/plan.ts';
 import type { Policy } from '../../../../src/core/policy.ts';
 import { planEviction } from '../../../../src/core/remediation/eviction.ts';
-import { releaseInFlightSlot } from '../../../../src/core/remediation/finishing.ts';
 import { withFacts } from '../../../../src/core/safety/facts/compute.ts';
 import {
   all,
@@ -89,6 +88,7 @@ describe('a member whose host has refused the kill is diagnosed anew', () => {
 
   it.each<[string, boolean, Assessment, Change]>([
     ['a newer process runs', true, DOWN, all()],
+    ['it has been deregistered', true, DOWN, evicting(3, { rungs: [step('deregister', 'done'), KILL] })],
     ['the refusal has another cause', false, DOWN, refused(1)],
     ['an operator commanded the eviction', false, DOWN, evicting(3, { rungs: [KILL], begunBy: 'order' })],
     ['its fence has begun', false, DOWN, evicting(3, { rungs: [KILL, step('fence', 'pending')] })],
@@ -150,6 +150,8 @@ describe('an unconfirmed eviction', () => {
   const DROPPED = assessmentOf({ 3: { 1: 'hung', 12: 'dropped' } }, 15);
   const unconfirmed = (change: Partial<Eviction> = {}): Change => evicting(3, { confirmedAtMs: null, ...change });
   const stopping = host({ report: { askedAtMs: NOW_MS, service: 'active', startedAtMs: null, isStopping: true } });
+  const tolerated = node(3, { suspicion: { ...HUNG.nodes[2]!.suspicion!, ripeAtMs: NOW_MS + 1_000 } });
+  const leaving = thirdInstance({ lifecycle: 'Terminating:Wait' });
   const ghost = all(node(3, { condition: 'Ghost' }), memory(3, { condition: 'Ghost' }));
   const outcomeOf = (situation: Assessment): string => {
     const { plan, state: next } = planOf(policy({ fleetKillsMax: 3 })(situation));
@@ -160,6 +162,17 @@ describe('an unconfirmed eviction', () => {
     ['still hangs', 'kill', HUNG, all()],
     ['is protected by a tag', 'given up', HUNG, kept],
     ['responds, and may hold the last copy', 'hold', HUNG, lastCopy],
+    [
+      'responds apart from the cluster, and may hold the last copy',
+      'given up',
+      HUNG,
+      all(lastCopy, node(3, { condition: 'Island' })),
+    ],
+    ['has recovered', 'given up', HUNG, recovered],
+    ['is within a new tolerance', 'watch', HUNG, tolerated],
+    ['is within a new tolerance, and is leaving the group', 'given up', HUNG, all(tolerated, leaving)],
+    ['still hangs, and is leaving the group', 'kill', HUNG, leaving],
+    ['hangs outside the cluster', 'kill', DROPPED, all()],
     ['may be restarting', 'given up', DOWN, all()],
     ['is stopping outside the cluster', 'given up', DROPPED, stopping],
     [
@@ -181,63 +194,5 @@ describe('an unconfirmed eviction', () => {
     const dropped = all(...peers.map((n) => memory(n, { lastView: [addressOf(1), addressOf(2)] })));
     const sent = all(unconfirmed({ rungs: [step('fence', 'unknown')] }), fencedOn(peer(1, 'asked')), dropped);
     expect(planOf(sent(HUNG)).state.evictions[0]?.confirmedAtMs).toBe(confirmedAtMs);
-  });
-});
-
-describe('an eviction lets the next one begin', () => {
-  const isReleased = (situation: Assessment): boolean =>
-    releaseInFlightSlot(tickOf(withFacts(situation))).state.evictions[0]?.isFinishing === true;
-  const recent = (change: Partial<Eviction> = {}): Change =>
-    evicting(3, {
-      startedAtMs: T0 + 11_000,
-      confirmedAtMs: T0 + 11_000,
-      rungs: [{ ...KILL, deadlineMs: T0 + 17_000 }],
-      ...change,
-    });
-  const killFailed = recent({ rungs: [FAILED_KILL] });
-  const unconfirmed = all(recent({ confirmedAtMs: null }), policy({ fleetKillsMax: 3 }));
-  const check = { kind: 'final check', subject: 'i-3', variant: '', instanceId: 'i-3', refusal: 'no prober answered' };
-  const backingOff = state({ attempts: [{ ...check, count: 10, triedAtMs: NOW_MS, plannedAtMs: NOW_MS }] });
-
-  it.each<[string, boolean, Assessment, Change]>([
-    ['its kill is on the way', false, HUNG, all()],
-    ['its victim is protected by a tag', true, HUNG, kept],
-    ['its victim may hold the last copy', true, HUNG, all(killFailed, lastCopy)],
-    ['its victim may be restarting', true, DOWN, killFailed],
-    ['its victim was detached', true, DOWN, all(killFailed, thirdInstance({ lifecycle: 'Detached' }))],
-    ['it waits for the rate limit before its final check', false, HUNG, recent({ confirmedAtMs: null })],
-    ['its final check is in back-off', true, HUNG, all(unconfirmed, backingOff)],
-  ])('when %s: %s', (_, isNext, base, change) => {
-    expect(isReleased(all(recent(), change)(base))).toBe(isNext);
-  });
-
-  const TWO_HUNG = decide({
-    size: 5,
-    nodes: { 2: { 1: 'hung' }, 3: { 1: 'hung' } },
-    untilS: 12,
-    policy: { fleetKillsMax: 0 },
-  }).situation;
-  const second = (sinceS: number, ripeAtS: number): Change =>
-    node(2, {
-      suspicion: { evidence: 'silence', sinceMs: T0 + 1_000 * sinceS, ripeAtMs: T0 + 1_000 * ripeAtS, cause: '' },
-    });
-
-  it.each<[string, boolean, Change]>([
-    ['nothing else differs', true, all()],
-    [
-      'SSM has not accepted the first kill',
-      false,
-      recent({ rungs: [step('kill', 'unknown', { deadlineMs: T0 + 17_000 })] }),
-    ],
-    ['the first victim responds again', false, node(3, { suspicion: null })],
-    ['the second is within its tolerance', false, second(3, 13)],
-    ['the second failed only after the eviction began', false, all(second(2, 12), recent({ startedAtMs: T0 + 1_500 }))],
-    [
-      'only the probers see the second fail',
-      false,
-      observed({ rounds: TWO_HUNG.observation.rounds.map((round) => ({ ...round, crossings: [] })) }),
-    ],
-  ])('for a second hung member when %s: %s', (_, isNext, change) => {
-    expect(isReleased(all(recent(), change)(TWO_HUNG))).toBe(isNext);
   });
 });

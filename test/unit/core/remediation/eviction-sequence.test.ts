@@ -1,6 +1,5 @@
 /** Which step of an eviction comes next, given the steps so far and what is observed about the victim. */
 import { describe, expect, it } from 'vitest';
-import type { ActionOutcome } from '../../../../src/core/model/actions.ts';
 import {
   type Eviction,
   type EvictionStep,
@@ -8,11 +7,7 @@ import {
   type Fence,
   type FencedHost,
 } from '../../../../src/core/model/stored/eviction.ts';
-import {
-  type EvictionContext,
-  nextEvictionStep,
-  withActionOutcome,
-} from '../../../../src/core/remediation/eviction-steps.ts';
+import { type EvictionContext, nextEvictionStep } from '../../../../src/core/remediation/eviction-steps.ts';
 import { addressOf, idOf, instance, POLICY, T0 } from '../../../support/core/observations.ts';
 
 type Case = Partial<EvictionContext> &
@@ -108,8 +103,38 @@ describe('while the victim is listed', () => {
     ['the fence was sent without a response', [], { steps: unanswered, fence: fenceOn(host(1, 'asked')) }],
     ['the fence of an ordinary member was skipped', ['replace'], { steps: skipped }],
     ['the fence of a master was skipped, and is possible now', ['fence'], { steps: skipped, peers: OF_MASTER }],
+    [
+      'the fence of a master is on its way',
+      [],
+      {
+        steps: [FAILED_KILL, step('fence', 'pending')],
+        peers: OF_MASTER,
+        fence: fenceOn(host(1, 'asked'), host(2, 'asked')),
+      },
+    ],
+    ['the latest round no longer shows it', [], { atS: 5, listedLast: false }],
+    [
+      'the latest round no longer shows it at the deadline of the kill',
+      ['replace'],
+      { atS: 6, listedLast: false, killSign: 'refusal' },
+    ],
+    ['its port has just closed', [], { atS: 5, killSign: 'refusal' }],
+    [
+      'its port is closed after a kill that was confirmed earlier',
+      ['fence'],
+      { atS: 5, killSign: 'refusal', steps: [step('kill', 'done')] },
+    ],
+    ['its instance is gone', ['fence', 'fence'], { isGone: true }],
+    ['its instance is gone, but no quorum confirms the member lists', [], { isGone: true, listed: null }],
   ])('and %s, the actions are %j', (_, actions, given) => {
     expect(actionsOf(given)).toEqual(actions);
+  });
+
+  it.each([
+    ['access denied', 'access denied'],
+    ['', 'no answer in time'],
+  ])('the reason for a fence names what became of the kill (%j)', (detail, reason) => {
+    expect(next({ atS: 5, steps: [{ ...KILL, detail }] }).reason).toContain(reason);
   });
 
   it('a fence that stays impossible keeps the time at which it was skipped', () => {
@@ -132,6 +157,8 @@ it.each<[string, string[], Case]>([
   ['the kill failed', ['replace'], { steps: [FAILED_KILL] }],
   ['an operator commanded the eviction', ['replace'], { begunBy: 'order' }],
   ['the instance was missing, so that it was only fenced', ['replace'], { steps: [step('fence', 'done')] }],
+  ['the host has confirmed the kill', ['replace'], { steps: [step('kill', 'done')] }],
+  ['it is fenced', ['replace'], { steps: [KILL, step('fence', 'done')], fence: fenceOn(host(1, 'done')) }],
 ])('once the victim has left the cluster and %s, the actions are %j', (_, actions, given) => {
   expect(actionsOf({ listed: false, listedLast: false, ...given })).toEqual(actions);
 });
@@ -157,6 +184,13 @@ describe('a fence step', () => {
 
   it.each<[string, EvictionStep['outcome'], FencedHost['wanted'] | undefined, Case]>([
     ['the master has not answered yet', 'pending', 'fence', { fence: fenceOn(host(1, 'asked')) }],
+    ['the master has not answered in 13 s', 'failed', 'fence', { atS: 13, fence: fenceOn(host(1, 'asked')) }],
+    [
+      'SSM has not accepted it by the deadline',
+      'failed',
+      'fence',
+      { atS: 7, fence: fenceOn(host(1, 'asked', { commandId: null })) },
+    ],
     ['the master has refused', 'failed', 'lift', { fence: fenceOn(host(1, 'failed')) }],
     ['SSM has rejected the command', 'failed', undefined, { fence: fenceOn(host(1, 'failed', { commandId: null })) }],
     ['the victim is listed after the deadline', 'failed', 'fence', holding],
@@ -199,6 +233,7 @@ describe('the termination', () => {
 
   it.each<[string, string[], Case]>([
     ['Auto Scaling has accepted it', [], { steps: [step('replace', 'pending')] }],
+    ['Auto Scaling has not completed it in time', ['terminate'], { steps: [step('replace', 'pending')], atS: 6 }],
     ['Auto Scaling has refused it', ['terminate'], { steps: [step('replace', 'failed')] }],
     ['its response was lost', ['replace'], { steps: [step('replace', 'unknown')] }],
     ['its response was lost, but it has begun', [], { steps: [step('replace', 'unknown')], instance: terminating }],
@@ -222,22 +257,10 @@ describe('the termination', () => {
   it.each<[string, boolean, Case]>([
     ['the eviction is automatic', true, {}],
     ['an operator commanded the eviction', false, { begunBy: 'order' }],
+    ['the victim is fenced', false, { fence: fenceOn(host(1, 'done')) }],
     ['Auto Scaling is terminating the instance', false, { instance: terminating }],
     ['EC2 is shutting the instance down', false, { instance: instance(3, { ec2State: 'shutting-down' }) }],
   ])('after an interruption needs another final check when %s: %s', (_, lastLook, given) => {
     expect(next({ atS: 60, listed: false, ...given })).toMatchObject({ acts: [{ kind: 'replace' }], lastLook });
   });
-});
-
-it.each<[ActionOutcome['outcome'], number | undefined]>([
-  ['done', T0 + 300],
-  ['deferred', undefined],
-])('a kill counts as sent only once SSM has accepted it (%s)', (outcome, sentAtMs) => {
-  const call = { ...VICTIM, hosts: [], startedAtMs: T0, finishedAtMs: T0 + 300, detail: '', commandId: null };
-  const eviction = withActionOutcome(evictionOf({ steps: [step('kill', 'unknown')] }), {
-    ...call,
-    kind: 'kill',
-    outcome,
-  });
-  expect(evictionStepOf(eviction, 'kill')?.sentAtMs).toBe(sentAtMs);
 });

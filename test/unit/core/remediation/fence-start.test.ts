@@ -44,14 +44,22 @@ it('a fence blocks the other addresses of the victim too', () => {
   expect(fencesOf(thirdInstance({ otherAddresses: ['10.0.1.3'] }))).toMatchObject([{ otherAddresses: ['10.0.1.3'] }]);
 });
 
-it.each<[number, boolean, number]>([
-  [6, true, 6],
-  [6, false, 1],
-  [7, true, 1],
-])('%i peers of a master, with all SSM agents online: %s, get %i commands', (length, areAgentsOnline, count) => {
+it.each<[number, string, boolean, number]>([
+  [6, 'a master', true, 6],
+  [6, 'a master', false, 1],
+  [7, 'a master', true, 1],
+  [6, 'an ordinary member', true, 2],
+])('%i peers of %s, with all SSM agents online: %s, get %i commands', (length, victim, areAgentsOnline, count) => {
   const asked = { wanted: 'fence', status: 'asked', askedAtMs: T0, commandId: null, detail: '' } as const;
   const hosts = Array.from({ length }, (_, n) => ({ ...asked, instanceId: idOf(n + 2) }));
-  const fence = { fence: 1, instanceId: 'i-1', address: addressOf(1), isMaster: true, untilMs: T0, hosts };
+  const fence = {
+    fence: 1,
+    instanceId: 'i-1',
+    address: addressOf(1),
+    isMaster: victim === 'a master',
+    untilMs: T0,
+    hosts,
+  };
   expect(commandBatchesOf(fence, areAgentsOnline)).toHaveLength(count);
 });
 

@@ -59,6 +59,7 @@ const inventory = (ns: number[], outside: string[] = []): Change =>
 const stepFailed = evicting(3, fenceStep('failed'));
 const recovered = all(node(3, { suspicion: null, condition: 'Healthy' }), core(1, 2, 3));
 const paused = observed({ pause: { by: 'ana', reason: 'work', atMs: T0, untilMs: null } });
+const masterDropped = memory(1, { lastView: [addressOf(1), addressOf(2)] });
 const applied = fence({ hosts: [done(1), done(2)] });
 
 const upkeep = (change: Change) =>
@@ -71,6 +72,10 @@ it.each<[string, string[], Change]>([
   ['the fleet is paused', [], paused],
   ['the inventory omits the peer', [], inventory([2, 3])],
   ['the inventory cannot be read', [], observed({ inventory: { ok: false, error: 'throttled' } })],
+  ['it was sent a moment ago', [], fence({ hosts: [host(1, { askedAtMs: NOW_MS - 500 })] })],
+  ['the victim still fails after the step failed', ['fence i-1'], stepFailed],
+  ['the master has fenced an ordinary member', ['fence i-2'], fence({ hosts: [done(1)] })],
+  ['a member has joined after the old master was fenced', [], fence({ isMaster: true, hosts: [done(1)] })],
   ['the peer has refused', [], fence({ hosts: [failed(1)] })],
   [
     'one peer has fenced the master, and one has refused',
@@ -99,7 +104,13 @@ it.each<[string, boolean, Change]>([
   ['only another eviction continues', true, evicting(9, { fence: 2, ...fenceStep('pending') })],
   ['its eviction has begun anew', true, evicting(3)],
   ['its eviction has begun anew, and skipped the fence', true, evicting(3, fenceStep('skipped'))],
-  ['the dropped victim is gone', true, all(evicting(3, { ...fenceStep('done'), evictedAtMs: T0 }), inventory([1, 2]))],
+  ['the dropped victim still runs', false, evicting(3, { ...fenceStep('done'), evictedAtMs: T0 })],
+  ['the victim is gone, but still listed', false, inventory([1, 2])],
+  [
+    'the dropped victim is gone',
+    true,
+    all(evicting(3, { ...fenceStep('done'), evictedAtMs: T0 }), inventory([1, 2]), masterDropped),
+  ],
   [
     'the dropped victim runs outside the group',
     false,
@@ -122,16 +133,14 @@ it.each<[string, boolean, Change]>([
 });
 
 describe('a fence whose eviction is unconfirmed', () => {
-  const dropped = all(
-    evicting(3, { ...fenceStep('unknown'), confirmedAtMs: null }),
-    memory(1, { lastView: [addressOf(1), addressOf(2)] }),
-  );
+  const dropped = all(evicting(3, { ...fenceStep('unknown'), confirmedAtMs: null }), masterDropped);
   const responds = node(3, { suspicion: { evidence: 'fault', sinceMs: T0, ripeAtMs: T0, cause: '' } });
   const old = evicting(3, { ...fenceStep('unknown'), confirmedAtMs: null, failingSinceMs: NOW_MS - 60_000 });
 
   it.each<[string, string, Change]>([
     ['the master has dropped the silent victim', 'fence i-1', all()],
     ['the victim is not silent, and may have left by itself', 'lift i-1', responds],
+    ['the master has refused the fence', 'lift i-1', fence({ hosts: [failed(1)] })],
     ['the heartbeat timeout explains the drop', 'lift i-1', old],
   ])('when %s: %s', (_, command, change) => {
     expect(commandsAfter(all(dropped, change))).toEqual([command]);
@@ -186,6 +195,7 @@ it.each<[string, FencedHost['status'], string, string | null]>([
 
 it.each<[string, FencedHost['status'], FencedHost]>([
   ['is waiting for it', 'failed', host(1)],
+  ['was not addressed', 'asked', host(2)],
   ['is to lift the fence by now', 'asked', host(1, { wanted: 'lift' })],
   ['has already confirmed the fence', 'done', done(1)],
 ])('after a rejected fence command, a host that %s is recorded as %s', (_, status, before) => {
@@ -200,4 +210,17 @@ it.each<[string, FencedHost['status'], FencedHost]>([
   };
   const outcome: ActionOutcome = { ...call, kind: 'fence', outcome: 'failed' };
   expect(withOutcome({ ...FENCE, hosts: [before] }, outcome).hosts[0]?.status).toBe(status);
+});
+
+it.each<[FencedHost['status'], number]>([
+  ['asked', 1],
+  ['done', 0],
+])('when the lift on its last host is %s, %i records of a fence remain', (status, count) => {
+  expect(upkeep(fence({ hosts: [host(1, { wanted: 'lift', status })] })).fences).toHaveLength(count);
+});
+
+it('the result of a shared command counts only for the host that has reported it', () => {
+  const shared = fence({ isMaster: true, hosts: [1, 2].map((n) => host(n, { commandId: 'c-1' })) });
+  const answered = observed({ commands: [result(1, 'c-1', { status: 'succeeded', detail: '' })] });
+  expect(upkeep(all(shared, answered)).fences[0]?.hosts.map(({ status }) => status)).toEqual(['done', 'asked']);
 });
