@@ -36,6 +36,8 @@ it.each<[string, (string | undefined)[], Change]>([
     ['unconfirmed'],
     state({ exits: [...crashes(2, 300, 250), ...exits(3, 200, 100), ...crashes(3, 1)] }),
   ],
+  ['its last exit is too recent to be confirmed', [], state({ exits: exits(3, 200, 100, 44) })],
+  ['its host has confirmed none of them in time', ['unconfirmed'], state({ exits: exits(3, 200, 100, 45) })],
   ['a peer was killed a minute ago', ['peer'], killed(60)],
   ['a peer was killed 20 minutes ago', [undefined], killed(1_200)],
   ['another loop was replaced 20 minutes ago', ['successor'], replaced(1_200)],

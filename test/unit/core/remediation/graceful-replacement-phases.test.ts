@@ -8,7 +8,7 @@ import type { GracefulReplacement } from '../../../../src/core/model/stored/evic
 import { tickOf } from '../../../../src/core/plan.ts';
 import { planReplacement, withReplacementOutcome } from '../../../../src/core/remediation/replacement.ts';
 import { withFacts } from '../../../../src/core/safety/facts/compute.ts';
-import { all, type Change, core, memory, node, observed, state } from '../../../support/core/changes.ts';
+import { all, type Change, core, evicting, memory, node, observed, state } from '../../../support/core/changes.ts';
 import * as w from '../../../support/core/observations.ts';
 import { decide, type Look } from '../../../support/core/timeline.ts';
 
@@ -103,6 +103,13 @@ it.each<Row>([
   ['the instance is still in service', 'spare enterStandby', {}, group({})],
   ['the accepted request for Standby does not show yet', 'spare', { isAsked: true }, group({})],
   ['the member has crashed', 'safe', {}, () => DOWN],
+  ['an operator has protected the instance', 'undo', { isAsked: true }, group({ ...STANDBY, ...KEPT })],
+  [
+    'its eviction is terminating the instance',
+    'spare',
+    {},
+    all(group({ ...STANDBY, ec2State: 'shutting-down' }), evicting(3, { isFinishing: true })),
+  ],
   ['the member hangs', 'spare', {}, () => HUNG],
   ['one inventory omits the instance', 'spare', {}, group(null)],
   ['the instance is gone, but still a member', 'undo', {}, all(group(null), memory(3, { condition: 'Ghost' }))],
@@ -113,12 +120,21 @@ it.each<Row>([
 
 it.each<Row>([
   ['it has drained', 'stop', {}, all()],
+  ['its member has crashed', 'drain', {}, () => DOWN],
   ['it is still draining', 'drain', {}, group(DRAINING)],
   ['it is still draining at the deadline', 'stop', { phaseSinceMs: NOW_MS - w.POLICY.drainMs }, group(DRAINING)],
   ['an operator has put it back in service', 'undo', {}, group({})],
   ['an operator has protected it', 'undo', {}, group({ ...STANDBY, ...KEPT })],
 ])('draining an instance, when %s: %s', (_, expected, record, change) => {
   expect(after({ phase: 'drain', ...record }, change)).toBe(expected);
+});
+
+it.each<Row>([
+  ['nothing has changed', 'stop stop', {}, all()],
+  ['the member hangs', 'stop stop', {}, () => HUNG],
+  ['an operator has protected the instance', 'undo', {}, group({ ...STANDBY, ...KEPT })],
+])('about to stop the member, when %s: %s', (_, expected, record, change) => {
+  expect(after({ phase: 'stop', ...record }, change)).toBe(expected);
 });
 
 describe('after the graceful stop was sent', () => {
@@ -129,6 +145,7 @@ describe('after the graceful stop was sent', () => {
   it.each<[string, string, Change]>([
     ['is pending', 'waits', reported({ status: 'pending' })],
     ['has ended the member, but has no result yet', 'evicts', node(3, { condition: 'Dead' })],
+    ['has succeeded', 'evicts', reported({ status: 'succeeded', detail: '' })],
     ['has failed', 'evicts', reported({ status: 'failed', detail: '' })],
     ['is overdue', 'evicts', overdue],
   ])('a replacement whose stop %s %s', (_, expected, change) => {

@@ -118,6 +118,7 @@ describe('after the stop was planned', () => {
     ['SSM has not accepted the stop, and Quorate is paused', 'waits', all(sent(null), PAUSED)],
     ['SSM never accepted the stop', 'stopFailed', sent(null, 15_000)],
     ['the stop has failed', 'stopFailed', failed],
+    ['the member is down, but still listed', 'waits', all(ended, memory(4, { listedSinceMs: w.T0 }))],
     ['the member has ended', 'replace', ended],
     ['it has ended, and is being replaced gracefully', 'evicts', all(ended, retiring)],
     [

@@ -3,16 +3,34 @@ import { describe, expect, it } from 'vitest';
 import type { Assessment, Member, PlanContext } from '../../../../src/core/model/actions.ts';
 import type { HostReport } from '../../../../src/core/model/stored/host-record.ts';
 import { tickOf } from '../../../../src/core/plan.ts';
-import { isInStartupGrace, isOutForRestart, isOutsideCluster } from '../../../../src/core/remediation/deregistered.ts';
+import {
+  isInStartupGrace,
+  isOutForRestart,
+  isOutsideCluster,
+  trackRestarts,
+} from '../../../../src/core/remediation/deregistered.ts';
 import { newRestart } from '../../../../src/core/remediation/restart-begin.ts';
 import { withFacts } from '../../../../src/core/safety/facts/compute.ts';
-import { all, type Change, core, host, memory, node, state, thirdInstance } from '../../../support/core/changes.ts';
+import {
+  all,
+  type Change,
+  core,
+  evicting,
+  host,
+  memory,
+  node,
+  observed,
+  state,
+  thirdInstance,
+} from '../../../support/core/changes.ts';
 import { T0, withActiveGroup } from '../../../support/core/observations.ts';
 import { decide } from '../../../support/core/timeline.ts';
 
 const DOWN = decide({ nodes: { 3: { 1: 'down' } }, untilS: 8 }).situation;
 const NO_QUORUM = decide({ nodes: { 2: { 1: 'down' }, 3: { 1: 'down' } }, untilS: 8 }).situation;
 
+const LATER_MS = T0 + 3_600_000;
+const PAUSED = observed({ pause: { by: 'ana', reason: 'work', atMs: T0, untilMs: null } });
 const ofThird = (rule: (tick: PlanContext, member: Member) => boolean, situation: Assessment): boolean => {
   const tick = tickOf(withFacts(situation));
   return rule(tick, tick.nodes[2]!);
@@ -26,6 +44,41 @@ it.each<[string, boolean, Change]>([
   ['is being terminated', false, thirdInstance({ lifecycle: 'Terminating' })],
 ])('a member whose service has failed, and that %s, is deregistered: %s', (_, expected, change) => {
   expect(ofThird(isOutsideCluster, all(reports('failed'), change)(DOWN))).toBe(expected);
+});
+
+describe('a member that is split from the cluster', () => {
+  const island = decide({
+    nodes: { 3: { 1: 'island' } },
+    backups: () => false,
+    untilS: 12,
+    policy: { fleetKillsMax: 0 },
+  }).situation;
+
+  it.each<[string, boolean, Change]>([
+    ['may hold the last copy', true, all()],
+    ['may be the real cluster', false, core(1)],
+    ['is evicted on command', false, evicting(3, { begunBy: 'order' })],
+  ])('and %s is only deregistered: %s', (_, expected, change) => {
+    expect(ofThird(isOutsideCluster, change(island))).toBe(expected);
+  });
+});
+
+it.each<[string, string[], Change]>([
+  ['nothing forbids it', ['i-3'], all()],
+  ['Quorate is paused', [], PAUSED],
+  ["its instance lacks the fleet's tag", [], thirdInstance({ tagged: false })],
+])('when a member is restarted within its tolerance and %s, %j are to be deregistered', (_, expected, change) => {
+  const restart = newRestart(DOWN, DOWN.nodes[2]!, { fence: 1, cause: 'crashed', phase: 'start', orderId: null });
+  const suspicion = { ...DOWN.nodes[2]!.suspicion!, ripeAtMs: T0 + 60_000 };
+  const restarting = all(
+    state({ restarts: [restart], aside: [] }),
+    node(3, { condition: 'Suspect', suspicion }),
+    change,
+  );
+
+  expect(trackRestarts(tickOf(withFacts(restarting(DOWN)))).state.aside.map(({ instanceId }) => instanceId)).toEqual(
+    expected,
+  );
 });
 
 describe('a new process that has formed a cluster of its own', () => {
@@ -45,7 +98,7 @@ describe('a new process that has formed a cluster of its own', () => {
   });
 });
 
-it('a member of a restarted majority is deregistered only while a survivor serves', () => {
+it('without quorum, only a member of a restarted majority is deregistered, and only while a survivor serves', () => {
   const restart = newRestart(NO_QUORUM, NO_QUORUM.nodes[2]!, {
     fence: 1,
     cause: 'killed',
@@ -55,11 +108,19 @@ it('a member of a restarted majority is deregistered only while a survivor serve
   const restarting = state({ restarts: [{ ...restart, isOfMajority: true }] })(NO_QUORUM);
 
   expect(ofThird(isOutForRestart, restarting)).toBe(true);
+  expect(ofThird(isOutForRestart, state({ restarts: [restart] })(NO_QUORUM))).toBe(false);
   expect(ofThird(isOutForRestart, core()(restarting))).toBe(false);
 });
 
 it.each<[string, boolean, Assessment, Change]>([
   ['was stopped on its host', true, DOWN, reports('inactive')],
+  ['was stopped, while Quorate is paused', false, DOWN, all(reports('inactive'), PAUSED)],
+  [
+    'was stopped an hour ago',
+    false,
+    DOWN,
+    all(reports('inactive', { askedAtMs: LATER_MS }), observed({ nowMs: LATER_MS })),
+  ],
   ['was either stopped or has crashed', false, DOWN, reports('inactive', { isUnsure: true })],
   ['was stopped, and quorum is lost', false, NO_QUORUM, reports('inactive')],
   ['may be restarting, and quorum is lost', true, NO_QUORUM, all()],

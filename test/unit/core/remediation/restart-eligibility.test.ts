@@ -61,6 +61,7 @@ describe('an eviction ends in a restart', () => {
     ['the replacement was requested', false, took('replace', 'pending')],
     ['an operator commanded the eviction', false, evicting(3, { begunBy: 'order' })],
     ['an operator commanded a restart', true, evicting(3, { begunBy: 'order', isRestart: true })],
+    ['the host is unreachable', false, node(3, { hostSilent: true })],
     ['the member was an island', false, evicting(3, { condition: 'Island' })],
     ['the member never joined', false, memory(3, { coreUuid: null, listedSinceMs: null, hasWorked: false })],
     ['the member is being replaced gracefully', false, state({ retirement })],
@@ -111,6 +112,7 @@ describe('a member that is down is started', () => {
     ["the host's report is older than that", false, reports({ askedAtMs: T0 })],
     ['a start in this outage has failed', false, restarted({ phase: 'failed', startedAtMs: NOW_MS - 1_000 })],
     ['a start in an earlier outage has failed', true, restarted({ phase: 'failed' })],
+    ['an earlier restart is still in progress', false, restarted({ phase: 'join' })],
     ['a deployment is running', false, group({}, { otherActors: [{ kind: 'deployment', detail: 'd-1' }] })],
     ['a failover has begun', false, state({ failover: failoverTo() })],
     ['Auto Scaling has marked the instance unhealthy', false, marked],
@@ -124,6 +126,14 @@ describe('a member that is down is started', () => {
     ['a peer hangs', false, () => reports()(PEER_HUNG)],
   ])('when its host has rebooted and %s: %s', (_, expected, change) => {
     expect(isStarted(change)).toBe(expected);
+  });
+
+  it.each<[string, boolean, Change]>([
+    ['restarts are enabled', true, RESTARTS],
+    ['restarts are disabled', false, all()],
+    ['it was restarted within the hour', false, all(RESTARTS, restarted({ cause: 'crashed' }))],
+  ])('when its service has failed and %s: %s', (_, expected, change) => {
+    expect(isStarted(all(reports({ service: 'failed' }), change))).toBe(expected);
   });
 
   const allDown = beside({ 1: { 1: 'down' }, 2: { 1: 'down' } });
@@ -157,6 +167,7 @@ describe('a started process could form a second cluster', () => {
     ['the process that hangs never joined', false, PEER_HUNG, memory(2, { uuid: 'new' })],
     ['the peer that hangs is being restarted', false, PEER_HUNG, restarted({ instanceId: 'i-2', phase: 'start' })],
     ['a quorum has dropped the peer that hangs', false, dropped, all()],
+    ['a peer hangs, and is dropped without quorum', true, PEER_HUNG, memory(2, { listedSinceMs: null })],
     ['a peer is stalled, but responds', false, PEER_STALLED, all()],
     ['a stalled peer has stopped responding', true, longHung, node(2, { suspicion: stuck })],
     [

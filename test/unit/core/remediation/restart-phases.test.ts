@@ -27,6 +27,8 @@ const NOW_MS = T0 + 3_000;
 const THIRD = { instanceId: 'i-3', address: w.addressOf(3) };
 const UP = decide({ nodes: {}, untilS: 3 }).situation;
 const DOWN = decide({ nodes: { 3: { 1: 'down' } }, untilS: 3 }).situation;
+const HUNG = decide({ nodes: { 3: { 1: 'hung' } }, untilS: 12, policy: { fleetKillsMax: 0 } }).situation;
+const PEER_HUNG = decide({ nodes: { 2: { 1: 'hung' }, 3: { 1: 'down' } }, untilS: 3 }).situation;
 
 const planOf = (record: Partial<Restart> & Pick<Restart, 'phase'>, situation: Assessment) => {
   const begun = { ...THIRD, fence: 1, cause: 'commanded', orderId: null, commandId: null };
@@ -59,12 +61,14 @@ it.each<[string, string, Parameters<typeof planOf>]>([
   ['no start was sent', 'start start', [{ phase: 'start' }, DOWN]],
   ['a failover begins before the start', 'start start', [{ phase: 'start' }, FAILOVER(DOWN)]],
   ['the peers still fence the member', 'start', [{ phase: 'start' }, FENCED(DOWN)]],
+  ['a peer hangs', 'start', [{ phase: 'start' }, PEER_HUNG]],
   ['the instance is protected', 'start', [{ phase: 'start' }, KEPT(DOWN)]],
   ['the old process is still listed', 'start', [{ phase: 'start', ...SENT }, UP]],
   ['the member joins before the start has a result', 'rejoined', [{ phase: 'start', ...SENT }, NEWLY_LISTED(UP)]],
   ['no controller ran for an hour', 'failed', [{ phase: 'start', phaseSinceMs: NOW_MS - 3_600_000 }, DOWN]],
   ['the started member is listed', 'rejoined', [{ phase: 'join' }, UP]],
   ['the started member responds, but is not listed', 'join', [{ phase: 'join' }, UNLISTED(UP)]],
+  ['the started member is listed, but hangs', 'join', [{ phase: 'join' }, HUNG]],
   ['the service has failed again', 'failed', [{ phase: 'join' }, reports('failed')(DOWN)]],
   ['the host has rebooted', 'failed', [{ phase: 'join' }, reports('inactive', { isUnstarted: true })(DOWN)]],
   ['a report predates the start', 'join', [{ phase: 'join' }, reports('inactive', { askedAtMs: T0 - 2_000 })(DOWN)]],
@@ -93,6 +97,24 @@ describe('the restart of a member that has rejoined', () => {
     ['the application check has never passed', true, all(failing, neverPassed)],
     ['Quorate has yet to register it', false, deregistered(false)],
     ['somebody else had deregistered it', true, deregistered(true)],
+    [
+      'Quorate has yet to register another member',
+      true,
+      state({ aside: [{ ...record, instanceId: 'i-2', isOut: true, isStartedAgain: true }] }),
+    ],
+    [
+      'the inventory predates its registration',
+      false,
+      observed({
+        inventory: {
+          ok: true,
+          value: w.inventoryOf(
+            [1, 2, 3].map((n) => w.instance(n)),
+            { readAtMs: T0 - 2_000 },
+          ),
+        },
+      }),
+    ],
     ['the inventory cannot be read', false, observed({ inventory: { ok: false, error: 'throttled' } })],
     ['it leaves the cluster before it serves', true, all(initial, UNLISTED)],
     ['it is evicted before it serves', true, all(initial, evicting(3))],

@@ -14,3 +14,12 @@ it.each([true, false])(
     expect(w.actionKindsOf(w.stepAt(SUSPENDED, w.T0 + 1_000, scene).plan).includes('replace')).toBe(groupTagged);
   },
 );
+
+it('an instance that EC2 has ended is left to Auto Scaling if only rebalancing is suspended', () => {
+  const instances = [w.instance(1), w.instance(2), w.instance(3), w.instance(4, { ec2State: 'terminated' })];
+  const processes = ['AZRebalance'];
+  const scene = { ...w.HEALTHY_THREE, instances, inventory: { suspended: processes } };
+  const { plan } = w.stepAt({ ...SUSPENDED, still: { ...still, processes } }, w.T0 + 1_000, scene);
+
+  expect(w.actionKindsOf(plan)).not.toContain('replace');
+});

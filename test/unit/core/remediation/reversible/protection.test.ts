@@ -103,6 +103,37 @@ const out = (change: Partial<DeregisteredMember> = {}): Change =>
   state({ aside: [{ ...RECORD, isOut: true, deregistrations: 1, ...change }] });
 const isSuspended = (situation: Assessment): boolean => protectionOf(tickOf(situation)).processes.length > 0;
 
+describe('health checks stay suspended for two hung members', () => {
+  const noProgress = state({ still: { ...STILL, curingAtMs: NOW_MS - 300_000 } });
+  const failingOver = (...processes: string[]): Change =>
+    state({ failover: failoverTo({ changed: [{ what: 'processes', side: 'blue', processes }] }) });
+  const trafficLeft = group({}, { following: { group: 'old', traffic: { ok: true, value: 'new' } } });
+
+  it.each<[string, boolean, Change]>([
+    ['both have been healthy', true, all()],
+    ['one is terminating', false, leaving],
+    ['one was never healthy', false, neverHealthy],
+    ['the health check type has changed to EC2 meanwhile', true, withInstances({})],
+    ['Quorate is paused', false, paused],
+    ['Quorate is paused and has deregistered one', true, all(paused, out())],
+    ['nothing was evicted for 5 min', false, noProgress],
+    ['one is still deregistered after 5 min', true, all(noProgress, out())],
+    [
+      'both respond again after 5 min, but their targets are unhealthy',
+      true,
+      all(() => healthy, noProgress, group({ 2: UNHEALTHY, 3: UNHEALTHY })),
+    ],
+    ['an eviction begins after 5 min', true, all(noProgress, evicting(3))],
+    ['one is within its tolerance after 5 min', true, all(noProgress, node(3, { suspicion: SUSPICION }))],
+    ['a failover has suspended the checks instead', false, failingOver(...HEALTH_CHECK_PROCESSES)],
+    ['a failover has suspended only rebalancing', true, failingOver('AZRebalance')],
+    ['the traffic has moved to another group', false, trafficLeft],
+    ['a failover is moving the traffic', true, all(trafficLeft, failingOver())],
+  ])('when %s: %s', (_, expected, change) => {
+    expect(isSuspended(change(twoHung))).toBe(expected);
+  });
+});
+
 describe('health checks stay suspended for one hung member', () => {
   const tolerated = (evidence: 'fault' | 'silence', ripeAtMs = NOW_MS + 1): Change =>
     node(3, { suspicion: { ...SUSPICION, evidence, ripeAtMs } });
@@ -121,6 +152,11 @@ describe('health checks stay suspended for one hung member', () => {
       'it was deregistered early, and quorum is lost',
       true,
       all(out({ isEarly: true }), withCluster({ condition: 'QuorumLost' })),
+    ],
+    [
+      'it was deregistered early, and is only unreachable',
+      true,
+      all(out({ isEarly: true }), node(3, { condition: 'Unreachable' })),
     ],
     ['its eviction will end in a restart', true, evicting(3, { isRestart: true })],
     ['that eviction began a minute ago', false, evicting(3, { isRestart: true, startedAtMs: NOW_MS - 60_000 })],
@@ -171,29 +207,15 @@ describe('health checks stay suspended for one responsive member', () => {
   });
 });
 
-describe('health checks stay suspended for two hung members', () => {
-  const noProgress = state({ still: { ...STILL, curingAtMs: NOW_MS - 300_000 } });
-  const failingOver = (...processes: string[]): Change =>
-    state({ failover: failoverTo({ changed: [{ what: 'processes', side: 'blue', processes }] }) });
-  const trafficLeft = group({}, { following: { group: 'old', traffic: { ok: true, value: 'new' } } });
-
-  it.each<[string, boolean, Change]>([
-    ['both have been healthy', true, all()],
-    ['one is terminating', false, leaving],
-    ['one was never healthy', false, neverHealthy],
-    ['the health check type has changed to EC2 meanwhile', true, withInstances({})],
-    ['Quorate is paused', false, paused],
-    ['Quorate is paused and has deregistered one', true, all(paused, out())],
-    ['nothing was evicted for 5 min', false, noProgress],
-    ['an eviction begins after 5 min', true, all(noProgress, evicting(3))],
-    ['one is within its tolerance after 5 min', true, all(noProgress, node(3, { suspicion: SUSPICION }))],
-    ['a failover has suspended the checks instead', false, failingOver(...HEALTH_CHECK_PROCESSES)],
-    ['a failover has suspended only rebalancing', true, failingOver('AZRebalance')],
-    ['the traffic has moved to another group', false, trafficLeft],
-    ['a failover is moving the traffic', true, all(trafficLeft, failingOver())],
-  ])('when %s: %s', (_, expected, change) => {
-    expect(isSuspended(change(twoHung))).toBe(expected);
-  });
+it.each<[string, readonly string[] | undefined, Change]>([
+  ['nothing else is wrong', [], all()],
+  ['Auto Scaling ignores the load balancer', undefined, withInstances({})],
+  ['one is about to be deregistered early', HEALTH_CHECK_PROCESSES, out({ isEarly: true, isOut: false })],
+  ['one is already deregistered', [], out({ isEarly: true })],
+  ['one is about to be deregistered after its tolerance', [], out({ isOut: false })],
+])('in the first round with two hung members, when %s, the new suspension covers %j', (_, expected, change) => {
+  const { still, processes } = protectionOf(tickOf(all(state({ still: null }), change)(twoHung)));
+  expect(still === null ? undefined : processes).toEqual(expected);
 });
 
 it('no suspension begins while Quorate is paused', () => {

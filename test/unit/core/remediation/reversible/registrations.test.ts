@@ -93,6 +93,11 @@ describe('a hung member is deregistered', () => {
     ['early deregistration is due', true, early],
     ['early deregistration is no longer configured', false, recorded({ isEarly: true })],
     ['Auto Scaling would replace it for that', false, all(early, withInstances({}, { isCheckedByBalancer: true }))],
+    [
+      'the health checks are suspended for that',
+      true,
+      all(early, withInstances({}, { isCheckedByBalancer: true, suspended: ['HealthCheck'] })),
+    ],
     ['its eviction has taken over', false, all(early, unconfirmedEviction)],
     ['a failover has killed it', true, all(killed, failingOver)],
     ['a failover has killed it during its eviction', true, all(killed, failingOver, unconfirmedEviction)],
@@ -120,11 +125,23 @@ describe('a deregistered member is registered again', () => {
   const crashedTwice = state({
     exits: [T0 - 60_000, T0].map((atMs) => ({ instanceId: 'i-3', atMs, isConfirmed: true as const })),
   });
+  const early = recorded({ ...OUT, isEarly: true });
+  const justBack = memory(3, { worksSinceMs: NOW_MS - 1_000 });
+  const noQuorum: Change = (each) => ({ ...each, cluster: { ...each.cluster, condition: 'QuorumLost' } });
   const peerLost = all(core(1, 3), memory(2, { listedSinceMs: null }));
 
   it.each<[string, boolean, Change]>([
     ['it has recovered', true, all()],
     ['its record has no count of the calls', true, recorded({ isOut: true })],
+    ['the response to the call was lost', true, recorded({ deregistrations: 1 })],
+    ['no call was made', false, recorded()],
+    ['it is draining for a restart', false, state({ restarts: [{ ...RESTART, phase: 'drain' }] })],
+    ['it has just recovered', true, justBack],
+    ['it was deregistered early, and has been stable since', true, early],
+    ['it was deregistered early, and has just recovered', false, all(early, justBack)],
+    ['it has just recovered from that, but a peer is failing', true, all(early, justBack, core(1, 3))],
+    ['it has long been listed, without quorum', true, noQuorum],
+    ['it has just been listed, without quorum', false, all(noQuorum, memory(3, { listedSinceMs: NOW_MS }))],
     ['somebody else had deregistered it', false, recorded({ ...OUT, wasOut: true })],
     ['Quorate is paused', false, paused],
     ['it is still starting', false, node(3, { condition: 'Starting' })],
@@ -169,6 +186,7 @@ describe('the record of a deregistered member is kept', () => {
 
   it.each<[string, boolean, Change]>([
     ['it has been failing for an hour', true, old],
+    ['its instance is terminating', false, all(old, withInstances({ 3: { lifecycle: 'Terminating' } }))],
     ['its instance has just gone missing', true, all(recorded(OUT), missing)],
     ['its instance has been missing for an hour', false, all(old, missing)],
     ['the group cannot be read after an hour', true, all(old, unreadable)],
@@ -197,27 +215,30 @@ describe('a failback registers a member of the old group', () => {
     expect(kindsOf(change(healthy))).toEqual(expected ? ['register'] : []);
   });
 
-  it.each([false, true])('unless somebody else had deregistered it: %s', (wasOut) => {
-    const { deregistered } = withDeregisteredMembers(failoverTo(), recorded({ ...OUT, wasOut })(healthy).state);
-    expect(deregistered).toEqual(wasOut ? undefined : [THIRD]);
+  it.each<[string, boolean, Partial<DeregisteredMember>]>([
+    ['Quorate', true, OUT],
+    ['somebody else', false, { ...OUT, wasOut: true }],
+    ['nobody', false, {}],
+  ])('if %s had deregistered it: %s', (_, expected, record) => {
+    const { deregistered } = withDeregisteredMembers(failoverTo(), recorded(record)(healthy).state);
+    expect(deregistered).toEqual(expected ? [THIRD] : undefined);
   });
 });
 
 describe('the record after a call', () => {
-  const recordsAfter = (record: Partial<DeregisteredMember>, change: Partial<ActionOutcome>) => {
-    const outcome = {
-      kind: 'deregister',
-      outcome: 'done',
-      instanceId: 'i-3',
-      startedAtMs: T0,
-      finishedAtMs: T0,
-      detail: '',
-      commandId: null,
-      fence: null,
-      hosts: [],
-    } as const;
-    return withRegistrationOutcomes(recorded(record)(healthy).state, [{ ...outcome, ...change }]).aside;
-  };
+  const outcome = {
+    kind: 'deregister',
+    outcome: 'done',
+    instanceId: 'i-3',
+    startedAtMs: T0,
+    finishedAtMs: T0,
+    detail: '',
+    commandId: null,
+    fence: null,
+    hosts: [],
+  } as const;
+  const recordsAfter = (record: Partial<DeregisteredMember>, change: Partial<ActionOutcome>) =>
+    withRegistrationOutcomes(recorded(record)(healthy).state, [{ ...outcome, ...change }]).aside;
   const FIRST = { deregistrations: 1 };
   const DONE = { isOut: true, outAtMs: NOW_MS };
 
@@ -232,6 +253,15 @@ describe('the record after a call', () => {
     ['a registration is throttled', OUT, { kind: 'register', outcome: 'deferred' }, {}],
   ])('when %s', (_, record, outcome, change) => {
     expect(recordsAfter(record, outcome)).toEqual([{ ...RECORD, ...record, ...change }]);
+  });
+
+  it.each([
+    ['done', []],
+    ['deferred', [THIRD]],
+  ] as const)('of a failback, when a registration is %s, lists %j', (result, left) => {
+    const before = { ...healthy.state, failover: failoverTo({ deregistered: [THIRD] }) };
+    const { failover } = withRegistrationOutcomes(before, [{ ...outcome, kind: 'register', outcome: result }]);
+    expect(failover?.deregistered).toEqual(left);
   });
 
   it('is dropped when a registration succeeds', () => {

@@ -63,3 +63,7 @@ it.each<[string, string, Change]>([
 it('a process that replaces no unhealthy instance is resumed although the group cannot be read', () => {
   expect(next(unreadable, ['AZRebalance'])).toBe('unsuspend');
 });
+
+it('a process that replaces no unhealthy instance is resumed although a target is unhealthy', () => {
+  expect(next(checked(UNHEALTHY), ['AZRebalance'])).toBe('unsuspend');
+});

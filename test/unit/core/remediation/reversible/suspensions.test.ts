@@ -46,6 +46,8 @@ const FRESH_MS = NOW_MS + 590_000;
 const DUE_MS = NOW_MS + 300_000;
 const inAws = (suspended: readonly string[], third: Partial<Instance> = {}, more: Partial<Inventory> = {}): Change =>
   withInstances({ 3: third }, { suspended, isCheckedByBalancer: true, ...more });
+const twoFailing = (suspended: readonly string[]): Change =>
+  withInstances({ 2: { target: 'unhealthy' }, 3: { target: 'unhealthy' } }, { suspended, isCheckedByBalancer: true });
 const UNREAD = { ok: false, error: 'throttled' } as const;
 const green = (inventory: Assessment['observation']['inventory'], routing?: Routing): Change =>
   observed({
@@ -83,6 +85,11 @@ describe('during a failover', () => {
     ['is due', true, running(DUE_MS)],
     ['is due while Quorate is paused', true, all(running(DUE_MS), paused)],
     ['is due in shadow mode', false, all(running(DUE_MS), withPolicy({ mode: 'shadow' }))],
+    [
+      "is due in a group without the fleet's tag",
+      false,
+      all(running(DUE_MS), inAws(FAILOVER_PROCESSES, {}, { groupTagged: false })),
+    ],
     ['was partly ended by somebody', true, lapsed],
     ['was partly ended by somebody while Quorate is paused', false, all(lapsed, paused)],
   ])('a suspension that %s is renewed: %s', (_, isRenewed, change) => {
@@ -103,6 +110,11 @@ describe('during a failover', () => {
     const tick = tickOf(all(state({ failover: failoverTo() }), greenWith([]))(healthy));
     const scaling = actionPlan(tick, tick.state, [{ kind: 'scale', side, min: 3, desired: 3 }], '');
     expect(callsOf(planSuspensions(tick, scaling).acts)).toEqual(calls);
+  });
+
+  it('processes that members need suspended too are recorded once', () => {
+    const { state: after } = planned(all(running(FRESH_MS), twoFailing(FAILOVER_PROCESSES)));
+    expect(suspensionsOf(after)).toMatchObject([{ owner: 'failover', processes: FAILOVER_PROCESSES }]);
   });
 
   it('failures to schedule the end of a suspension are remembered', () => {
@@ -128,11 +140,7 @@ describe('the rollback of a failover resumes the processes', () => {
   });
 
   it('of the new group while members of the old one still need protection', () => {
-    const failing = withInstances(
-      { 2: { target: 'unhealthy' }, 3: { target: 'unhealthy' } },
-      { isCheckedByBalancer: true },
-    );
-    const { acts } = planned(all(rollback(failover(FRESH_MS, 'green')), greenWith(FAILOVER_PROCESSES), failing));
+    const { acts } = planned(all(rollback(failover(FRESH_MS, 'green')), greenWith(FAILOVER_PROCESSES), twoFailing([])));
     expect(callsOf(acts)).toEqual(['unsuspend green']);
   });
 });
@@ -172,4 +180,36 @@ it.each<[string, boolean, number, Change]>([
   expect(callsOf(planSuspensions(tick, idlePlan(tick, healthy.state)).acts)).toEqual(
     isResumed ? ['unsuspend green'] : [],
   );
+});
+
+it.each([
+  [FRESH_MS, { isScheduled: true }],
+  [0, {}],
+])('a suspension until %i is resumed by one call, with %j', (untilMs, schedule) => {
+  const { acts } = planned(all(over(untilMs), inAws(HEALTH_CHECK_PROCESSES)));
+  expect(acts).toEqual([{ kind: 'unsuspend', side: 'blue', processes: HEALTH_CHECK_PROCESSES, ...schedule }]);
+});
+
+it('health checks are suspended in the second round with two unhealthy targets', () => {
+  const first = planned(twoFailing([]));
+
+  expect(first.acts).toEqual([]);
+  expect(suspensionsOf(first.state)).toEqual([]);
+  expect(callsOf(planned(all(twoFailing([]), state(first.state))).acts)).toEqual(['suspend blue']);
+});
+
+it('the renewal for a retained group is recorded', () => {
+  const retained = { side: 'green', sinceMs: T0, processes: FAILOVER_PROCESSES, untilMs: DUE_MS } as const;
+  const { acts, state: after } = planned(all(state({ retained }), greenWith(FAILOVER_PROCESSES)));
+
+  expect(callsOf(acts)).toEqual(['suspend green']);
+  expect(after.retained?.untilMs).toBeGreaterThan(DUE_MS);
+});
+
+it('processes that an ended failover could not resume stay suspended while a target is unhealthy', () => {
+  const tick = tickOf(all(rollback(failover(FRESH_MS)), inAws(FAILOVER_PROCESSES, { target: 'unhealthy' }))(healthy));
+  const { acts, state: after } = planSuspensions(tick, idlePlan(tick, healthy.state));
+
+  expect(acts).toEqual([]);
+  expect(after.still?.processes).toEqual(FAILOVER_PROCESSES);
 });
