@@ -59,6 +59,7 @@ describe('quorum', () => {
     ['the other one runs apart', true, all(oneOfTwo, node(2, { isResponsive: true, suspicion }))],
     ['two members are in a split-brain', true, all(oneOfTwo, cluster('Split'))],
     ['only a new member is healthy', true, onlyNew],
+    ['a new member is healthy, and no old one is dead', false, all(oneOfTwo, core(3))],
     ['the first members of a group are starting', false, all(onlyNew, seats())],
     ['each former member lists only itself', true, alone('same')],
     ['members that may have restarted list only themselves', false, alone('')],
@@ -76,6 +77,8 @@ describe('quorum', () => {
   it.each<[string, number, Change]>([
     ['would restore it', 50, missedByOne(2)],
     ['is no longer suspected', 22, all(missedByOne(2), node(2, { suspicion: null }))],
+    ['is not probed any more', 22, all(missedByOne(2), observed({ rounds: [] }))],
+    ['has no failures on record', 22, node(2, { suspicion })],
     ['is already counted', 22, missedByOne(1)],
     ['would not restore it', 22, all(missedByOne(2), core())],
   ])('that is lost, while a member that only one prober misses %s, pages after %i s', (_, seconds, change) => {
@@ -133,4 +136,41 @@ it.each<[string, string | undefined, UnservedData]>([
 ])('the cause of unserved data, if %s, is %s', (_, cause, unserved) => {
   const rounds = situation.observation.rounds.map((round) => ({ ...round, unserved }));
   expect(summaryAfter(observed({ rounds })).unserved?.cause).toBe(cause);
+});
+
+it('a draining member stays on record, and so does a stall of the cluster', () => {
+  const stalled: Change = (each) => ({ ...each, cluster: { ...each.cluster, isStalled: true } });
+  expect(summaryAfter(summary({ draining: ['i-3'] }), stalled)).toMatchObject({ draining: ['i-3'], isStalled: true });
+});
+
+it('one of two members that serves without quorum is stored as having no impact', () => {
+  expect(summaryAfter(seats(1, 2), core(1), cluster('QuorumLost')).impacts).toEqual([]);
+});
+
+it.each([
+  [1_000, false],
+  [30_000, true],
+])('with ticks %i ms apart, requests that failed 30 s ago are still an impact: %s', (gapMs, expected) => {
+  const outage = { sinceMs: T0 - 90_000, seenAtMs: T0 - 30_000, affected: [] };
+  expect(impactOf(summaryAfter(summary({ outage }), group({ lastTickMs: T0 - gapMs })), 'requests') !== undefined).toBe(
+    expected,
+  );
+});
+
+it.each([
+  [3_000, false],
+  [60_000, true],
+])('a link that has been broken for %i ms is blamed for the outage: %s', (forMs, expected) => {
+  const cuts = [{ via: 'i-2', to: 'i-1', sinceMs: T0 - forMs, seenAtMs: T0 }];
+  expect(impactOf(summaryAfter(group({ cuts })), 'network') !== undefined).toBe(expected);
+});
+
+it.each([
+  [{ sinceMs: T0, safeRounds: 0 }, true],
+  [null, false],
+])('backups that no member reports on stay out of sync during the resync %j: %s', (resync, expected) => {
+  const impacts = [{ kind: 'backups', instanceIds: [], sinceMs: T0, notifyAtMs: T0, pageAtMs: T0 }];
+  expect(
+    impactOf(summaryAfter(observed({ rounds: [] }), summary({ impacts }), group({ resync })), 'backups') !== undefined,
+  ).toBe(expected);
 });

@@ -6,6 +6,7 @@ import type { ClusterCondition, GroupState } from '../../../../src/core/model/st
 import type { Affected, Incident, Summary } from '../../../../src/core/model/stored/history.ts';
 import type { DeregisteredMember } from '../../../../src/core/model/stored/reversible-changes.ts';
 import { all, type Change, evicting, memory, node, state } from '../../../support/core/changes.ts';
+import { failoverTo } from '../../../support/core/failover.ts';
 import * as w from '../../../support/core/observations.ts';
 import { decide } from '../../../support/core/timeline.ts';
 
@@ -46,6 +47,11 @@ const incidentWith = (change: Change, loss: Estimate | null = null, base = situa
 it.each<[string, boolean, Change]>([
   ['a healthy cluster', false, all()],
   ['a crash loop', true, summary({ crashLoops: [{ instanceId: 'i-3', sinceMs: T0 }] })],
+  [
+    'a crash loop that cannot be observed',
+    false,
+    all(summary({ crashLoops: [{ instanceId: 'i-3', sinceMs: T0 }] }), cluster('Blind')),
+  ],
   ['a cluster that is down', true, cluster('Down')],
   ['a group that has not formed a cluster', false, all(cluster('Down'), group({ seats: [] }))],
 ])('before any message, %s opens an incident: %s', (_, expected, change) => {
@@ -93,6 +99,14 @@ describe('the session loss by separated members', () => {
 
   it.each<[string, string | undefined, Change]>([
     ['a split-brain has ended', 'some', open({ cluster: 'Split' })],
+    ['a split-brain goes on', 'unknown', all(open({ cluster: 'Split' }), cluster('Split'))],
+    ['an island has merged', 'unknown', open({ members: [{ ...sick(3), condition: 'Island' }] })],
+    ['a registered member runs alone', 'unknown', all(alone, out({ isOut: false }))],
+    [
+      'the eviction of an island is not confirmed yet',
+      'unknown',
+      all(evicting(3, { condition: 'Island', confirmedAtMs: null }), node(3, { condition: 'Island' })),
+    ],
     ['a member runs alone', 'unknown', alone],
     ['it runs alone while deregistered', undefined, all(alone, out())],
     ['it runs alone while another is deregistered', 'unknown', all(alone, out({ instanceId: 'i-2' }))],
@@ -122,6 +136,17 @@ describe('an affected member', () => {
 
   it.each<[string, Partial<Affected>, Change]>([
     ['is healthy again', { fate: 'recovered' }, all()],
+    ['was taken by Auto Scaling', { fate: 'taken' }, open({ members: [{ ...sick(3), fate: 'taken' }] })],
+    [
+      'has had a failed restart',
+      { restart: 'failed' },
+      all(restarted, open({ members: [{ ...sick(3), restart: 'failed' }] })),
+    ],
+    [
+      'was restarted on request',
+      { askedBy: 'ana', restart: 'rejoined' },
+      all(restarted, open({ members: [{ ...sick(3), askedBy: 'ana' }] })),
+    ],
     ['is still starting', { fate: 'sick' }, node(3, { condition: 'Starting' })],
     ['has rejoined after a restart', { restart: 'rejoined' }, restarted],
     ['is evicted after its restart', { restart: 'failed' }, all(restarted, evicting(3))],
@@ -136,6 +161,15 @@ describe('an affected member', () => {
 
   const hung = decide({ nodes: { 3: { 1: 'hung' } }, policy: { mode: 'shadow' }, untilS: 14 }).situation;
 
+  it('is the only one to get the time at which act mode would have evicted it', () => {
+    const { members = [] } = incidentWith(open({ members: [sick(2)] }), null, hung) ?? {};
+    expect(members.map(({ dueAtMs }) => dueAtMs)).toEqual([undefined, T0 + 14_000]);
+  });
+
+  it('gets that time even if it was recorded earlier', () => {
+    expect(incidentWith(open({ members: [sick(3)] }), null, hung)?.members[0]?.dueAtMs).toBe(T0 + 14_000);
+  });
+
   it('gets its own time at which act mode would have evicted it, after another member has got one', () => {
     const { members = [] } = incidentWith(open({ members: [{ ...sick(2), dueAtMs: T0 }] }), null, hung) ?? {};
     expect(members.map(({ dueAtMs }) => dueAtMs)).toEqual([T0, T0 + 14_000]);
@@ -144,9 +178,30 @@ describe('an affected member', () => {
 
 it.each<[string, boolean, Partial<Incident>]>([
   ['nothing else', true, {}],
+  ['no affected member left', false, { members: [] }],
   ['a loss of quorum', false, { cluster: 'QuorumLost' }],
   ['a failover', false, { failover: { path: 'move', to: 'green', because: '', end: 'done' } }],
   ['lost sessions', false, { loss: { extent: 'some', detail: '', atMs: T0 } }],
 ])('an incident with a rehearsed failure and %s is only a rehearsal: %s', (_, expected, change) => {
   expect(isRehearsal({ ...INCIDENT, members: [{ ...sick(3), isRehearsal: true }], ...change })).toBe(expected);
+});
+
+it('a new incident dates from the failure of a member that is already being evicted', () => {
+  const suspicion = { evidence: 'stuck', sinceMs: T0 - 9_000, ripeAtMs: T0, cause: '' } as const;
+  expect(incidentWith(all(node(3, { suspicion }), evicting(3)))?.sinceMs).toBe(T0 - 9_000);
+});
+
+it.each([
+  [{}, 'too slow'],
+  [{ isStandbyFit: true }, undefined],
+] as const)('a rollback with %j is recorded as the failure: %s', (more, failure) => {
+  const failover = {
+    ...failoverTo(),
+    phase: 'undo',
+    undoneFor: 'too slow',
+    abortedFor: null,
+    isSwitchAsked: false,
+    ...more,
+  } as const;
+  expect(incidentWith(all(open(), state({ failover })))?.failoverFailure).toBe(failure);
 });

@@ -63,6 +63,11 @@ it.each<Row>([
   ],
   ['a failed launch during an outage', 'begun', { summary: { outage, impacts: [impact('launch')] } }],
   ['a group without traffic during an outage', 'person', { summary: { outage, impacts: [impact('unrouted')] } }],
+  [
+    'a further stage of lost quorum',
+    'begun',
+    { summary: { impacts: [impact('quorum')] }, group: { cluster: 'QuorumLost' }, told: { topics: ['no quorum'] } },
+  ],
 ])('after a page, the message about %s is: %s', (_, moment, facts) => {
   const episodes = [{ sinceMs: INCIDENT.sinceMs, feltBeforeMs: 0, level: 'page' }];
   expect(momentOf({ incident: { ...INCIDENT, episodes } }, facts)).toBe(moment);
@@ -78,6 +83,17 @@ it.each<[string, Facts]>([
 it.each<Row>([
   ['is healthy', 'over', {}],
   ['still has the problem', 'reminder', { summary: { impacts: [impact('backups')] } }],
+  [
+    'still has a reported routing fault, long after an outage',
+    'reminder',
+    { summary: { impacts: [impact('unrouted')] }, told: { topics: ['unrouted page', 'unrouted'] } },
+  ],
+  [
+    'still has a failed read',
+    'none',
+    { group: { unreadSinceMs: { targets: T0 - 200_000 } }, told: { topics: ['unread'] } },
+  ],
+  ['has had failing requests a second ago', 'none', { summary: { outage } }],
   ['has no problem, but has not recovered', 'none', { summary: { isIncomplete: true } }],
   [
     'still has a blocked action',
@@ -100,6 +116,16 @@ describe('a fleet', () => {
       'whose failing application was part of a past outage',
       'unsettled',
       { group, summary: { outage, impacts: [impact('requests')] } },
+    ],
+    [
+      'with a brief sign of failing requests',
+      'unsettled',
+      { summary: { signs: [{ kind: 'silent', instanceIds: ['i-3'], count: 1, of: 3, sinceMs: T0 }] } },
+    ],
+    [
+      'whose targets cannot be read after a message',
+      'unsettled',
+      { group: { unreadSinceMs: { targets: T0 - 1_000 } }, told: { atMs: T0 } },
     ],
     ['that waits for an entry count', 'unsettled', { summary: { lossCheck } }],
     ['with an eviction before its final check', 'unsettled', { evictions: [{ ...EVICTION, confirmedAtMs: null }] }],
@@ -145,8 +171,20 @@ it.each<[string, readonly string[], Facts]>([
   ['an old group that is being retired', [], { retained: { ...retained, retiring: { orderId: 'o', sinceMs: T0 } } }],
   ['an old group that may be serving', [], { retained, summary: { impacts: [impact('unrouted')] } }],
   ['three brief silences in a minute', ['silences'], silences(10_000, 5_000, 0)],
+  ['three brief silences at once', [], silences(2_000, 1_000, 0)],
+  ['a suspension', ['suspended'], { still: { side: 'blue', processes: ['HealthCheck'], badAtMs: T0, untilMs: T0 } }],
+  ['a suspension of no process', [], { still: { side: 'blue', processes: [], badAtMs: T0, untilMs: T0 } }],
   ['two brief silences in a minute', [], silences(10_000, 0)],
 ])('the advice about %s is %j', (_, topics, facts) => {
   const advice = problemsOf(situationOf(withFacts(HEALTHY, facts), null)).filter(({ level }) => level === 'advice');
   expect(advice.map(({ topic }) => topic)).toEqual(topics);
+});
+
+it('of the reminders whose cause has ended, only the one about silences keeps its next time', () => {
+  const state = withFacts(HEALTHY, { reminders: { paused: T0 + 60_000, silences: T0 + 60_000 } });
+  expect(tellPeople(state, null).state.reminders).toEqual({ silences: T0 + 60_000 });
+});
+
+it('the first problem that needs an operator pages during an outage too', () => {
+  expect(momentOf({ incident: INCIDENT, summary: { outage, impacts: [impact('launch')] } })).toBe('person');
 });

@@ -34,6 +34,36 @@ it.each<[string, boolean, string, Partial<Outage>]>([
   expect(isFlapping(outage)).toBe(expected);
 });
 
+it.each([
+  ['down', 20_000, false],
+  ['stalled', 20_000, true],
+  ['stalled', 2_000, false],
+])('another member that is %s after a break of %i ms is flapping: %s', (kind, breakMs, expected) => {
+  expect(isFlapping(after({ seenAtMs: T0 - breakMs, signs: [sign('down', 'i-1')] }, sign(kind, 'i-2')))).toBe(expected);
+});
+
+it('failures in two ticks in a row are one outage, however rare the ticks are', () => {
+  const sample = { nowMs: T0, lastTickMs: T0 - 80_000, intervalMs: 80_000, signs: [FAULTY], isRipe: false };
+  expect(outageAfter({ sinceMs: SINCE_MS, seenAtMs: sample.lastTickMs, affected: [] }, sample)?.sinceMs).toBe(SINCE_MS);
+});
+
+it.each<[string, number | undefined, Sign]>([
+  ['stalls', 0.34, sign('stalled', 'i-3')],
+  ['answers wrongly', 0.56, FAULTY],
+  ['is only unreadable', undefined, UNREADABLE],
+])('the share of requests that fail if one of three members %s is %s', (_, share, now) => {
+  expect(after({}, now)?.failing?.share).toBe(share);
+});
+
+it.each<[string, number | undefined, Outage['affected'][number]]>([
+  ['30 s of recent failures', T0, { fromMs: T0 - 30_000, ms: 30_000 }],
+  ['failures of over three minutes ago', undefined, { fromMs: T0 - 200_000, ms: 30_000 }],
+  ['30 s of recent doubt', T0, { fromMs: T0 - 30_000, ms: 0, mostMs: 30_000 }],
+  ['5 s of recent doubt', undefined, { fromMs: T0 - 30_000, ms: 0, mostMs: 5_000 }],
+])('a long outage with %s pages at: %s', (_, atMs, slice) => {
+  expect(after({ affected: [slice] }, UNREADABLE)?.pageAtMs).toBe(atMs);
+});
+
 describe('the error counts of the load balancer', () => {
   const healthy = w.quorate();
   const summaryAfter = (counts: NonNullable<w.Scene['more']>['counts'], known: Partial<Summary> = {}) => {
@@ -52,6 +82,10 @@ describe('the error counts of the load balancer', () => {
     ['an outage of ten minutes ago', undefined, { reportedOutageAtMs: T0 - 600_000 }],
   ])('are explained only by a recent reported outage: %s', (_, atMs, known) => {
     expect(summaryAfter(null, known)?.reportedOutageAtMs).toBe(atMs);
+  });
+
+  it('keep the time of their last read between reads', () => {
+    expect(summaryAfter(null, { countsRead: { atMs: T0 } })?.countsRead).toEqual({ atMs: T0 });
   });
 
   it('keep the reason why they could not be read', () => {

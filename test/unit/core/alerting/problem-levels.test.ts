@@ -6,7 +6,13 @@ import { type State, withNode } from '../../../../src/core/model/state.ts';
 import type { Eviction } from '../../../../src/core/model/stored/eviction.ts';
 import { toForwardPhase } from '../../../../src/core/model/stored/failover.ts';
 import type { GroupState, MemberState } from '../../../../src/core/model/stored/group.ts';
-import type { Impact, Incident, NotificationState, Summary } from '../../../../src/core/model/stored/history.ts';
+import type {
+  Impact,
+  Incident,
+  NotificationState,
+  StoredBlock,
+  Summary,
+} from '../../../../src/core/model/stored/history.ts';
 import { failoverTo } from '../../../support/core/failover.ts';
 import * as w from '../../../support/core/observations.ts';
 
@@ -67,6 +73,20 @@ it('failing reads of instance status page only after a departure has been report
   expect(levelOf('unread', unread)).toBe('none');
 });
 
+it.each<[string, string, Facts]>([
+  ['nothing waits for them', 'none', {}],
+  [
+    'a suspension waits for them',
+    'page',
+    { still: { side: 'blue', processes: ['HealthCheck'], badAtMs: T0, untilMs: T0 } },
+  ],
+  ['a handover waits for them', 'page', { handover: { sinceMs: T0, leavers: ['i-3'], members: 3 } }],
+])('failing reads of AWS, if %s: %s', (_, level, facts) => {
+  expect(
+    levelOf('unread', { group: { unreadSinceMs: { impairments: T0 - 200_000, targets: T0 - 200_000 } } }, facts),
+  ).toBe(level);
+});
+
 const IDLE: Facts = { incident: INCIDENT, third: { noTraffic: { sinceMs: T0 - 600_000, cause: 'unhealthy' } } };
 const ASKED = { ...THIRD, askedAtMs: T0, commandId: null };
 const OUT = { ...ASKED, failingSinceMs: T0, untilMs: T0, isOut: true, service: null, isStartedAgain: false };
@@ -99,26 +119,11 @@ it.each<Row>([
   expect(levelOf('short', degraded, facts)).toBe('none');
 });
 
-describe('lost quorum', () => {
-  const lost: Facts = { group: { cluster: 'QuorumLost' } };
-  const fresh = { impacts: [impact('quorum', T0 + 9_000)] };
-
-  it.each<Row>([
-    ['is not confirmed yet', 'quiet', { summary: fresh }],
-    ['returns after its page', 'page', { summary: fresh, told: { topics: ['no quorum'] } }],
-    ['has no impact', 'none', { summary: { impacts: [] } }],
-    ['was stored by a version without impacts', 'page', {}],
-  ])('that %s: %s', (_, level, facts) => {
-    expect(levelOf('lost', lost, facts)).toBe(level);
-  });
-
-  it.each([
-    ['dropped-members', 'i-3'],
-    ['missing-members', null],
-  ])('that is repairable refers to %s if the third slot holds %s', (section, third) => {
-    const seats = ['i-1', 'i-2', third].map((instanceId, seat) => ({ seat, instanceId }));
-    expect(problemOf('lost', lost, { group: { seats }, summary: { isRepairable: true } })?.section).toBe(section);
-  });
+it.each([
+  ['backups', 'none'],
+  ['launch', 'quiet'],
+])('a %s problem that is not due yet is listed as: %s', (kind, level) => {
+  expect(levelOf(kind, { summary: { impacts: [impact(kind, T0 + 9_000)] } })).toBe(level);
 });
 
 it.each<[string, string, boolean, { sinceMs?: number }]>([
@@ -131,14 +136,23 @@ it.each<[string, string, boolean, { sinceMs?: number }]>([
 });
 
 describe('an action that has been blocked for 10 s', () => {
-  const blockedBy = (rail: string): Facts => ({
-    summary: { holds: [{ rail, instanceId: 'i-3', reason: '', untilMs: null }] },
+  const blockedBy = (rail: string, more: Partial<StoredBlock> = {}): Facts => ({
+    summary: { holds: [{ rail, instanceId: 'i-3', reason: '', untilMs: null, ...more }] },
     told: { heldSinceMs: T0 - 10_000 },
   });
   const report = { askedAtMs: T0, service: 'inactive', startedAtMs: null, isUnsure: true } as const;
 
   it.each<Row>([
     ['hurts nobody', 'quiet', {}],
+    ['hurts its peers', 'page', { third: { condition: 'Zombie' } }],
+    ['fails requests', 'page', { summary: { impacts: [impact('member')] } }],
+    ['may hold the last copy', 'page', blockedBy('I13')],
+    ['is within its restart grace', 'none', blockedBy('I15')],
+    ['can be evicted in a minute', 'none', blockedBy('I5', { untilMs: T0 + 60_000 })],
+    ['can be evicted in an hour', 'quiet', blockedBy('I5', { untilMs: T0 + 3_600_000 })],
+    ['is awaited for a minute', 'quiet', blockedBy('I5', { untilMs: T0 + 60_000, code: 'awaited' })],
+    ['is watched in shadow mode', 'none', { summary: { mode: 'shadow' } }],
+    ['cannot be observed', 'none', { group: { cluster: 'Blind' } }],
     ['may have crashed unnoticed', 'page', { asked: [{ ...ASKED, isExhausted: false, report }] }],
     ['is reported as a failed launch', 'none', { summary: { impacts: [impact('launch')] } }],
   ])('on a member that %s: %s', (_, level, facts) => {
@@ -155,6 +169,9 @@ it('an application that fails on some members has no page of its own once it is 
   const group = { usersFail: null, symptomsSinceMs: T0 - 600_000 };
   const still = { side: 'blue', processes: [], badAtMs: T0, curingAtMs: T0 - 300_000, untilMs: T0 } as const;
   expect(levelOf('short', { group })).toBe('page');
+  expect(
+    levelOf('left', { group, still: { side: 'blue', processes: ['HealthCheck'], badAtMs: T0, untilMs: T0 } }),
+  ).toBe('none');
   expect(['short', 'left'].map((topic) => levelOf(topic, { group, still }))).toEqual(['none', 'page']);
 });
 
@@ -169,6 +186,15 @@ it.each([
   ['no message, as a failed launch', 'Dead', 'none'],
 ] as const)('evicting a member that never was healthy sends %s, if it is %s', (_, condition, level) => {
   expect(levelOf('eviction', { evictions: [{ ...EVICTION, condition }], third: { hasWorked: false } })).toBe(level);
+});
+
+it.each([
+  ['Ghost', ['i-3'], 'none'],
+  ['Ghost', [], 'notice'],
+  ['Dead', [], 'notice'],
+  ['Stuck', ['i-3'], 'notice'],
+] as const)('evicting a member that is %s, while Auto Scaling drains %j, sends: %s', (condition, draining, level) => {
+  expect(levelOf('eviction', { evictions: [{ ...EVICTION, condition }], summary: { draining } })).toBe(level);
 });
 
 describe('announced departures', () => {
@@ -204,4 +230,14 @@ it.each([
 ] as const)('a session loss of unknown extent that %s: %s', (_, level, more) => {
   const loss = { extent: 'unknown', detail: '', isPending: true, atMs: T0, ...more } as const;
   expect(levelOf('sessions', { incident: { ...INCIDENT, loss } })).toBe(level);
+});
+
+it.each([
+  [[], true],
+  [['sessions'], false],
+])('a total loss before a failover has switched, after messages about %j, is news: %s', (topics, isNews) => {
+  const incident: Incident = { ...INCIDENT, loss: { extent: 'all', detail: '', isPending: true, atMs: T0 } };
+  expect(
+    problemOf('sessions', { incident, failover: failoverTo(), told: { topics } })?.keys.includes('all sessions'),
+  ).toBe(isNews);
 });

@@ -66,6 +66,7 @@ describe('the loss by departures', () => {
       'some',
       all(allCrash, state({ failover: failoverTo(restoring) })),
     ],
+    ['they crash during a failover without a snapshot', 'all 100', all(allCrash, state({ failover: failoverTo() }))],
     ['they crash after it was restored into them', 'all 100', switched('Down', restoring)],
     ['they crash while the old group is intact', 'some', switched('Quorate')],
     ['two members were replaced between ticks', 'none', holders({}, UNSEEN, UNSEEN)],
@@ -97,6 +98,7 @@ it.each<[string, boolean, Change]>([
     false,
     all(rareTicks, ...[1, 2, 3].map((n) => memory(n, { listedSinceMs: T0 - 3_600_000 }))),
   ],
+  ['a member has no uuid, but quorum holds', false, holders({}, {}, { uuid: '' })],
   ['quorum is lost, and a restart would be seen', false, cluster('QuorumLost')],
   ['quorum is lost, and a restart would not be seen', true, all(cluster('QuorumLost'), holders({}, {}, { uuid: '' }))],
 ])('nothing shows that the data was kept if %s: %s', (_, expected, change) => {
@@ -132,6 +134,15 @@ describe('the loss at a traffic switch', () => {
     ['the copy is complete', 'none', reported()],
     ['the copy of a failback is complete', 'none', all(reported(), copying({ wasCopied: true }))],
     ['every session had expired', 'none', reported({ moved: 0, expired: 5 })],
+    ['no pass has finished', 'all 100', reported({ passes: 0, moved: 0 })],
+    [
+      'a snapshot was restored without sessions',
+      'all 100',
+      all(reported({ moved: 0 }), copying({ changed: [{ what: 'courier', job: 1, isRestoring: true }] })),
+    ],
+    ['nothing could be copied', 'all 100', reported({ moved: 0, unreachable: 5 })],
+    ['two old members had failed', 'some 33', all(reported(), core(1))],
+    ['they had, and the copy is incomplete', 'some', all(reported({ unreachable: 5 }), core(1))],
     ['the copy is incomplete', 'some', reported({ unreachable: 5 })],
     ['the copy is incomplete, and no old member is left', 'some', all(reported({ unreachable: 5 }), core())],
     ['replication has not reported', 'unknown', all()],
@@ -150,12 +161,20 @@ describe('an estimated loss that awaits an entry count', () => {
   const sessions = { name: 'sessions', owned: 10_000, backupCount: 1 };
   const check = { estimate: { extent: 'some', detail: '' }, maps: [sessions], leftAtMs: T0 - 5_000, untilMs: T0 + 1 };
   const { counts: _, ...backups } = activeGroupState(situation.state).backups!;
-  const counted = (map: typeof sessions): Change =>
-    group({ backups: { ...backups, counts: { atMs: T0, times: 1, copies: 2, short: [], largest: [map] } } });
+  const counted = (map: typeof sessions, atMs = T0): Change =>
+    group({ backups: { ...backups, counts: { atMs, times: 1, copies: 2, short: [], largest: [map] } } });
 
   it.each<Row>([
     ['there is no count yet', 'waits', all()],
     ['its time is up', 'is reported', summary({ lossCheck: { ...check, untilMs: T0 } })],
+    [
+      'the map is too small to tell',
+      'is reported',
+      summary({ lossCheck: { ...check, maps: [{ ...sessions, owned: 100 }] } }),
+    ],
+    ['one member is left', 'is reported', core(1)],
+    ['a member has crashed', 'is reported', holders({}, {}, ABRUPT)],
+    ['the count predates the departure', 'waits', counted(sessions, T0 - 9_000)],
     ['a failover begins', 'is reported', state({ failover: failoverTo() })],
     ['another loss is being reported', 'is reported', pendingLoss('some')],
     ['the map is unchanged', 'is dropped', counted(sessions)],

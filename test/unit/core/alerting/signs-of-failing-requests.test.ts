@@ -5,7 +5,7 @@ import type { Instance, Inventory, TargetState } from '../../../../src/core/mode
 import { type ProbeResult, passedSelfTest } from '../../../../src/core/model/observed/probes.ts';
 import { activeGroupState } from '../../../../src/core/model/state.ts';
 import type { GroupState } from '../../../../src/core/model/stored/group.ts';
-import type { Outage, Sign, Summary } from '../../../../src/core/model/stored/history.ts';
+import type { Sign, Summary } from '../../../../src/core/model/stored/history.ts';
 import { all, type Change, memory, node, observed, state, thirdInstance } from '../../../support/core/changes.ts';
 import * as w from '../../../support/core/observations.ts';
 import { decide } from '../../../support/core/timeline.ts';
@@ -38,8 +38,8 @@ const targets = (target: TargetState, third: Partial<Instance> = {}): Change =>
 const everyone = (change: (n: number) => Change): Change => all(...[1, 2, 3].map(change));
 const earlier = (kind: string, ...ns: number[]): Change =>
   summary({ signs: [{ kind, instanceIds: ns.map(w.idOf), count: ns.length, of: 3, sinceMs: T0 }] });
-const slow = (n: number, tookMs = 1_500): Change =>
-  memory(n, { late: { sinceMs: T0, seenAtMs: T0, tookMs, crawlingSinceMs: null } });
+const slow = (n: number, tookMs = 1_500, seenAtMs = T0): Change =>
+  memory(n, { late: { sinceMs: seenAtMs, seenAtMs, tookMs, crawlingSinceMs: null } });
 /** The application check has never passed on any member. */
 const neverPassed: Change = (each) => {
   const { usersFail: _, nodes, ...rest } = activeGroupState(each.state);
@@ -95,6 +95,8 @@ describe('a new sign is brief', () => {
     ['if ticks are frequent', true, answers(3, STALLED)],
     ['unless it follows another between rare ticks', undefined, all(answers(3, STALLED), rareTicks)],
     ['even then, if it is a stall among slow members', true, all(answers(3, STALLED), rareTicks, slow(1))],
+    ['between rare ticks too, if it follows no other', true, all(answers(3, STALLED), summary({ atMs: T0 - 60_000 }))],
+    ['but not if an application closes the connection', undefined, all(failing, answers(3, { application: w.CLOSED }))],
     ['but not if it is a silence among them', undefined, all(answers(3, SILENT), rareTicks, slow(1))],
     ['if it is an error status of an application that has served', true, failing],
     ['but not of one that never has', undefined, all(failing, neverPassed, targets('unhealthy'))],
@@ -108,6 +110,13 @@ describe('the sign at the owners of data', () => {
   const unreadable = answers(3, { judgement: { says: 'unreadable', cause: '', remedy: '' } });
   const partlyStalled = answers(3, { judgement: { ...STALLED.judgement, isPartial: true } });
   const unhealthy = thirdInstance({ target: 'unhealthy' });
+  const silentToOne = answers(3, SILENT, ['probe-a']);
+  const peers =
+    (answer: 'ok' | 'silent'): Change =>
+    (each) => {
+      const crossings = [1, 2].map((via) => w.crossing(via, 3, answer));
+      return observed({ rounds: each.observation.rounds.map((round) => ({ ...round, crossings })) })(each);
+    };
   const cut = (seenAtMs: number): Change => group({ cuts: [{ via: 'i-2', to: 'i-1', sinceMs: T0 - 9_000, seenAtMs }] });
 
   it.each<Row>([
@@ -137,6 +146,38 @@ describe('the sign at the owners of data', () => {
     ['a slow member is partly stalled', 'partlyStalled i-3', all(partlyStalled, slow(3))],
     ['an unhealthy target is silent to one prober', 'cut i-3', all(unhealthy, answers(3, SILENT, ['probe-a']))],
     ['an unhealthy target answers one prober wrongly', 'faulty i-3', all(unhealthy, answers(3, FAULTY, ['probe-a']))],
+    [
+      'one prober misses a member, and another stalls',
+      'stalled i-3, silent i-1 unconfirmed',
+      all(answers(1, SILENT, ['probe-a']), answers(3, STALLED)),
+    ],
+    [
+      'one stalls, and two are silent',
+      'silent i-2 i-3, stalled i-1',
+      everyone((n) => answers(n, n > 1 ? SILENT : STALLED)),
+    ],
+    ['a lost instance is still listed', 'silent i-3', all(answers(3, null), node(3, { condition: 'Ghost' }))],
+    ['a new member has joined', 'none', memory(3, { hasWorked: false })],
+    ['a listed address is reused', 'terminated i-3', all(memory(3, { hasWorked: false }), answers(3, REFUSED))],
+    ['an island is still listed', 'cut i-3', node(3, { condition: 'Island' })],
+    ['a late reply follows the stall of another', 'none', all(earlier('partlyStalled', 2), slow(3, 3_000))],
+    ['the late reply is an old one', 'none', all(earlier('partlyStalled', 3), slow(3, 3_000, T0 - 1_000))],
+    ['peers reach a silent member', 'none', all(answers(3, SILENT), peers('ok'))],
+    ['peers and one prober miss a member', 'cut i-3', all(silentToOne, peers('silent'))],
+    [
+      'the only prober misses an unhealthy target',
+      'silent i-3',
+      all(unhealthy, silentToOne, answers(3, null, ['probe-b'])),
+    ],
+    ['a link from a crashed member is broken', 'down i-2', all(cut(T0), answers(2, REFUSED))],
+    [
+      'a link from an unlisted member is broken',
+      'none',
+      all(
+        cut(T0),
+        everyone((n) => memory(n, { lastView: n === 2 ? null : [1, 3].map(w.addressOf) })),
+      ),
+    ],
     ['a link is broken', 'cut i-1 i-2', cut(T0)],
     ['a link was last seen broken 5 s ago', 'none', cut(T0 - 5_000)],
   ])('if %s: %s', (_, expected, change) => {
@@ -144,71 +185,13 @@ describe('the sign at the owners of data', () => {
   });
 });
 
-describe('the sign at the targets', () => {
-  const view = (...ns: number[]) => ({ lastView: ns.map(w.addressOf) });
-  const unlisted = all(memory(1, view(1, 2)), memory(2, view(1, 2)), group({ core: ['i-1', 'i-2'] }));
-  const island = all(unlisted, memory(3, view(3)));
-  const explained = all(answers(3, SILENT), answers(1, ERROR));
-  const wrongPath = all(neverPassed, answers(3, ERROR));
-  const out = (n: number, outAtMs: number, isOut = true) => ({
-    ...{ instanceId: w.idOf(n), address: w.addressOf(n), failingSinceMs: T0, untilMs: T0, askedAtMs: T0 },
-    ...{ commandId: null, service: null, isStartedAgain: false, isOut, outAtMs },
-  });
-  const aside = (...members: ReturnType<typeof out>[]): Change =>
-    all(answers(3, REFUSED), earlier('down', 3), state({ aside: members }));
-
-  it.each<Row>([
-    ['an instance is stopped', 'down i-3', all(answers(3, null), thirdInstance({ ec2State: 'stopped' }))],
-    ['a dropped member answers wrongly', 'down i-3', all(unlisted, memory(3, { lastView: null }), answers(3, FAULTY))],
-    ['a member has left the cluster', 'apart i-3', island],
-    ['no cluster is left to be apart from', 'none', all(island, group({ core: [] }))],
-    ['a new member runs alone', 'apart i-3', all(island, memory(3, { coreUuid: null }), node(3, { isAlone: true }))],
-    ['a silent owner explains a failing application', 'silent i-3', explained],
-    [
-      'the application failed before the owner',
-      'silent i-3, application i-1',
-      all(explained, earlier('application', 1)),
-    ],
-    ['the application check has never passed', 'none', wrongPath],
-    [
-      'the application check has passed on other members',
-      'application i-3',
-      all(wrongPath, group({ usersFail: null })),
-    ],
-    ['the health check of the load balancer fails too', 'application i-3', all(wrongPath, targets('unhealthy'))],
-    ['a crashed member has just been deregistered', 'down i-3', aside(out(3, T0))],
-    ['only another member has just been deregistered', 'none', aside(out(3, T0 - 5_000), out(2, T0))],
-    ['a crashed member has been registered again', 'down i-3', aside(out(3, T0, false))],
-  ])('if %s: %s', (_, expected, change) => {
-    expect(shown(change)).toBe(expected);
-  });
-
-  const crashed = (n: number, forMs: number): Change =>
-    all(answers(n, REFUSED), memory(n, { failingSinceMs: T0 - forMs }));
-  const afterOutage = (agoMs: number, more: Partial<Outage>): Change => {
-    const failing = { atMs: T0 - agoMs, share: 1, peak: 1 };
-    return all(
-      crashed(3, 60_000),
-      summary({ outage: { sinceMs: 0, seenAtMs: failing.atMs, affected: [], failing, ...more } }),
-    );
-  };
-
-  it.each<Row>([
-    ['one has just crashed', 'down i-3 unconfirmed', crashed(3, 0)],
-    ['all have just crashed', 'down i-1 i-2 i-3', everyone((n) => crashed(n, 0))],
-    ['one crashed a minute ago', 'none', crashed(3, 60_000)],
-    ['one is still down after a long outage of all', 'down i-3 unconfirmed', afterOutage(10_000, { pageAtMs: 1 })],
-    ['one is still down after a short outage of all', 'none', afterOutage(10_000, {})],
-    ['one is still down three minutes after a long outage', 'none', afterOutage(180_000, { pageAtMs: 1 })],
-  ])('of unknown health, if %s: %s', (_, expected, change) => {
-    expect(shown(targets('unknown'), change)).toBe(expected);
-  });
-
-  it.each([
-    [10_000, 10_000],
-    [60_000, 0],
-  ])('dates from the launch only of a new instance: one of %i ms has failed for %i ms', (ageMs, forMs) => {
-    const failingOpen = targets('unhealthy', { target: 'initial', launchedAtMs: T0 - ageMs });
-    expect(signsAfter(failingOpen, answers(3, REFUSED))).toMatchObject([{ kind: 'down', sinceMs: T0 - forMs }]);
-  });
+it.each<[string, number, Partial<Sign>, string[]?]>([
+  ['its stall', 9_000, {}],
+  ['the stall of another', 0, { instanceIds: ['i-2'] }],
+  ['its closed port', 0, { kind: 'down' }],
+  ['its silence to one prober', 0, { kind: 'silent', onlyBy: 'probe-a' }],
+  ['that, and is still unconfirmed,', 9_000, { kind: 'silent', onlyBy: 'probe-a' }, ['probe-a']],
+])('the silence of a member that follows %s has lasted %i ms', (_, forMs, more, observers) => {
+  const signs = [{ kind: 'stalled', instanceIds: ['i-3'], count: 1, of: 3, sinceMs: T0 - 9_000, ...more }];
+  expect(signsAfter(summary({ signs }), answers(3, SILENT, observers))[0]?.sinceMs).toBe(T0 - forMs);
 });

@@ -48,6 +48,8 @@ it('a member that has exited three times is in a crash loop', () => {
 
 it.each<[string, true | undefined, Change]>([
   ['has all its members', undefined, all()],
+  ['has a suspected member', true, node(3, { suspicion })],
+  ['has a broken link', true, node(3, { condition: 'Severed' })],
   ['cannot be evaluated', true, cluster('Unknown')],
   ['has no expected members yet', true, (each) => ({ ...each, state: w.withActiveGroup(each.state, { seats: [] }) })],
 ])('a cluster that %s is incomplete: %s', (_, expected, change) => {
@@ -59,10 +61,10 @@ describe('a member within its tolerance', () => {
   const island = node(3, { condition: 'Island', suspicion: { ...suspicion, evidence: 'fault' } });
   const killedFor = (symptom: string): Change =>
     state({ remedy: { fence: 1, instanceId: 'i-9', symptom, seenAtMs: T0 } });
-  const failedAfterStall = (anyMs: number): Change => {
+  const failedAfterStall = (anyMs: number, failedMs = 2_000): Change => {
     const times = { sinceMs: T0, faultSinceMs: null, stuckSinceMs: null, quietSinceMs: null, badUntilMs: null };
     const stall = { anyMs, allMs: null, seenAtMs: null };
-    return memory(3, { streaks: { 'probe-a': { ...times, stall, reached: true, failedMs: 2_000, owedMs: 0 } } });
+    return memory(3, { streaks: { 'probe-a': { ...times, stall, reached: true, failedMs, owedMs: 0 } } });
   };
 
   it.each<[string, string | undefined, Change]>([
@@ -75,6 +77,7 @@ describe('a member within its tolerance', () => {
       memory(3, { late: { sinceMs: T0, seenAtMs: T0, tookMs: 900, crawlingSinceMs: null } }),
     ],
     ['has both stalled and failed for a while', 'symptoms', failedAfterStall(2_000)],
+    ['has only stalled for a while', undefined, failedAfterStall(2_000, 0)],
     ['has failed, and only begins to stall', undefined, failedAfterStall(0)],
   ])('that %s may outlast it for the reason: %s', (_, reprieve, change) => {
     expect(summaryAfter(stalled, change).suspects.map((each) => each.reprieve)).toEqual([reprieve]);
@@ -106,10 +109,18 @@ describe('a member that is down beyond its grace', () => {
     return { ...round, findings: Object.fromEntries(findings) };
   });
 
+  it('is in the summary, also while its eviction is blocked', () => {
+    const changed = all(stopped, evicting(3))(crashed);
+    expect(membersLeftDown(changed, [{ rail: 'I9', instanceId: 'i-3', reason: '', untilMs: null }])).toEqual(['i-3']);
+    expect(summaryOf(stopped(crashed), last.plan, null).leftDown).toEqual(['i-3']);
+  });
+
   it.each<[string, boolean, Change]>([
     ['its service is stopped', true, stopped],
     ['Auto Scaling may replace it', false, all()],
     ['Quorate holds Auto Scaling back', true, holdingBack],
+    ['Quorate is paused', false, all(stopped, observed({ pause: { by: 'ana', reason: '', atMs: T0, untilMs: null } }))],
+    ['its grace has only just ended', false, all(stopped, observed({ nowMs: T0 + 5_000 }))],
     ['it is being evicted', false, all(stopped, evicting(3))],
     ['an operator keeps it', false, all(stopped, thirdInstance({ kept: { reason: 'heap dump', untilMs: null } }))],
     ['an operator has frozen the cluster', false, all(stopped, observed({ rounds }))],
@@ -117,4 +128,14 @@ describe('a member that is down beyond its grace', () => {
     const changed = all(overdue(false), state({ still: null }), change)(crashed);
     expect(membersLeftDown(changed, [])).toEqual(expected ? ['i-3'] : []);
   });
+});
+
+it('names the members that run alone, and those that an operator keeps', () => {
+  const summary = summaryAfter(node(2, { isAlone: true }), thirdInstance({ kept: { reason: 'dump', untilMs: null } }));
+  expect(summary).toMatchObject({ alone: ['i-2'], kept: [{ instanceId: 'i-3' }] });
+});
+
+it('names the eviction that shadow mode would begin, before any final check', () => {
+  const unheld = { plan: last.plan, state: evicting(3, { confirmedAtMs: null })(situation).state };
+  expect(summaryOf(situation, last.plan, unheld).would).toMatchObject({ topic: 'eviction', instanceIds: ['i-3'] });
 });

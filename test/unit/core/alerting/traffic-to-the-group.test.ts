@@ -29,6 +29,8 @@ const [move, rebuild] = [state({ failover: failoverTo() }), state({ failover: fa
 it.each<[TargetState, string, string, Case]>([
   ['unused', 'all of them', 'no listener', {}],
   ['unused', 'except for one of unknown health', 'no listener', { third: { target: 'unknown' } }],
+  ['unused', 'except for a deregistered one', 'no listener', { third: { target: 'unregistered' } }],
+  ['unregistered', 'except for a stopped one', 'deregistered', { third: { target: 'unused', ec2State: 'stopped' } }],
   ['unused', 'during a failover to the standby group', 'none', { known: NO_LISTENER, change: move }],
   ['unused', 'since before a rebuild', 'no listener', { known: NO_LISTENER, change: rebuild }],
   ['unused', 'since a rebuild began', 'none', { change: rebuild }],
@@ -82,4 +84,19 @@ it.each<[string, true | undefined, Partial<w.Scene>]>([
   ['until the group is scaled to zero', undefined, { instances: instancesWith('draining'), inventory: { desired: 0 } }],
 ])('unreachable targets stay reported %s', (_, expected, scene) => {
   expect(summaryAfter({ areTargetsUnreached: true }, scene)?.areTargetsUnreached).toBe(expected);
+});
+
+const silentTargets = instancesWith('unhealthy').map((each): Instance => ({ ...each, isTargetSilent: true }));
+const faultAt = (atMs: number): Partial<Summary> => ({ probedFault: { side: 'blue', atMs } });
+const applicationHangs = { ...w.HEALTHY_THREE.sights, 3: { ...w.inSync(1, 2, 3), application: w.NO_ANSWER } };
+
+it.each<[string, true | undefined, Partial<Summary>, Partial<w.Scene>]>([
+  ['time out while the probes pass', true, {}, {}],
+  ['have not begun', undefined, {}, { instances: instancesWith('initial') }],
+  ['time out just after a probed fault', undefined, faultAt(T0), {}],
+  ['time out three minutes after it', true, faultAt(T0 - 180_000), {}],
+  ['time out while an application hangs', undefined, {}, { sights: applicationHangs }],
+  ['time out while a link is broken', undefined, {}, w.ways([1, 2])],
+])('targets whose health checks %s are unreachable: %s', (_, expected, known, scene) => {
+  expect(summaryAfter(known, { instances: silentTargets, ...scene })?.areTargetsUnreached).toBe(expected);
 });

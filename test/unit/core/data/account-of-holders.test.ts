@@ -4,7 +4,16 @@ import { dataAccountOf, isGone, withDataAccount } from '../../../../src/core/dat
 import { probableLossOf } from '../../../../src/core/data/loss.ts';
 import type { ClusterCondition, GroupState } from '../../../../src/core/model/stored/group.ts';
 import type { Holder, Summary } from '../../../../src/core/model/stored/history.ts';
-import { all, type Change, core, memory, observed, state } from '../../../support/core/changes.ts';
+import {
+  all,
+  type Change,
+  core,
+  evicting,
+  memory,
+  observed,
+  state,
+  thirdInstance,
+} from '../../../support/core/changes.ts';
 import { failoverTo } from '../../../support/core/failover.ts';
 import * as w from '../../../support/core/observations.ts';
 import { decide } from '../../../support/core/timeline.ts';
@@ -33,6 +42,9 @@ const rareTicks = group({ lastTickMs: T0 - 60_000 });
 const resyncing = group({ resync: { sinceMs: T0, safeRounds: 0 } });
 const stops = memory(3, { refusedAtMs: T0 });
 const newUuid = memory(3, { uuid: 'new' });
+const ASKED = { instanceId: 'i-3', address: w.addressOf(3), askedAtMs: T0, commandId: null, isExhausted: false };
+const UNTIMED = { faultSinceMs: null, stuckSinceMs: null, quietSinceMs: null, badUntilMs: null };
+const SILENCE = { ...UNTIMED, sinceMs: T0 - 5_000, reached: true, failedMs: 5_000, owedMs: 0 };
 const GONE = { goneAtMs: T0 - 30_000, of: 3 };
 
 describe('a member with a new uuid has lost its data', () => {
@@ -69,6 +81,28 @@ describe('the departure of a member', () => {
   it.each<[string, string, Change, Change]>([
     ['that stops', 'mayBeGraceful', stops, all()],
     ['that crashes', 'isAbrupt', all(stops, crash), all()],
+    ['whose instance is stopped', 'mayBeGraceful', thirdInstance({ ec2State: 'stopped' }), all()],
+    [
+      'that crashed a minute before it stops',
+      'mayBeGraceful',
+      stops,
+      state({ exits: [{ instanceId: 'i-3', atMs: T0 - 60_000, isConfirmed: true }] }),
+    ],
+    [
+      'whose service has failed',
+      'isAbrupt',
+      stops,
+      state({ asked: [{ ...ASKED, report: { askedAtMs: T0, service: 'failed', startedAtMs: null } }] }),
+    ],
+    ['that is being evicted', 'isAbrupt', stops, evicting(3)],
+    ['that was silent for 5 s', 'isAbrupt', stops, memory(3, { streaks: { 'probe-a': SILENCE } })],
+    ['that the cluster drops', 'mayBeGraceful', memory(3, { listedSinceMs: null }), all()],
+    [
+      'that is only unlisted without quorum',
+      'none',
+      all(memory(3, { listedSinceMs: null }), cluster('QuorumLost')),
+      all(),
+    ],
     ['during a failover', 'isAbrupt', stops, state({ failover: failoverTo() })],
     ['that is found restarted', 'mayBeGraceful', newUuid, all()],
     ['that is found restarted without quorum', 'isAbrupt', all(newUuid, cluster('QuorumLost')), all()],
@@ -87,9 +121,9 @@ describe('the departure of a member', () => {
     ['that a rare tick sees failing', 'mayBeGraceful', all(stops, failing(3)), rareTicks],
   ])('%s is recorded as: %s', (_, expected, now, earlier) => {
     const third = holdersAfter(now, earlier).find((each) => each.instanceId === 'i-3');
-    expect((['mayBeGraceful', 'isAbrupt', 'isUnseen'] as const).filter((mark) => third?.[mark]).join(' ')).toBe(
-      expected,
-    );
+    expect(
+      (['mayBeGraceful', 'isAbrupt', 'isUnseen'] as const).filter((mark) => third?.[mark]).join(' ') || 'none',
+    ).toBe(expected);
   });
 
   it.each<[string, boolean, Change]>([
@@ -106,9 +140,10 @@ describe('the departure of a member', () => {
     expect(holdersAfter(now, holders({}, {}, GONE)).some(isGone)).toBe(expected);
   });
 
-  it('is made up for by a report of backups in sync, unless a lone survivor gives it', () => {
+  it('is made up for by a report of backups in sync, unless a holder is missing or a lone survivor gives it', () => {
     const reported = group({ resync: { sinceMs: T0, safeRounds: 1 } });
     expect(holdersAfter(all(reported, core(1, 2)), holders({}, {}, GONE))[2]?.isBackedUp).toBe(true);
+    expect(holdersAfter(all(reported, core(1, 2)), holders({}, {}, GONE, {}))[2]?.isBackedUp).toBeUndefined();
     expect(holdersAfter(all(reported, core(1)), holders({}, GONE, GONE))[2]?.isBackedUp).toBeUndefined();
   });
 });
@@ -122,6 +157,25 @@ it('a new process is a holder only if an earlier one is left to pass it the data
   expect(newcomersAfter(1, 2, 3)).toHaveLength(0);
 });
 
+it.each<[string, Change, Change]>([
+  ['all holders have left, and no cluster has formed', all(core(), cluster('Down')), holders(GONE, GONE, GONE)],
+  ['a lone survivor has no quorum', all(core(1), cluster('QuorumLost')), holders({}, GONE, GONE)],
+])('departures still count while %s', (_, now, earlier) => {
+  expect(holdersAfter(now, earlier).some(isGone)).toBe(true);
+});
+
+it('the members of a split-brain are remembered as apart', () => {
+  expect(holdersAfter(all(cluster('Split'), core(1)))[2]?.wasApart).toBe(true);
+  expect(holdersAfter(all(cluster('QuorumLost'), core(1)))[2]?.wasApart).toBeUndefined();
+});
+
+it.each<[string, number, Partial<Holder>]>([
+  ['an old', 2, {}],
+  ['a new', 3, { emptySinceMs: T0 - 5_000 }],
+])('beside a new and an old member, %s one that leaves was one of %i holders', (_, of, third) => {
+  expect(holdersAfter(stops, holders({}, { emptySinceMs: T0 - 5_000 }, third))[2]?.of).toBe(of);
+});
+
 describe('a member outside the group that is no longer listed', () => {
   const outsider = { instanceId: w.addressOf(9), uuid: '' };
   const listing = decide({ nodes: {}, outsiders: () => [9], untilS: 0 }).situation;
@@ -129,6 +183,7 @@ describe('a member outside the group that is no longer listed', () => {
 
   it.each<[string, number, Change, Change]>([
     ['has left', 1, all(), all()],
+    ['has not left once it is listed again', 0, all(state({ sides: listing.state.sides }), resyncing), all()],
     ['may still run if no member is healthy', 0, all(core(), cluster('Down')), all()],
     ['is recorded only once', 1, all(), holders({}, {}, {}, { ...outsider, ...GONE })],
   ])('%s', (_, times, now, earlier) => {
@@ -162,4 +217,15 @@ describe('with one backup, the share of the data that is lost', () => {
       percent,
     );
   });
+});
+
+it.each<[string, boolean, number, Partial<Holder>]>([
+  ['joined after two of three had left', false, 2, { emptySinceMs: T0 }],
+  ['joined before that', true, 2, { emptySinceMs: T0 - 60_000 }],
+  ['is all that is left', true, 3, { emptySinceMs: T0 }],
+])('the loss is only an upper bound if a new member %s: %s', (_, expected, count, newcomer) => {
+  const each = [newcomer, ...Array.from({ length: count }, () => GONE)];
+  expect(probableLossOf({ holders: holdersOf(each), backups: { count: 1, isAssumed: false } })?.isUpperBound).toBe(
+    expected,
+  );
 });

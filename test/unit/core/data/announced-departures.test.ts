@@ -73,3 +73,14 @@ it.each<[string, number, Partial<Holder>]>([
   const holders = [{ instanceId: 'i-1', uuid: 'u', ...more }];
   expect(departuresAfter(TWO_SPOT, summary({ isOutOfSync: true, holders }))?.percent).toBe(percent);
 });
+
+it.each<{ isListed?: boolean; isResponsive?: boolean }>([{ isListed: false }, { isResponsive: false }])(
+  'a member with %j has no data to hand over',
+  (facts) => {
+    const change: Change = (each) => ({
+      ...each,
+      nodes: each.nodes.map((one, n) => (n === 0 ? { ...one, facts: { ...one.facts, ...facts } } : one)),
+    });
+    expect(departuresAfter(fleet([SPOT, SPOT, SPOT]), change)?.leavers).toEqual(['i-2', 'i-3']);
+  },
+);
