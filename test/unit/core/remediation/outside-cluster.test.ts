@@ -29,7 +29,6 @@ import { decide } from '../../../support/core/timeline.ts';
 const DOWN = decide({ nodes: { 3: { 1: 'down' } }, untilS: 8 }).situation;
 const NO_QUORUM = decide({ nodes: { 2: { 1: 'down' }, 3: { 1: 'down' } }, untilS: 8 }).situation;
 
-const LATER_MS = T0 + 3_600_000;
 const PAUSED = observed({ pause: { by: 'ana', reason: 'work', atMs: T0, untilMs: null } });
 const ofThird = (rule: (tick: PlanContext, member: Member) => boolean, situation: Assessment): boolean => {
   const tick = tickOf(withFacts(situation));
@@ -115,12 +114,7 @@ it('without quorum, only a member of a restarted majority is deregistered, and o
 it.each<[string, boolean, Assessment, Change]>([
   ['was stopped on its host', true, DOWN, reports('inactive')],
   ['was stopped, while Quorate is paused', false, DOWN, all(reports('inactive'), PAUSED)],
-  [
-    'was stopped an hour ago',
-    false,
-    DOWN,
-    all(reports('inactive', { askedAtMs: LATER_MS }), observed({ nowMs: LATER_MS })),
-  ],
+  ['was stopped an hour ago', false, DOWN, all(reports('inactive'), host({}, { graceFromMs: T0 - 3_600_000 }))],
   ['was either stopped or has crashed', false, DOWN, reports('inactive', { isUnsure: true })],
   ['was stopped, and quorum is lost', false, NO_QUORUM, reports('inactive')],
   ['may be restarting, and quorum is lost', true, NO_QUORUM, all()],
