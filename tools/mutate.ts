@@ -64,7 +64,7 @@ const checkRandom = async (count: number, options: Options): Promise<number> => 
     console.error(`These tests fail without a fault. Fix them first:\n  ${checked.failing.join('\n  ')}`);
     return 1;
   }
-  const report = reportOf(seed, checked.verdicts);
+  const report = reportOf({ seed, places, candidates: candidates.length, tests: tests ?? null }, checked.verdicts);
   console.log(json ? JSON.stringify(report, null, 2) : `\n${reportLines(report).join('\n')}`);
   return 0;
 };

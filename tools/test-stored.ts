@@ -1,5 +1,4 @@
 /** `npm run test:release` and `test:full`. Each job's result is stored at once, so an interrupted run resumes. */
-import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join, matchesGlob } from 'node:path';
 import { Command, Option } from 'commander';
@@ -32,11 +31,9 @@ const command: Command = new Command(NPM)
   .showHelpAfterError(`(${NPM} --help lists the options, and --list the jobs)`)
   .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2));
 
-const readCheckout = (): { readonly revision: string; readonly source: Source } => {
+const readCheckout = (): Source => {
   try {
-    const args = ['describe', '--always', '--abbrev=12', '--exclude=*', '--dirty=-changed'];
-    const revision = execFileSync('git', args, { cwd: CHECKOUT, encoding: 'utf8', stdio: 'pipe' }).trim();
-    return { revision, source: readSource(CHECKOUT) };
+    return readSource(CHECKOUT);
   } catch {
     return command.error('error: git lists the files on which a result depends, so run this in a git clone');
   }
@@ -46,14 +43,18 @@ const chooseJobs = ({ fast, only }: Options): readonly Job[] => {
   const every = [...JOBS, ...SCENARIO_JOBS];
   const all = fast ? jobsUpTo('release').filter(({ name }) => name !== 'journey') : jobsUpTo(TIER, every);
   if (only === undefined) return all;
-  const unknown = only.find((pattern) => !all.some(({ name }) => matchesGlob(name, pattern)));
+  const matches = ({ name, scenario }: Job, pattern: string): boolean =>
+    matchesGlob(name, pattern) || (scenario !== undefined && matchesGlob(`scenario.${scenario}`, pattern));
+  const known = TIER === 'full' && !fast ? every : all;
+  const unknown = only.find((pattern) => !known.some((job) => matches(job, pattern)));
   if (unknown !== undefined) command.error(`error: no job of this run is named ${unknown}`);
-  return all.filter(({ name }) => only.some((pattern) => matchesGlob(name, pattern)));
+  return known.filter((job) => only.some((pattern) => matches(job, pattern)));
 };
 
 const main = async (): Promise<number> => {
   const options = command.parse().opts<Options>();
-  const { revision, source } = readCheckout();
+  const source = readCheckout();
+  const { revision } = source;
   const jobs = chooseJobs(options);
   const resultOf = (job: Job): JobResult | null => readResult(FOLDER, job.name, digestOf(job, source));
   if (options.json) {
@@ -84,7 +85,9 @@ const main = async (): Promise<number> => {
     console.log('\nInterrupted. Finished jobs are stored, and the next run continues with the others.');
     return INTERRUPTED;
   }
-  return report(jobs.flatMap((job) => resultOf(job) ?? []));
+  const exitCode = report(jobs.flatMap((job) => resultOf(job) ?? []));
+  // A job whose tests all skipped themselves has checked nothing. Only `test:full` has jobs that a machine may not support.
+  return TIER === 'release' && jobs.some((job) => statusOf(resultOf(job)) !== 'ok') ? 1 : exitCode;
 };
 
 process.exitCode = await main();

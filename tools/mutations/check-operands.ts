@@ -4,7 +4,7 @@
  * 1. All tests run once, and note the operands that decide a result. Dropping any other cannot fail them.
  * 2. Each operand is dropped alone, for the quickest tests that depend on it. That catches most.
  * 3. The rest are dropped together, for all their other tests. A test that fails is repeated with each alone. Two faults
- *    can hide each other here, so the share that is reported may be too low, but not too high.
+ *    can hide each other here, so the share that is reported may be too low.
  * 4. The tests that have caught a fault run once more without one, in case they fail when the tests before them do not run.
  */
 import { availableParallelism } from 'node:os';
@@ -100,7 +100,7 @@ const dismissFalseCatches = async (runner: TestRunner, faults: readonly Fault[],
   const catchers = new Set(faults.flatMap(({ caughtBy }) => caughtBy ?? []));
   if (catchers.size === 0) return;
   for (const test of await runWithout(runner, [], [...catchers])) {
-    say(`Not counted, because it also fails without a fault when it runs alone: ${test.name}`);
+    say(`Not counted, because it also fails without a fault when other tests are left out: ${test.name}`);
     for (const fault of faults) if (fault.caughtBy === test) fault.caughtBy = null;
   }
 };

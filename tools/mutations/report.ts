@@ -9,15 +9,24 @@ interface Row extends Omit<Verdict, 'operand'> {
   readonly operand: string;
 }
 
-export interface Report {
+/** What decides the sample and its result, apart from the source. */
+export interface Draw {
   readonly seed: number;
+  readonly places: readonly string[];
+  /** The number of operands in those places. */
+  readonly candidates: number;
+  /** `null`: every unit test and simulation. */
+  readonly tests: readonly string[] | null;
+}
+
+export interface Report extends Draw {
   readonly planted: number;
   readonly caught: number;
   readonly faults: readonly Row[];
 }
 
-export const reportOf = (seed: number, verdicts: readonly Verdict[]): Report => ({
-  seed,
+export const reportOf = (draw: Draw, verdicts: readonly Verdict[]): Report => ({
+  ...draw,
   planted: verdicts.length,
   caught: verdicts.filter(({ caughtBy }) => caughtBy !== null).length,
   faults: verdicts.map(({ operand: { id, text }, ...found }) => ({
@@ -32,7 +41,16 @@ const survivorLines = ({ place, operand, dependentTests }: Row): readonly string
   `         ${operand.length > TEXT_MAX ? `${operand.slice(0, TEXT_MAX - 3)}...` : operand}`,
 ];
 
-export const reportLines = ({ seed, planted, caught, faults }: Report): readonly string[] => [
+export const reportLines = ({
+  seed,
+  places,
+  candidates,
+  tests,
+  planted,
+  caught,
+  faults,
+}: Report): readonly string[] => [
   ...faults.filter(({ caughtBy }) => caughtBy === null).flatMap(survivorLines),
-  `${caught} of ${planted} caught (${Math.floor((100 * caught) / planted)} %), with --seed ${seed}`,
+  `Drawn with --seed ${seed} from ${candidates} operands in ${places.join(' ')}`,
+  `${caught} of ${planted} caught (${Math.floor((100 * caught) / planted)} %) by ${tests?.join(' ') ?? 'the unit tests and simulations'}`,
 ];

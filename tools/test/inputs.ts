@@ -5,15 +5,23 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { filesOf, isVitestJob, type Job } from './jobs.ts';
 
-/** The digest of each file, whether committed or not. Files that git ignores are left out. */
-export type Source = ReadonlyMap<string, string>;
+export interface Source {
+  /** The commit, followed by `-changed` if tracked files differ from it. */
+  readonly revision: string;
+  /** The digest of each file, whether committed or not. Files that git ignores are left out. */
+  readonly files: ReadonlyMap<string, string>;
+}
 
 /** @throws Error outside a git checkout */
 export const readSource = (checkout: string): Source => {
-  const args = ['ls-files', '-z', '--cached', '--others', '--exclude-standard'];
-  const files = execFileSync('git', args, { cwd: checkout, encoding: 'utf8', stdio: 'pipe' }).split('\0');
+  const git = (...args: readonly string[]): string =>
+    execFileSync('git', args, { cwd: checkout, encoding: 'utf8', stdio: 'pipe' });
+  const files = git('ls-files', '-z', '--cached', '--others', '--exclude-standard').split('\0');
   const present = files.filter((file) => file !== '' && existsSync(join(checkout, file))).toSorted();
-  return new Map(present.map((file) => [file, hash('sha256', readFileSync(join(checkout, file)))]));
+  return {
+    revision: git('describe', '--always', '--abbrev=12', '--exclude=*', '--dirty=-changed').trim(),
+    files: new Map(present.map((file) => [file, hash('sha256', readFileSync(join(checkout, file)))])),
+  };
 };
 
 const DOCS = /^docs\/|\.md$/;
@@ -25,6 +33,7 @@ export const digestOf = (job: Job, source: Source): string => {
   const command = isVitestJob(job) ? filesOf(job) : job.script;
   const isRead = (file: string): boolean =>
     DOCS.test(file) ? reads.includes('docs') : !TESTS.test(file) || reads.includes('tests') || command.includes(file);
-  const files = [...source].filter(([file]) => isRead(file));
-  return hash('sha256', JSON.stringify({ command, environment, files })).slice(0, 16);
+  const files = [...source.files].filter(([file]) => isRead(file));
+  const revision = reads.includes('commit') ? source.revision : null;
+  return hash('sha256', JSON.stringify({ command, environment, files, revision })).slice(0, 16);
 };

@@ -18,7 +18,7 @@ interface JobBase {
   readonly needs?: readonly Requirement[];
   readonly environment?: Readonly<Record<string, string>>;
   /** Besides the code and the job's own tests, a change to these voids its stored result (inputs.ts). */
-  readonly reads?: readonly ('docs' | 'tests')[];
+  readonly reads?: readonly ('docs' | 'tests' | 'commit')[];
   /** The job plays this lab scenario with its default options. */
   readonly scenario?: string;
   /** The job runs some cases of its files. `test:full` runs all of them instead, in jobs of `ALL_CASES`. */
@@ -64,10 +64,17 @@ const TEST: readonly Job[] = [
   },
   {
     name: 'aws-calls',
-    title: "the AWS SDK's requests, the state table, the host scripts, and the packaged stack",
+    title: "the AWS SDK's requests, the state table, and the packaged stack",
     tier: 'test',
-    paths: ['test/integration/{aws-calls,state-table,package}', 'test/integration/host/actions'],
+    paths: ['test/integration/{aws-calls,state-table,package}'],
     reads: ['docs'],
+  },
+  {
+    name: 'host-scripts',
+    title: 'the scripts that kill, stop and start a member',
+    tier: 'test',
+    needs: ['linux'],
+    paths: ['test/integration/host/actions'],
   },
   {
     name: 'eviction',
@@ -215,6 +222,9 @@ const EXTRAS: Readonly<Record<string, Pick<Job, 'needs' | 'reads'>>> = {
   'versions.cfn-lint': { reads: ['docs'] },
 };
 
+/** These contracts have no sample, so `test:release` runs all their cases. */
+const WHOLE_IN_RELEASE = ['backups', 'cfn-lint', 'ordinary', 'partial-stall', 'set-ups', 'unserved'];
+
 const VERSIONS = RELEASES.map(({ version }) => version).join(',');
 const EARLIER: readonly Job[] = [...TEST, ...CI, ...RELEASE];
 const ranWhole = EARLIER.filter(isVitestJob).flatMap((job) => (job.isSample ? [] : filesOf(job)));
@@ -229,7 +239,7 @@ const BY_FILE = filesIn({ include: ['test/e2e/**'], exclude: ranWhole }).map((fi
     ...EXTRAS[name],
     name,
     title: `${file}, all cases`,
-    tier: 'full',
+    tier: WHOLE_IN_RELEASE.some((each) => name === `versions.${each}`) ? 'release' : 'full',
     needs: ['lab', 'functions', ...(EXTRAS[name]?.needs ?? [])],
     paths: [file],
     environment: { VERSIONS, FREEZE_S: '65' },
@@ -245,6 +255,7 @@ export const ALL_CASES: readonly VitestJob[] = [
     needs: ['lab'],
     paths: ['test/e2e/fleet/installed.test.ts'],
     environment: { VERSIONS, INSTALL_FROM: 'git' },
+    reads: ['commit'],
   },
 ];
 

@@ -112,7 +112,13 @@ const runVitest = async (files: readonly string[], options: Options): Promise<Co
   const colour = process.stdout.isTTY ? '--color' : '--no-color';
   const exits = { hasResult: () => existsSync(reportFile), withinMs: EXIT_WITHIN_MS };
   const args = ['node_modules/vitest/vitest.mjs', 'run', colour, ...reporters, ...files];
-  const isComplete = await runScript(args, { ...options, exits });
+  // The report leaves unhandled errors out, and a run that hangs while it exits has no exit code to show them.
+  let hasUnhandledError = false;
+  const onOutput = (text: string): void => {
+    hasUnhandledError ||= /Vitest caught \d+ unhandled error/.test(text);
+    options.onOutput?.(text);
+  };
+  const isComplete = (await runScript(args, { ...options, onOutput, exits })) && !hasUnhandledError;
   const counts = countsIn(reportFile, CHECKOUT);
   rmSync(reportFile, { force: true });
   return { ...counts, failed: Math.max(counts.failed, isComplete ? 0 : 1) };

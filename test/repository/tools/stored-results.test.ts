@@ -20,7 +20,10 @@ const passed: JobResult = {
 
 describe('the inputs of a job', () => {
   const folder = newFolder();
-  execFileSync('git', ['init', '--quiet'], { cwd: folder });
+  const author = ['-c', 'user.name=a', '-c', 'user.email=a@example.com', '-c', 'commit.gpgsign=false'];
+  const git = (...args: string[]) => execFileSync('git', [...author, ...args], { cwd: folder });
+  git('init', '--quiet');
+  git('commit', '--quiet', '--allow-empty', '--message', 'first');
   writeFileSync(join(folder, '.gitignore'), '.lab/');
   const NAMES = ['unit', 'check', 'aws-calls', 'eviction', 'scenario.island'];
   const jobs = [...JOBS, ...SCENARIO_JOBS].filter(({ name }) => NAMES.includes(name));
@@ -47,7 +50,17 @@ describe('the inputs of a job', () => {
 
   it('include its environment', () => {
     const job = JOBS.find(({ name }) => name === 'eviction')!;
-    expect(digestOf({ ...job, environment: { A: '1' } }, new Map())).not.toBe(digestOf(job, new Map()));
+    expect(digestOf({ ...job, environment: { A: '1' } }, readSource(folder))).not.toBe(
+      digestOf(job, readSource(folder)),
+    );
+  });
+
+  it('include the commit only if the job installs from git', () => {
+    const fromGit = JOBS.find(({ name }) => name === 'lab.installed')!;
+    const [before, own] = [digests(), digestOf(fromGit, readSource(folder))];
+    git('commit', '--quiet', '--allow-empty', '--message', 'second');
+    expect(digests()).toEqual(before);
+    expect(digestOf(fromGit, readSource(folder))).not.toBe(own);
   });
 });
 
