@@ -50,6 +50,12 @@ describe('a blocked command', () => {
     ['evict, after 20 s without evidence', 'I2', { atMs: NOW_MS - 20_000 }, blind],
     ['evict, in a pause that is about to end', 'waits', {}, pausedFor(5_000)],
     ['evict, in a long pause', 'I5', {}, pausedFor(60_000)],
+    [
+      'evict, in a pause without an end',
+      'I5',
+      {},
+      observed({ pause: { by: 'bo', reason: '', atMs: T0, untilMs: null } }),
+    ],
     ['failover, while evidence is missing', 'waits', FAILOVER, blind],
     ['failover, after 20 s without evidence', 'I2', { ...FAILOVER, atMs: NOW_MS - 20_000 }, blind],
     ['retire, without a retained group', 'I1', { kind: 'replace', instanceId: RETAINED_GROUP }, all()],
@@ -90,6 +96,8 @@ describe('while a removal is in progress, evict', () => {
 
   it.each<[string, string, Assessment]>([
     ['its victim', 'I1', evicting(3)(HEALTHY)],
+    ['its victim, which is protected as the last copy', 'accepted', evicting(3)(UNSYNCED)],
+    ['another member that is in its restart grace', 'I1', evicting(2)(DOWN)],
     ['its victim, which was detached meanwhile', 'accepted', all(evicting(3), detached)(HEALTHY)],
     ['another instance that is detached', 'I1', all(evicting(2), detached)(HEALTHY)],
     ['a member whose replacement waits for backups', 'I1', retiring('safe')(UNSYNCED)],
@@ -120,4 +128,19 @@ it('replace is recommended for a member that is slow, but not for its healthy pe
   const slow = node(3, { slow: { sinceMs: T0, tookMs: 900 } });
 
   expect(acceptedCommands(tickOf(slow(HEALTHY))).replace).toEqual(['i-3']);
+});
+
+it('evict kills even a member that serves, and so needs no spare instance', () => {
+  const value = w.inventoryOf(
+    [1, 2, 3].map((n) => w.instance(n)),
+    { otherActors: [{ kind: 'instanceRefresh', detail: '' }] },
+  );
+  expect(stateAfter({}, observed({ inventory: { ok: true, value } })(HEALTHY))).toMatchObject({
+    retirement: null,
+    evictions: [{ instanceId: 'i-3' }],
+  });
+});
+
+it('the result of a restart names its member', () => {
+  expect(stateAfter(RESTART, HEALTHY)?.orders).toMatchObject([{ member: 'i-3' }]);
 });

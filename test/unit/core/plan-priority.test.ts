@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { type Assessment, blocksOf } from '../../../src/core/model/actions.ts';
 import type { GracefulReplacement } from '../../../src/core/model/stored/eviction.ts';
-import { planNext } from '../../../src/core/plan.ts';
+import { planNext, tickOf } from '../../../src/core/plan.ts';
 import { withFacts } from '../../../src/core/safety/facts/compute.ts';
 import { all, type Change, memory, node, state } from '../../support/core/changes.ts';
 import * as w from '../../support/core/observations.ts';
@@ -92,5 +92,24 @@ describe('a graceful replacement', () => {
 
     expect(planOf(left).plan.kind).toBe('hold');
     expect(w.actionKindsOf(planOf(node(3, { condition: 'Impaired' })(left)).plan)).toContain('enterStandby');
+  });
+});
+
+it('of two failed members, the one that failed first is evicted first', () => {
+  const { state: next } = planOf(assessed({ 2: { 2: 'hung' }, 3: { 1: 'hung' } }));
+  expect(next.evictions[0]?.instanceId).toBe('i-3');
+});
+
+describe('the next tick of a healthy cluster comes early', () => {
+  const healthy = assessed({});
+  const owed = { 'probe-a': { failedMs: 500, faultMs: null, sinceMs: NOW_MS, owedMs: 500, atMs: NOW_MS } };
+
+  it.each<[string, boolean, Change]>([
+    ['nothing has happened', false, all()],
+    ['a member has just recovered', true, memory(3, { owed })],
+    ['a fence is in place', true, state({ fences: [{ ...THIRD, isMaster: false, untilMs: NOW_MS, hosts: [] }] })],
+  ])('when %s: %s', (_, isEarly, change) => {
+    const policy = { ...healthy.policy, tickEveryMs: 10_000 };
+    expect(tickOf(change({ ...healthy, policy })).nextCheckAtMs < NOW_MS + 10_000).toBe(isEarly);
   });
 });

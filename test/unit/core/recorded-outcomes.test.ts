@@ -1,8 +1,8 @@
 /** What the state records after a plan was prevented or confirmed, and after a host's conditional kill. */
 import { expect, it } from 'vitest';
-import { INITIAL_STATE, type State } from '../../../src/core/model/state.ts';
+import { INITIAL_STATE, type State, withCommandResult } from '../../../src/core/model/state.ts';
 import type { Eviction, FencedHost } from '../../../src/core/model/stored/eviction.ts';
-import { confirmedKillsOf } from '../../../src/core/model/witnessed-kills.ts';
+import { confirmedKillsOf, withWitnessedKills } from '../../../src/core/model/witnessed-kills.ts';
 import { recordOutcome } from '../../../src/core/record-outcome.ts';
 import { addressOf, idOf, POLICY, result, T0 } from '../../support/core/observations.ts';
 
@@ -69,4 +69,24 @@ it.each<[string, number, State, State]>([
   const killed = result(3, 'c-1', { status: 'succeeded', detail: 'killed' });
 
   expect(confirmedKillsOf(before, after, [killed])).toHaveLength(expected);
+});
+
+it('a conditional kill that its host refused is not reported', () => {
+  expect(confirmedKillsOf(ASKED, INITIAL_STATE, [result(3, 'c-1', { status: 'failed', detail: '' })])).toEqual([]);
+});
+
+it('the open kills of members that hang together stay on record', () => {
+  const majorityKills = [ASKED.witnessedKill!];
+  expect(withWitnessedKills({ ...INITIAL_STATE, majorityKills }, (each) => [each]).majorityKills).toEqual(
+    majorityKills,
+  );
+});
+
+it.each([
+  ['r-1', 'accepted', 'done'],
+  ['r-2', 'accepted', 'accepted'],
+  ['r-1', 'refused', 'refused'],
+] as const)('when the operation of r-1 ends, the command %s that was %s is %s', (id, status, expected) => {
+  const order = { id, status, kind: 'evict', instanceId: 'i-3', by: 'ana', detail: '', atMs: T0 } as const;
+  expect(withCommandResult([order], 'r-1', { status: 'done', detail: '', atMs: NOW_MS })[0]?.status).toBe(expected);
 });

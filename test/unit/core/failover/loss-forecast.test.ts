@@ -30,6 +30,7 @@ it.each<[string, string, string, Assessment]>([
   ['one is down after an unreported loss', 'some', 'about 40 %', havingLost(ONE_DOWN, 40, true)],
   ['one is down after a reported loss', 'none', 'no further sessions', havingLost(ONE_DOWN, 40, false)],
   ['two members are down', 'some', 'about 33 %', TWO_DOWN],
+  ['two are down after a smaller, unreported loss', 'some', 'about 33 %', havingLost(TWO_DOWN, 10, true)],
   ['two are down after a larger, unreported loss', 'some', 'about 60 %', havingLost(TWO_DOWN, 60, true)],
   ['two are down after a larger, reported loss', 'some', 'about 33 %', havingLost(TWO_DOWN, 60, false)],
   ['two are down after an unreported total loss', 'all', 'every session', havingLost(TWO_DOWN, 100, true)],
@@ -55,4 +56,24 @@ it('a failover updates its forecast, but keeps the last one while the group cann
   const unreadable = observed({ inventory: { ok: false, error: 'throttled' } })(TWO_DOWN);
   expect(withForecast(TWO_DOWN, failover).expected).toContain('about 33 %');
   expect(withForecast(unreadable, failover).expected).toBe('no sessions');
+});
+
+it('a rollback keeps the last forecast', () => {
+  const undo = { phase: 'undo', undoneFor: '', abortedFor: null, isSwitchAsked: false } as const;
+  expect(withForecast(TWO_DOWN, { ...failoverTo({ expected: 'no sessions' }), ...undo }).expected).toBe('no sessions');
+});
+
+it('a failback risks the sessions since the first switch only if failed members hold some alone', () => {
+  const failback = failoverTo({ wasCopied: true });
+  expect(withForecast(TWO_DOWN, failback).expected).toContain('since the first switch');
+  expect(withForecast(ONE_DOWN, failback).expected).toBe('no sessions');
+});
+
+it.each([
+  [true, 'none'],
+  [false, 'some'],
+])('when a member hangs and backups were in sync (%s), a failover loses %s', (isSynced, extent) => {
+  const policy = { standby: true, sessions: true, fleetKillsMax: 0 };
+  const { situation } = decide({ nodes: { 3: { 1: 'hung' } }, backups: () => isSynced, untilS: 12, policy });
+  expect(extentOfForecast(forecastLoss(situation, 'move'))).toBe(extent);
 });

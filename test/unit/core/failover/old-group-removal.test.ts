@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { mayRetireGroup } from '../../../../src/core/failover/old-group.ts';
 import { blocksOf } from '../../../../src/core/model/actions.ts';
-import type { Routing } from '../../../../src/core/model/observed/failover.ts';
+import type { ReplicationReport, Routing } from '../../../../src/core/model/observed/failover.ts';
 import type { Fallible } from '../../../../src/core/model/observed/fallible.ts';
 import type { Instance, Inventory, TargetState } from '../../../../src/core/model/observed/inventory.ts';
 import { type Failover, toForwardPhase } from '../../../../src/core/model/stored/failover.ts';
@@ -48,15 +48,16 @@ interface Case {
   readonly inventory?: Fallible<Inventory>;
   readonly routing?: Fallible<Routing>;
   readonly changed?: Failover['changed'];
+  readonly report?: ReplicationReport;
 }
 
-const stepIn = (phase: 'drain' | 'retire', given: Case) => {
+const stepIn = (phase: 'drain' | 'retire' | 'settle', given: Case) => {
   const { afterMs = POLICY.drainMs, active = NEW_HEALTHY, target = 'healthy', old = OLD_HEALTHY } = given;
   const { inventory = sized(3), routing = routed({}), changed = [] } = given;
   const begun = failoverTo({ from: 'green', to: 'blue', phaseSinceMs: NOW_MS - afterMs, changed });
   const sides = { ...active.state.sides, green: old.state.sides.blue };
   const other = { inventory, rounds: [w.round('probe-a', old.sights), w.round('probe-b', old.sights)] };
-  const move = { other, routing, previews: [], courier: { ok: true, value: null } } as const;
+  const move = { other, routing, previews: [], courier: { ok: true, value: given.report ?? null } } as const;
   const scene = { sights: active.sights, instances: [1, 2, 3].map((n) => w.instance(n, { target })), more: { move } };
   const state = { ...active.state, sides, failover: toForwardPhase(begun, phase) };
   return w.stepAt(state, NOW_MS, scene, { ...POLICY, standby: true });
@@ -76,8 +77,15 @@ describe('at the end of the drain', () => {
 
   it.each<[string, string, Case]>([
     ['the new group is healthy', 'being retired', {}],
+    ['the new group is healthy, long after the deadline', 'being retired', { afterMs: 10 * POLICY.verifyDeadlineMs }],
     ['the new targets await their first health check', 'draining', { target: 'initial' }],
     ['the new targets are unhealthy', 'kept for an operator', { target: 'unhealthy' }],
+    ['they are, but the drain time is not over', 'draining', { target: 'unhealthy', afterMs: 1_000 }],
+    [
+      'they are still unchecked at the deadline',
+      'kept for an operator',
+      { target: 'initial', afterMs: Math.max(POLICY.drainMs, POLICY.verifyDeadlineMs) },
+    ],
     ['only the old group has quorum', 'kept for an operator', { active: NEW_LOST }],
     ['only the old group has quorum, but the drain time is not over', 'draining', { active: NEW_LOST, afterMs: 1_000 }],
     ['the new group has failed too, and an old member responds', 'retained', { ...lostAgain, old: OLD_LOST }],
@@ -109,6 +117,12 @@ describe('the removal of the old group', () => {
     ['it is empty', 'finished', [], { inventory: sized(0, {}, []) }],
     ['it cannot be read', 'being retired', [], { inventory: UNREADABLE }],
     ['a minute has passed without a scale-in', 'being retired', ['scale'], { afterMs: 60_000 }],
+    [
+      'the scale-in has only just been requested',
+      'being retired',
+      [],
+      { afterMs: 5_000, inventory: sized(0, {}, [11]) },
+    ],
     [
       'an instance outlasts the scale-in',
       'being retired',
@@ -154,8 +168,30 @@ describe('an old group without a verified copy may be retired', () => {
   it.each<[string, boolean, Change, Partial<Failover>]>([
     ['its members respond', false, all(), {}],
     ['all of them have restarted empty', true, restarted, {}],
+    ['none of them responds', true, all(...[1, 2, 3].map((n) => node(n, { isResponsive: false }))), {}],
     ['they have restarted, and served users before a failback', false, restarted, { wasCopied: true }],
   ])('in a fleet with session maps, when %s: %s', (_, expected, change, failover) => {
     expect(mayRetire(change, true, failover)).toBe(expected);
   });
+});
+
+it.each<[string, string, boolean, Partial<ReplicationReport>]>([
+  ['has caught up', 'draining', true, {}],
+  ['is behind', 'draining', false, { lagMs: POLICY.lagMaxMs }],
+  ['has ended', 'being retired', false, { phase: 'ended' }],
+])(
+  'when replication %s at the end of the drain, the old group is %s, and the worker is told to end: %s',
+  (_, fate, isTold, change) => {
+    const counts = { passes: 2, moved: 500, expired: 0, unreachable: 0, conflicts: 0 };
+    const report: ReplicationReport = { ...counts, job: 1, beat: 9, phase: 'level', lagMs: 0, detail: '', ...change };
+    const decision = stepIn('drain', { changed: [{ what: 'courier', job: 1 }], report });
+    expect([fateOf(decision), w.actionKindsOf(decision.plan).includes('endCarry')]).toEqual([fate, isTold]);
+  },
+);
+
+it.each(['retire', 'settle'] as const)('in the phase %s, a change in a deleted group is given up', (phase) => {
+  const changed = [{ what: 'size', side: 'green', min: 0, desired: 0 }] as const;
+  const old = { ...OLD_HEALTHY, state: w.withActiveGroup(OLD_HEALTHY.state, { lastTickMs: T0 - 60_000 }) };
+  const { state } = stepIn(phase, { changed, old, afterMs: 60_000, inventory: { ...UNREADABLE, isGone: true } });
+  expect(state.failover?.because).toContain('left as it is');
 });

@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import { planRebuild } from '../../../../src/core/failover/rebuild.ts';
 import { blocksOf } from '../../../../src/core/model/actions.ts';
+import type { Inventory } from '../../../../src/core/model/observed/inventory.ts';
 import { toForwardPhase } from '../../../../src/core/model/stored/failover.ts';
 import { tickOf } from '../../../../src/core/plan.ts';
 import { all, observed, state } from '../../../support/core/changes.ts';
@@ -31,4 +32,24 @@ it('a rebuild waits for an instance refresh until the launch deadline, and then 
   expect(w.actionKindsOf(waiting)).toEqual([]);
   expect(blocksOf(waiting)).toMatchObject([{ rail: 'I5', reason: expect.stringContaining('r-1') }]);
   expect(w.actionKindsOf(planAfter(w.POLICY.launchDeadlineMs))).toEqual(['kill', 'replace', 'kill', 'replace']);
+});
+
+const SUSPENDED = ['HealthCheck', 'ReplaceUnhealthy', 'AZRebalance'];
+const THIRD_LEAVES = [w.instance(1), w.instance(2), w.instance(3, { lifecycle: 'Terminating' })];
+
+it.each<[string, string[], Partial<Inventory>]>([
+  ['Auto Scaling is suspended', ['i-2', 'i-3'], {}],
+  ['Auto Scaling is not suspended yet', [], { suspended: [] }],
+  ['one failed member is already terminating', ['i-2'], { instances: THIRD_LEAVES }],
+])('when %s, a commanded rebuild at once replaces %j', (_, replaced, change) => {
+  const begun = { path: 'rebuild', to: 'blue', phaseSinceMs: situation.observation.nowMs, isForced: true } as const;
+  const failover = toForwardPhase(failoverTo(begun), 'replace');
+  const value = { ...inventory.value, otherActors: [], suspended: SUSPENDED, ...change };
+  const { plan } = planRebuild(
+    tickOf(all(observed({ inventory: { ok: true, value } }), state({ failover }))(situation)),
+    failover,
+  );
+  expect((plan.kind === 'act' ? plan.acts : []).filter(({ kind }) => kind === 'replace').map(w.instanceOf)).toEqual(
+    replaced,
+  );
 });

@@ -1,6 +1,6 @@
 /** What an automatic failover or rebuild waits for after a loss of quorum. */
 import { describe, expect, it } from 'vitest';
-import { planQuorumLoss } from '../../../../src/core/failover/begin.ts';
+import { chooseRecoveryPath, planQuorumLoss, withServing } from '../../../../src/core/failover/begin.ts';
 import { planRebuild } from '../../../../src/core/failover/rebuild.ts';
 import { type Assessment, blocksOf } from '../../../../src/core/model/actions.ts';
 import type { Instance } from '../../../../src/core/model/observed/inventory.ts';
@@ -9,7 +9,17 @@ import type { GroupState } from '../../../../src/core/model/stored/group.ts';
 import { tickOf } from '../../../../src/core/plan.ts';
 import type { Policy } from '../../../../src/core/policy.ts';
 import { withFacts } from '../../../../src/core/safety/facts/compute.ts';
-import { all, type Change, host, memory, node, observed, state } from '../../../support/core/changes.ts';
+import {
+  all,
+  type Change,
+  evicting,
+  host,
+  memory,
+  node,
+  observed,
+  state,
+  thirdInstance,
+} from '../../../support/core/changes.ts';
 import { failoverTo } from '../../../support/core/failover.ts';
 import * as w from '../../../support/core/observations.ts';
 import { decide, STALLED, type Timeline } from '../../../support/core/timeline.ts';
@@ -77,6 +87,7 @@ describe('a stalled cluster whose targets stay healthy', () => {
   it.each<[string, string, Partial<Policy>]>([
     ['fails over when the stall has lasted long enough', 'move', {}],
     ['is only reported as stalled with `failover: tell`', 'I13', { failover: 'tell' }],
+    ['is never rebuilt, even without a standby', 'I13', { standby: false }],
   ])('%s', (_, outcome, change) => {
     expect(outcomeOf(stalled, all(standby, policy({ standby: true, stallFailoverMs: 20_000, ...change })))).toBe(
       outcome,
@@ -91,6 +102,11 @@ describe('after every member has failed', () => {
     ['the loss is confirmed', 'rebuild', sureFor(10_000)],
     ['the loss is not yet confirmed', 'I2', sureFor(1_000)],
     ['it is not, but every JVM is out of memory', 'rebuild', all(sureFor(1_000), host({ isExhausted: true }))],
+    [
+      'it is not, but every service has failed',
+      'rebuild',
+      all(sureFor(1_000), host({ report: { askedAtMs: NOW_MS, service: 'failed', startedAtMs: null } })),
+    ],
     ['the standby cannot be read', 'I2', all(sureFor(10_000), policy({ standby: true }))],
     ['the standby has been unreadable for 30 s', 'rebuild', all(sureFor(40_000), policy({ standby: true }))],
   ])('and %s: %s', (_, outcome, change) => {
@@ -117,6 +133,8 @@ describe('a rebuild waits for crashed members', () => {
     ],
     ['the reports of their hosts are outdated', 'I15', askedAt(NOW_MS - 2_000)],
     ['their hosts report no new process', 'rebuild', askedAt(NOW_MS)],
+    ['their hosts were unreachable, as in a reboot', 'I15', all(askedAt(NOW_MS), host({}, { wasUnreachable: true }))],
+    ['their hosts have not answered for 20 s', 'rebuild', all(askedAt(T0), host({}, { changedAtMs: NOW_MS - 20_000 }))],
   ])('when %s: %s', (_, outcome, change) => {
     expect(outcomeOf(crashed, all(listed(null), change))).toBe(outcome);
   });
@@ -127,6 +145,14 @@ describe('a rebuild in progress', () => {
     const failover = toForwardPhase(failoverTo({ path: 'rebuild', to: 'blue' }), phase);
     return planRebuild(tickOf(withFacts(state({ failover })(situation))), failover);
   };
+
+  it('waits for crashed members in their restart grace', () => {
+    const crashed = all(
+      memory(2, { listedSinceMs: null }),
+      memory(3, { listedSinceMs: null }),
+    )(assessmentOf({ 2: DOWN, 3: DOWN }));
+    expect(blocksOf(planIn('replace', crashed).plan).map(({ rail }) => rail)).toEqual(['I15', 'I15']);
+  });
 
   it('waits for the recheck of silent members', () => {
     const { plan, state: next } = planIn('replace', assessmentOf({ 2: HUNG, 3: HUNG }, { awaitsRechecks: true }));
@@ -144,4 +170,36 @@ describe('a rebuild in progress', () => {
     );
     expect(planIn(phase, observed({ inventory: { ok: true, value } })(ALL_HUNG)).state.failover?.phase).toBe(next);
   });
+});
+
+describe('when two members hang', () => {
+  const hung = assessmentOf({ 2: HUNG, 3: HUNG });
+  const unhealthy = thirdInstance({ target: 'unhealthy' });
+  const awaited = all(unhealthy, policy({ lastCopyWaitMs: 60_000 }));
+
+  it.each<[string, string, Change]>([
+    ['the load balancer finds one unhealthy', 'rebuild', unhealthy],
+    ['the load balancer finds both healthy', 'I2', all()],
+    [
+      'only a target that Quorate deregistered is draining',
+      'I2',
+      all(thirdInstance({ target: 'draining' }), evicting(3)),
+    ],
+    ['they may still return with the last copy', 'I13', awaited],
+    ['they may, but the rebuild needs approval anyway', 'I5', all(awaited, policy({ failover: 'tell' }))],
+  ])('and %s: %s', (_, outcome, change) => {
+    expect(outcomeOf(hung, change)).toBe(outcome);
+  });
+
+  it.each([
+    ['loss', true],
+    ['order', false],
+  ] as const)('a standby that has just failed is avoided (begun by %s): %s', (kind, isAvoided) => {
+    const situation = all(policy({ standby: true }), state({ standbyAfterMs: NOW_MS + 1 }))(hung);
+    expect(chooseRecoveryPath(situation, kind).against.some(({ rail }) => rail === 'I9')).toBe(isAvoided);
+  });
+});
+
+it('a healthy fleet of two records no loss of quorum', () => {
+  expect(withServing(tickOf(assessmentOf({}, { size: 2, untilS: 0 }))).state.sides.blue.loss).toBeNull();
 });

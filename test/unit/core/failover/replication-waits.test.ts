@@ -18,7 +18,7 @@ import { withFacts } from '../../../../src/core/safety/facts/compute.ts';
 import { all, type Change, core, host, memory, observed } from '../../../support/core/changes.ts';
 import { failoverTo } from '../../../support/core/failover.ts';
 import * as w from '../../../support/core/observations.ts';
-import { decide, PARTLY_STALLED, type Timeline } from '../../../support/core/timeline.ts';
+import { decide, PARTLY_STALLED, STALLED, type Timeline } from '../../../support/core/timeline.ts';
 import { judged } from '../../../support/members/evaluated.ts';
 
 const NOW_MS = w.T0 + 15_000;
@@ -98,9 +98,12 @@ describe('after a loss of quorum', () => {
     ['level', 'replication has caught up', 'verify', { report: CAUGHT_UP }],
     ['level', 'partitions are unread while the old group serves', 'level', { report: unread }],
     ['level', 'they are unread at the deadline', 'verify', { report: unread, waitedMs: LEVEL_MS, policy: DATA }],
+    ['level', 'they are unread while requests wait', 'verify', { report: unread, old: BLOCKED }],
     ['level', 'they are unread in a commanded failover', 'verify', { report: unread, failover: ORDERED }],
     ['restore', 'the restore advances', 'restore', { waitedMs: LEVEL_MS }],
     ['restore', 'it has ended', 'verify', { report: { phase: 'ended' } }],
+    ['restore', 'it has caught up', 'verify', { report: CAUGHT_UP }],
+    ['restore', 'it has just failed', 'restore', { report: { phase: 'failed' } }],
     ['restore', 'it has paused for 15 s', 'restore', { waitedMs: 15_000, failover: advanced(15_000) }],
     [
       'restore',
@@ -138,6 +141,8 @@ describe('after a loss of quorum', () => {
     ],
     ['verify', 'replication is behind with `prefer: data`', 'verify', { answers: true, policy: DATA }],
     ['verify', 'it is, but no old member is left', 'switch', { answers: true, policy: DATA, old: ALL_HUNG }],
+    ['verify', 'replication is behind with `prefer: mitigation`', 'switch', { answers: true }],
+    ['verify', 'it has caught up with `prefer: data`', 'switch', { answers: true, policy: DATA, report: CAUGHT_UP }],
   ])('in the phase %s, when %s, the next phase is %s', (phase, _, next, given) => {
     const restoring = {
       old: ALL_HUNG,
@@ -174,6 +179,7 @@ describe('a silent replication worker is given up', () => {
     ['it was never requested again', false, { ...blocked, failover: silent(30_000, 0, NOW_MS - 30_000) }],
     ['its second request is 10 s old', true, { ...blocked, failover: silent(30_000, 1, NOW_MS - 10_000) }],
     ['AWS refused its second request', false, { ...blocked, failover: silent(30_000, 1, 0) }],
+    ['its second request is 1 s old', false, { ...blocked, failover: silent(30_000, 1, NOW_MS - 1_000) }],
     ['the old group still serves', false, { failover: silent(30_000) }],
     ['the application fails on the remaining member', true, { failover: silent(30_000), change: failing }],
   ])('when %s: %s', (_, isGivenUp, given) => {
@@ -196,6 +202,19 @@ describe('before replication catches up, a failover kills', () => {
 
   it.each<[string, number, string, Case]>([
     ['the members that the survivor waits for', 2, 'isolate', { old: BLOCKED }],
+    [
+      'none again right after their kill, but waits for it',
+      0,
+      'isolate',
+      { old: BLOCKED, failover: { isolatedAtMs: NOW_MS } },
+    ],
+    ['only those members in a forced failover', 2, 'isolate', { old: BLOCKED, failover: { isForced: true } }],
+    [
+      'a stalled member too in a forced failover',
+      1,
+      'isolate',
+      { old: assessmentOf({ 3: { 1: STALLED } }), failover: { isForced: true } },
+    ],
     ['none of them if no healthy member is left', 0, 'level', { old: BLOCKED, change: core() }],
     ['none within their tolerance, but waits for it', 0, 'isolate', { old: tolerated }],
     ['none and does not wait if no healthy member is left', 0, 'level', { old: tolerated, change: core() }],
@@ -222,6 +241,7 @@ describe('a planned switchover', () => {
     ['level', 'confirmed', 'isolate', 0],
     ['verify', 'confirmed', 'isolate', 0],
     ['copy', 'confirmed', 'copy', 0],
+
     ['level', 'not yet confirmed', 'level', 10_000],
   ])('in the phase %s, with a loss of quorum that is %s, continues in %s', (phase, _, next, confirmMs) => {
     const escalated = escalateOnQuorumLoss(...setUp(phase, { old: BLOCKED, failover, policy: { confirmMs } }));
@@ -237,4 +257,22 @@ describe('a planned switchover', () => {
 it('the old group is not given up while some partitions of its last member answer', () => {
   expect(isAllGone(assessmentOf({ 1: { [-19]: PARTLY_STALLED }, 2: HUNG, 3: HUNG }))).toBe(false);
   expect(isAllGone(ALL_HUNG)).toBe(true);
+});
+
+it.each<[string, boolean, Case]>([
+  ['after a loss of quorum', true, {}],
+  ['with `prefer: data`', false, { policy: DATA }],
+  ['in a commanded failover', false, { failover: ORDERED }],
+])('hung members are killed while the standby is still launching %s: %s', (_, areKilled, given) => {
+  const other = { inventory: { ok: true, value: w.inventoryOf([]) }, rounds: [] } as const;
+  const change: Change = (each) => observed({ move: { ...each.observation.move!, other } })(each);
+  expect(w.actionKindsOf(planIn('launch', { old: BLOCKED, change, ...given }).plan).includes('kill')).toBe(areKilled);
+});
+
+it.each<[ForwardPhase, string, Case]>([
+  ['drain', 'quorum is lost', { old: BLOCKED }],
+  ['copy', 'the cluster has quorum', { old: assessmentOf({}) }],
+])('a switchover in the phase %s stays planned when %s', (phase, _, given) => {
+  const planned = { ...given, failover: { ...ORDERED, isPlanned: true }, policy: { confirmMs: 0 } };
+  expect(escalateOnQuorumLoss(...setUp(phase, planned)).isPlanned).toBe(true);
 });

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { planStandbyFailover } from '../../../../src/core/failover/phases.ts';
 import { dropUnreachableUndo } from '../../../../src/core/failover/rollback.ts';
-import { planUndo } from '../../../../src/core/failover/transitions.ts';
+import { beginUndo, planUndo } from '../../../../src/core/failover/transitions.ts';
 import type { FailoverObservation } from '../../../../src/core/model/observation.ts';
 import type { Instance, Inventory } from '../../../../src/core/model/observed/inventory.ts';
 import type { Failover, FailoverChange } from '../../../../src/core/model/stored/failover.ts';
@@ -49,6 +49,10 @@ describe('a rollback ends only when AWS shows the earlier state', () => {
   const stale = { ...warm, isStale: true } as const;
   const inStandby = { what: 'standby', side: 'green', node: { instanceId: 'i-11', address: '10.0.0.11' } } as const;
   const job = { what: 'courier', job: 1, isToldToEnd: true } as const;
+  const reporting = (phase: 'copying' | 'failed'): Change => {
+    const counts = { passes: 0, moved: 500, expired: 0, unreachable: 0, conflicts: 0 };
+    return seeing({ courier: { ok: true, value: { ...counts, job: 1, beat: 9, phase, lagMs: null, detail: '' } } });
+  };
 
   it.each<[string, boolean, FailoverChange, Change]>([
     ['the verification rule is gone', true, RULE, seeing({})],
@@ -58,11 +62,15 @@ describe('a rollback ends only when AWS shows the earlier state', () => {
     ['the schedule that resumes them still exists', false, { ...processes, untilMs: T0 + 60_000 }, seeing({})],
     ['the group has its earlier size', true, warm, green({ min: 1, desired: 2 })],
     ['its minimum size differs', false, warm, green({ min: 2, desired: 2 })],
+    ['that size was read before the rollback began', false, warm, green({ min: 1, desired: 2, readAtMs: T0 - 2_000 })],
     ['its desired capacity differs', false, warm, green({ min: 1, desired: 3 })],
     ['the instance is still in Standby', false, inStandby, holding(11, { lifecycle: 'Standby' })],
     ['the instance has left Standby', true, inStandby, holding(11, { lifecycle: 'Terminating' })],
     ['only another instance is in Standby', true, inStandby, holding(12, { lifecycle: 'Standby' })],
     ['replication was told to end, and no worker reports', true, job, seeing({})],
+    ['replication was not told to end yet', false, { what: 'courier', job: 1 }, seeing({})],
+    ['its worker is still copying', false, job, reporting('copying')],
+    ['its worker has failed', true, job, reporting('failed')],
     ['the report of replication cannot be read', false, job, seeing({ courier: UNREADABLE })],
     ['the report of replication was not read', false, job, all()],
   ])('when %s: %s', (_, hasEnded, entry, change) => {
@@ -114,6 +122,11 @@ describe('standby members that joined the old cluster are removed one at a time'
 
   it.each<[string, object[], Change]>([
     ['the first goes at once', [{ kind: 'scale', desired: 2 }, END_RULE], joined(3)],
+    [
+      'all go at once if none has joined',
+      [END_RULE, { kind: 'scale', desired: 0 }],
+      seeing({ ...standby(instances, { desired: 3 }), routing }),
+    ],
     ['none goes while backups are re-replicating', [END_RULE], all(joined(3), resyncing)],
     ['none goes before the last one has left', [END_RULE], joined(2)],
     [
@@ -137,6 +150,7 @@ describe('after a rollback, the next automatic failover', () => {
     ['a rebuild failed', BACKOFF_MS, undefined, { path: 'rebuild', to: 'blue' }, all()],
     ['an operator aborted an automatic failover', BACKOFF_MS, undefined, aborted, all()],
     ['an operator aborted a commanded failover', 0, undefined, { ...aborted, begunBy: 'order' }, all()],
+    ['a switchover gave way to an eviction', 0, undefined, { ...recovered, begunBy: 'order' }, all()],
     ['the cluster recovered', 0, 1, recovered, all()],
     ['the cluster recovered for the second time', 30_000, 2, recovered, falseStart(60_000)],
     ['the cluster recovered, long after the first time', 0, 1, recovered, falseStart(2 * BACKOFF_MS)],
@@ -144,4 +158,30 @@ describe('after a rollback, the next automatic failover', () => {
     const after = planUndo(tickOf(change(situation)), undoing(failover)).state;
     expect([Math.max(0, after.failoverAfterMs - T0), after.falseStarts?.count]).toEqual([delayMs, falseStarts]);
   });
+});
+
+it.each([
+  [true, 2, true],
+  [false, 2, false],
+  [true, 0, false],
+])(
+  'after a copy (%s) into a standby of size %i, a rollback replaces its members: %s',
+  (wasCopied, desired, isStale) => {
+    const changed = [{ ...SIZE, desired }, ...(wasCopied ? [{ what: 'courier', job: 1 } as const] : [])];
+    const { failover, retained } = beginUndo(tickOf(situation), failoverTo({ changed }), 'too late').state;
+    expect([failover?.changed.some((entry) => 'isStale' in entry), retained]).toEqual([isStale, undefined]);
+  },
+);
+
+it('a rollback first waits for the traffic to leave the standby', () => {
+  const routing = { ok: true, value: { side: 'green', preview: null } } as const;
+  const { failover } = planOf(undoing({ changed: [SIZE] }), seeing({ ...standby([], { desired: 3 }), routing })).state;
+  expect(failover?.changed).toEqual([SIZE]);
+});
+
+it.each([
+  ['caused', true, {}],
+  ['did not cause', false, { isStandbyFit: true }],
+] as const)('after a rollback that the standby %s, it is avoided: %s', (_, isAvoided, change) => {
+  expect(planUndo(tickOf(situation), undoing(change)).state.standbyAfterMs > T0).toBe(isAvoided);
 });

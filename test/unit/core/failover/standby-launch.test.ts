@@ -101,6 +101,7 @@ describe('while the new cluster forms', () => {
 
   it.each<[string, boolean, Sights]>([
     ['all members respond', true, ISLAND],
+    ['the application of one member fails', false, { ...TWO, 13: { ...w.works(13), application: w.CLOSED } }],
     [
       'only the application of one member responds',
       false,

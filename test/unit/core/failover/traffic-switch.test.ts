@@ -70,9 +70,16 @@ describe('the new group passes verification', () => {
     ['it answers an unexpected 204 to such a path', false, { routing: unsurePath, previews: answered(204) }],
     ['a request that cannot reach it gets 503', true, { routing: unreached, previews: answered(503) }],
     ['that happens in a planned switchover', false, { routing: unreached, previews: answered(503), failover: planned }],
+    ['a firewall refuses the request of a planned switchover', true, { previews: answered(403), failover: planned }],
     ['its targets await their first health check', false, { target: 'initial' }],
     ['they do so without a verification rule', true, { ...noRule, target: 'initial' }],
     ['they are unhealthy without a verification rule', false, { ...noRule, target: 'unhealthy' }],
+    ['they are unused without a verification rule', true, { ...noRule, target: 'unused' }],
+    [
+      'an unchecked target answers, but is no cluster member',
+      false,
+      { ...direct, target: 'unused', sights: { ...JOINED, 13: { ...w.hung, application: MEMBER.application } } },
+    ],
     ['only the load balancer reaches its application', true, { sights: application(w.NO_ANSWER) }],
     ['its nodes are verified directly', true, direct],
     ['they are, and the application is silent', false, { ...direct, sights: application(w.NO_ANSWER) }],
@@ -130,10 +137,17 @@ it.for<[string, string[], boolean, Action['kind'], Failover]>([
   ['the switch', ['switch'], true, 'switch', SWITCHING],
   ['the switch back in a rollback', [], false, 'switch', UNDOING],
   ['another action during the switch', [], false, 'suspend', SWITCHING],
+  ['another action of a planned switchover', [], false, 'suspend', { ...SWITCHING, isPlanned: true }],
   ['the verification rule of a failover', ['preview'], false, 'preview', VERIFYING],
   ['the verification rule of a planned switchover', ['preview'], true, 'preview', { ...VERIFYING, isPlanned: true }],
 ])('when AWS refuses %s, %j is not retried, and the failover ends: %s', ([_, refused, ends, kind, failover]) => {
   const call = { startedAtMs: T0, finishedAtMs: T0, commandId: null, instanceId: null, fence: null, hosts: [] };
   const after = withRoutingOutcome(failover, { ...call, kind, outcome: 'failed', detail: 'AccessDenied' });
   expect([Object.keys(after.refused ?? {}), fatalRefusal(after) !== null]).toEqual([refused, ends]);
+});
+
+it('a verification rule that AWS has refused is not requested again', () => {
+  const failover = { ...VERIFYING, refused: { preview: 'AccessDenied' } };
+  const { plan } = stepWith({ failover, routing: { preview: null }, target: 'unhealthy' });
+  expect(w.actionKindsOf(plan)).not.toContain('preview');
 });

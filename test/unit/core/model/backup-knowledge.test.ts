@@ -1,10 +1,10 @@
 /** What Quorate concludes about backups from the hosts' answers and the entry counts. */
 import { expect, it } from 'vitest';
 import { backupConfigOf } from '../../../../src/core/model/backup-config.ts';
-import { backupCountOf } from '../../../../src/core/model/backup-count.ts';
-import { mapsLackingCopies } from '../../../../src/core/model/copies.ts';
+import { backupCountOf, withBackupReading } from '../../../../src/core/model/backup-count.ts';
+import { copyRemains, mapsLackingCopies } from '../../../../src/core/model/copies.ts';
 import { describeWrongMapNames, otherMapsInUse } from '../../../../src/core/model/map-sizes.ts';
-import { isEmptyAfterCrashes } from '../../../../src/core/model/restarts.ts';
+import { isEmptyAfterCrashes, isRestarting } from '../../../../src/core/model/restarts.ts';
 import { activeGroupState, type State, withNode } from '../../../../src/core/model/state.ts';
 import type { Backups, CountedEntries } from '../../../../src/core/model/stored/group.ts';
 import type { Restart } from '../../../../src/core/model/stored/restart.ts';
@@ -109,6 +109,8 @@ const crash = (n: number, change: Partial<Restart> = {}): Restart => {
 it.each<[string, boolean, Partial<Restart>, Partial<Backups>]>([
   ['another crashed with it', true, {}, {}],
   ['another was rebooted with it', true, { cause: 'rebooted' }, {}],
+  ['another was killed with it because both hung', true, { cause: 'hung', isOfMajority: true }, {}],
+  ['backups were last in sync without it', false, {}, { members: [{ address: addressOf(1), sinceMs: 0 }] }],
   ['another crashed a minute before', false, { startedAtMs: T0 - 60_000 }, {}],
   ['backups are in sync again', false, {}, { askingSinceMs: null }],
   [
@@ -121,4 +123,26 @@ it.each<[string, boolean, Partial<Restart>, Partial<Backups>]>([
   const state = withBackups({ ...QUORATE, restarts: [crash(2, other), crash(3)] }, { askingSinceMs: T0, ...backups });
 
   expect(isEmptyAfterCrashes(state, 'i-3')).toBe(expected);
+});
+
+it.each([
+  ['start', true],
+  ['failed', false],
+] as const)('a restart in the phase %s is under way: %s', (phase, expected) => {
+  expect(isRestarting({ restarts: [crash(3, { phase })] }, 'i-3')).toBe(expected);
+});
+
+it.each([
+  ['i-1', 2],
+  ['i-9', undefined],
+])('a backup count that was read from %s is stored as %s', (instanceId, count) => {
+  expect(withBackupReading(QUORATE, { atMs: T0, count: 2, instanceIds: [instanceId] }).backupCount?.count).toBe(count);
+});
+
+it.each<[string, string, Pick<Backups, 'copies'>, { group?: string }]>([
+  ['two copies were counted', 'yes', { copies: 2 }, { group: 'a' }],
+  ['none were counted', 'unknown', {}, { group: 'a' }],
+  ['the count does not cover it', 'unknown', { copies: 2 }, {}],
+])('when a member is lost and %s, a copy remains: %s', (_, answer, backups, lost) => {
+  expect(copyRemains(backups, [lost])).toBe(answer);
 });

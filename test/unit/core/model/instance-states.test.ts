@@ -6,7 +6,13 @@ import {
   isInForeignStandby,
   withOwnStandby,
 } from '../../../../src/core/model/observed/inventory.ts';
-import { departureOf, isHeldByHook, type Standing, standingOf } from '../../../../src/core/model/observed/lifecycle.ts';
+import {
+  departureOf,
+  isHeldByHook,
+  isUnnoticed,
+  type Standing,
+  standingOf,
+} from '../../../../src/core/model/observed/lifecycle.ts';
 import { mayBeHealthyTarget } from '../../../../src/core/model/observed/traffic.ts';
 import { instance, inventoryOf, T0 } from '../../../support/core/observations.ts';
 
@@ -56,4 +62,20 @@ it.each<[Instance['target'], boolean]>([
   ['unhealthy', false],
 ])('a target that is %s may be healthy: %s', (target, expected) => {
   expect(mayBeHealthyTarget({ target })).toBe(expected);
+});
+
+it.each([
+  ['InService', true],
+  ['Terminating', false],
+])('Auto Scaling has overlooked a terminated instance that it lists as %s: %s', (lifecycle, expected) => {
+  expect(isUnnoticed({ lifecycle, ec2State: 'terminated' })).toBe(expected);
+});
+
+it('a draining instance departs at an unknown time if the deregistration delay is unknown', () => {
+  expect(departureOf(instance(1, { lifecycle: 'Terminating' }), inventoryOf([]), T0)).toEqual({ atMs: null });
+});
+
+it('an instance that Quorate is replacing counts as leaving once it terminates', () => {
+  const inventory = inventoryOf([instance(3, { lifecycle: 'Terminating' })]);
+  expect(withOwnStandby(inventory, { instanceId: 'i-3' }).instances.map(standingOf)).toEqual(['leaving']);
 });

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import type { Action, ActionOutcome } from '../../../../src/core/model/actions.ts';
 import { INITIAL_STATE, type State } from '../../../../src/core/model/state.ts';
-import { isBackingOff, withAttempts } from '../../../../src/core/safety/back-off.ts';
+import { blocksOfBackOff, isBackingOff, withAttempts } from '../../../../src/core/safety/back-off.ts';
 import { addressOf, T0 } from '../../../support/core/observations.ts';
 
 const THIRD = { instanceId: 'i-3', address: addressOf(3) };
@@ -53,6 +53,11 @@ it.each([
 it.each([
   ['that succeeds is an attempt', [outcome('register')], [null]],
   ['that fails without a message is a refused attempt', [outcome('register', { outcome: 'failed' })], ['failed']],
+  [
+    'that fails is recorded with its message',
+    [outcome('register', { outcome: 'failed', detail: 'denied' })],
+    ['denied'],
+  ],
   ['that is postponed is no attempt', [outcome('register', { outcome: 'deferred', isPostponed: true })], []],
   ['that was never made is no attempt', [], []],
 ])('a call %s', (_, outcomes, refusals) => {
@@ -77,4 +82,23 @@ it.each([true, false])('failed final checks are forgotten only when one has pass
   const check = { ...ATTEMPT, kind: 'final check' };
   const attempts = attemptsAfter([check], { kind: 'deregister', target: THIRD }, [outcome('deregister')], hasPassed);
   expect(attempts.includes(check)).toBe(!hasPassed);
+});
+
+it.each([
+  [11_000, 1],
+  [12_000, 0],
+])('%i ms after an action in back-off was last planned, %i blocks are reported', (ms, count) => {
+  expect(blocksOfBackOff({ ...INITIAL_STATE, attempts: [ATTEMPT] }, T0 + ms)).toHaveLength(count);
+});
+
+it('a snapshot is never counted as an attempt', () => {
+  expect(attemptsAfter([], { kind: 'keep', side: 'blue', nodes: [THIRD] }, [outcome('keep')])).toEqual([]);
+});
+
+it('two calls for one action in a tick are one attempt', () => {
+  const plan = { kind: 'act', acts: [REGISTER, REGISTER], lastLook: false, reason: '', nextCheckAtMs: T0 } as const;
+  const outcomes = [outcome('register'), outcome('register')];
+  expect(withAttempts(INITIAL_STATE, plan, { kind: 'acted', confirmed: true, outcomes }, T0).attempts).toMatchObject([
+    { count: 1 },
+  ]);
 });

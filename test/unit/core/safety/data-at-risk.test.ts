@@ -56,6 +56,12 @@ const stalled = assess({ 3: { 1: STALLED } });
 const hung = assess({ 3: { 1: 'hung' } });
 const dropped = assess({ 3: { 1: 'hung', 10: 'dropped' } });
 const peerRestarted = memory(2, { uuidSinceMs: T0 });
+const counted =
+  (copies: number): Change =>
+  (each) => {
+    const members = activeGroupState(each.state).backups!.members.map((one) => ({ ...one, group: one.address }));
+    return withBackups({ members, copies })(each);
+  };
 
 describe('the expected loss of an eviction', () => {
   const dismissed = memory(2, { isDismissed: true });
@@ -82,12 +88,23 @@ describe('the expected loss of an eviction', () => {
     ['a healthy member that shares that notice', 'none for maps', withInstances({ 2: SPOT, 3: SPOT })(healthy)],
     ['a hung member whose peer has that notice', 'none for maps', withInstances({ 2: SPOT })(hung)],
     [
+      'a healthy member whose peer has that notice',
+      'i-2 is about to be terminated',
+      withInstances({ 2: SPOT })(healthy),
+    ],
+    ['a second member, with two copies', 'only copy', counted(2)(twoLost)],
+    [
       'a stalled member whose peer is dismissed and in Standby',
       'only copy',
       all(dismissed, withInstances({ 2: { lifecycle: 'Standby' } }))(stalled),
     ],
     ['a stalled member whose dismissed peer is back in service', 'none for maps', dismissed(stalled)],
     ['a second member, with three copies', 'none for maps', threeCopies],
+    [
+      'a second member, while the first still hangs',
+      'only copy',
+      counted(3)(assess({ 2: { 1: 'hung' }, 3: { 1: STALLED } })),
+    ],
     ['a second member, while the first still runs apart', 'only copy', node(2, { isResponsive: true })(threeCopies)],
   ])('of %s: %s', (_, loss, situation) => {
     expect(evictionLoss(withFacts(situation), 'i-3')).toContain(loss);
@@ -103,6 +120,7 @@ describe('the eviction of a member that hangs outside the cluster waits', () => 
     ['nothing else is wrong', false, all()],
     ['a peer with quorum has yet to drop it', false, memory(1, { lastView: [1, 2, 3].map(addressOf) })],
     ['a peer that dropped it has restarted', true, peerRestarted],
+
     ['its service is stopping', true, stopping],
     ['its service is stopping, but its grace period is over', false, all(stopping, observed({ nowMs: T0 + 900_000 }))],
     ['backups were never in sync', false, unsynced],
@@ -148,6 +166,16 @@ describe('a silent member is waited for after the loss of another', () => {
 
   it.each<[string, boolean, Change]>([
     ['both failed together', true, all()],
+    [
+      'its instance is stopped',
+      false,
+      withInstances({}, { instances: [1, 2, 3, 4, 5].map((n) => instance(n, n === 3 ? { ec2State: 'stopped' } : {})) }),
+    ],
+    ['its JVM is out of memory', false, host({ isExhausted: true })],
+    ['it answers wrongly', false, node(3, { suspicion: { ...SUSPICION, evidence: 'fault' } })],
+    ['three copies were counted', false, counted(3)],
+    ['two copies were counted', true, counted(2)],
+    ['three were, but the fleet prefers data', true, all(counted(3), withPolicy({ prefer: 'data' }))],
     ['its host has failed a system status check', false, withInstances({}, { instances })],
     ['backups have had time to re-replicate', false, longAgo],
     [

@@ -8,7 +8,8 @@ import type { Restart } from '../../../../src/core/model/stored/restart.ts';
 import { destructionOf } from '../../../../src/core/safety/destruction.ts';
 import { withFacts } from '../../../../src/core/safety/facts/compute.ts';
 import { blocksLastTarget } from '../../../../src/core/safety/last-target.ts';
-import { blocksFor } from '../../../../src/core/safety/permit.ts';
+import { blocksEvictionUnderWay, blocksFor, blocksRemoval } from '../../../../src/core/safety/permit.ts';
+import { withKill } from '../../../../src/core/safety/rate-limit.ts';
 import {
   all,
   type Change,
@@ -19,6 +20,7 @@ import {
   state,
   thirdInstance,
 } from '../../../support/core/changes.ts';
+import { failoverTo } from '../../../support/core/failover.ts';
 import { addressOf, instance, inventoryOf, T0 } from '../../../support/core/observations.ts';
 import { decide, type Timeline } from '../../../support/core/timeline.ts';
 
@@ -125,4 +127,64 @@ it.each<[string, string | null, Change]>([
 ])('replacing an instance %s stored operation', (_, purpose, change) => {
   const replace = { kind: 'replace', target: THIRD, shrink: false } as const;
   expect(destructionOf(change(healthy), healthy.state, replace)).toMatchObject({ purpose });
+});
+
+it('the command to replace one member does not override the gate for another', () => {
+  const planned = { ...healthy.state, retirement: { ...REPLACEMENT, instanceId: 'i-2', orderId: 'order-1' } };
+  expect(destructionOf(healthy, planned, STOP)).toMatchObject({ isCommanded: false });
+});
+
+it.each([
+  ['isolate', 'failover'],
+  ['drain', 'nextStep'],
+] as const)('a kill in the phase %s of a failover follows the rules of: %s', (phase, purpose) => {
+  const situation = all(evicting(3), state({ failover: { ...failoverTo(), phase } }))(healthy);
+  expect(destructionOf(situation, situation.state, KILL)).toMatchObject({ purpose });
+});
+
+it.each([
+  ['InService', ['I3']],
+  ['Terminating', []],
+])('the eviction of a recovered member that is %s, beside a failed peer, is blocked by %j', (lifecycle, rules) => {
+  const situation = withFacts(all(core(1, 3), thirdInstance({ lifecycle }))(healthy));
+  expect(blocksEvictionUnderWay(situation, 'i-3').map(({ rail }) => rail)).toEqual(rules);
+});
+
+it.each([
+  ['i-2', ['I9']],
+  ['i-3', []],
+])(
+  'after %s was killed in a member slot with a limit of one, removing i-3 from it is blocked by %j',
+  (instanceId, rules) => {
+    const seat = healthy.facts.members.get('i-3')!.slot;
+    const situation = state({ kills: [{ atMs: T0, seat, instanceId }] })({
+      ...healthy,
+      policy: { ...healthy.policy, seatKillsMax: 1, cooldownMs: 0 },
+    });
+    expect(blocksRemoval(situation, 'i-3').map(({ rail }) => rail)).toEqual(rules);
+  },
+);
+
+it('a kill limit of 0 blocks even a commanded removal', () => {
+  const situation = { ...healthy, policy: { ...healthy.policy, fleetKillsMax: 0 } };
+  expect(blocksRemoval(situation, 'i-3', { isOrdered: true })).toMatchObject([{ rail: 'I9' }]);
+});
+
+it.each([
+  ['an earlier eviction', 2, T0 - 1_000],
+  ['this eviction', 1, T0],
+])('a member with a recorded kill from %s has %i kills counted for the rate limit', (_, count, atMs) => {
+  const kill = {
+    rung: 'kill',
+    startedAtMs: T0,
+    deadlineMs: NOW_MS,
+    outcome: 'done',
+    detail: '',
+    commandId: null,
+  } as const;
+  const before = all(
+    evicting(3, { rungs: [kill] }),
+    state({ kills: [{ atMs, seat: 3, instanceId: 'i-3' }] }),
+  )(healthy).state;
+  expect(withKill(healthy.policy, before, before.evictions[0]!, NOW_MS).kills).toHaveLength(count);
 });

@@ -45,6 +45,8 @@ describe('the member that keeps a split cluster from merging is evicted', () => 
   it.each<[string, string[], Change]>([
     ['all others are healthy and list it', [], all()],
     ['the health of a peer is unknown', ['I2', 'I3'], memory(2, { worksSinceMs: null })],
+    ['a peer has only just recovered', ['I2', 'I3'], memory(2, { worksSinceMs: NOW_MS })],
+    ['a peer does not list it', ['I2', 'I3'], memory(2, { view: [addressOf(2)] })],
     [
       'one prober cannot reach a peer',
       ['I2', 'I3'],
@@ -65,10 +67,38 @@ describe('quorum protection permits the removal of', () => {
   it.each<[string, boolean, Assessment]>([
     ['a dead member while the others are only stalled', true, withCluster({ isStalled: true })(dead)],
     ['a dead member while the others have failed', false, dead],
+    [
+      'a ghost while the others are only stalled',
+      true,
+      all(memory(3, { condition: 'Ghost' }), withCluster({ isStalled: true }))(dead),
+    ],
+    [
+      'a dead member that a stalled member still lists',
+      false,
+      all(memory(1, { lastView: [1, 2, 3].map(addressOf) }), withCluster({ isStalled: true }))(dead),
+    ],
+    [
+      'a hung member while the others are only stalled',
+      false,
+      all(memory(3, { condition: 'Zombie' }), withCluster({ isStalled: true }))(dead),
+    ],
+    [
+      'a dead member that only itself and a healthy peer last listed',
+      true,
+      all(
+        ...[1, 3].map((n) => memory(n, { lastView: [1, 2, 3].map(addressOf) })),
+        withCluster({ isStalled: true, core: ['i-1'] }),
+      )(dead),
+    ],
+    [
+      'an island with a member slot, however large the desired capacity',
+      true,
+      all(memory(3, { condition: 'Island' }), core(1, 2), withInstances({}, { desired: 5 }))(healthy),
+    ],
     ['a new island while the others are a quorum of the desired capacity', true, island],
     ['a new island while the others are too few for that', false, withInstances({}, { desired: 5 })(island)],
   ])('%s: %s', (_, isPermitted, situation) => {
-    expect(evictionBlocks(situation).includes('I3')).toBe(!isPermitted);
+    expect(blocksRemoval(withFacts(situation), 'i-3').some(({ rail }) => rail === 'I3')).toBe(!isPermitted);
   });
 });
 
@@ -141,4 +171,63 @@ it.each<[string, boolean, Change]>([
     change,
   )(assess({ 3: { 1: 'off' } }));
   expect(withFacts(off).facts.members.get('i-3')?.hasVanished).toBe(expected);
+});
+
+describe('a hung member of three may be removed', () => {
+  const streak = activeGroupState(hung.state).nodes['i-3']!.streaks['probe-a']!;
+  const dropped = assess({ 3: { 1: 'hung', 10: 'dropped' } });
+
+  it.each<[string, string[], Assessment]>([
+    ['its peers are healthy', [], hung],
+    [
+      'one prober cannot reach a peer',
+      ['I3'],
+      memory(2, { streaks: { 'probe-a': { ...streak, reached: false } } })(hung),
+    ],
+    [
+      'a quorum has dropped it, although the cluster cannot be evaluated',
+      [],
+      withCluster({ condition: 'Unknown' })(dropped),
+    ],
+    ['a quorum has dropped it, of which one has only just recovered', [], memory(2, { worksSinceMs: NOW_MS })(dropped)],
+  ])('when %s, unless blocked by %j', (_, rules, situation) => {
+    expect(
+      blocksRemoval(withFacts(situation), 'i-3')
+        .map(({ rail }) => rail)
+        .filter((rail) => rail !== 'I4'),
+    ).toEqual(rules);
+  });
+});
+
+describe('a stalled member of two, whose failure no third source confirms, may be removed', () => {
+  const stalled = assess({ 2: { 1: STALLED } }, { size: 2 });
+
+  it.each<[string, string[], boolean, Change]>([
+    ['on command', [], true, all()],
+    ['without a command', ['I3'], false, all()],
+    ['on command while a new member starts', [], true, withCluster({ condition: 'Forming' })],
+    [
+      'on command while the cluster cannot be evaluated',
+      ['I2'],
+      true,
+      all(withCluster({ condition: 'Unknown' }), memory(1, { view: [addressOf(1)] })),
+    ],
+  ])('%s, unless blocked by %j', (_, rules, isOrdered, change) => {
+    expect(blocksRemoval(withFacts(change(stalled)), 'i-2', { isOrdered }).map(({ rail }) => rail)).toEqual(rules);
+  });
+});
+
+it.each<[string, boolean, Change]>([
+  ['its instance is gone', true, memory(3, { condition: 'Ghost' })],
+  ['only the probers cannot reach it', false, all()],
+])('a listed member has vanished when %s: %s', (_, expected, change) => {
+  const off = all(memory(3, { listedSinceMs: T0 }), change)(assess({ 3: { 1: 'off' } }));
+  expect(withFacts(off).facts.members.get('i-3')?.hasVanished).toBe(expected);
+});
+
+it('a dead member is replaced without quorum while the last member serves', () => {
+  const lost = assess({ 2: { 1: 'down' }, 3: { 1: 'down' } });
+  expect(evictionBlocks(all(memory(2, { condition: 'Dead' }), memory(3, { condition: 'Dead' }))(lost))).not.toContain(
+    'I3',
+  );
 });
