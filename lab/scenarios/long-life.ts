@@ -50,7 +50,7 @@ const DECK: readonly Card[] = [
   { fault: hungMember, afterRestart: replaced(hungMember), role: 'member' },
   { fault: hungMaster, afterRestart: replaced(hungMaster), role: 'master' },
   { fault: fencedMasterRestarts, afterRestart: fencedMasterReplaced, role: 'master' },
-  { fault: stuckMember, afterRestart: replaced(stuckMember) },
+  { fault: stuckMember, afterRestart: replaced(stuckMember), isStall: true },
   { fault: majorityHang },
   { fault: killedMember, isCrash: true },
   { fault: metaspaceZombie, isCrash: true },

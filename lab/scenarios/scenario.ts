@@ -240,6 +240,8 @@ export interface Card {
   readonly role?: 'master' | 'member';
   /** The victim's process exits, which counts towards a crash loop. */
   readonly isCrash?: true;
+  /** The victim responds, but its partition threads are stalled. */
+  readonly isStall?: true;
 }
 
 /** Scenarios of one theme. */

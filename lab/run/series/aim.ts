@@ -10,6 +10,8 @@ export interface Fleet {
   readonly restarted: readonly string[];
   /** The members for which another crash would look like a crash loop. */
   readonly crashed: readonly string[];
+  /** Quorate still takes another stall for the previous one, which has moved to a peer. */
+  readonly hasStalled: boolean;
 }
 
 export interface Aimed {
@@ -19,10 +21,12 @@ export interface Aimed {
 
 /**
  * A crash passes over the members that have crashed recently. Quorate would keep such a member deregistered for
- * minutes on purpose, which the scenario `crash-loop` covers.
+ * minutes on purpose, which the scenario `crash-loop` covers. Likewise, the remedy check (I14) pages instead of killing
+ * for a stall soon after another, which `poison-call` covers.
  * @returns `null` if no member can be the victim
  */
-export const aim = ({ card, place }: Draw, { members, restarted, crashed }: Fleet): Aimed | null => {
+export const aim = ({ card, place }: Draw, { members, restarted, crashed, hasStalled }: Fleet): Aimed | null => {
+  if (card.isStall && hasStalled) return null;
   const victims = [...members.slice(place), ...members.slice(0, place)]
     .filter((id) => card.isCrash !== true || !crashed.includes(id))
     .slice(0, card.fault.victims ?? 1);

@@ -41,9 +41,9 @@ it.each([
   expect(new Set(draws.map(({ place }) => place))).toEqual(new Set(places));
 });
 
-const aimAtLast = (name: string, past: { restarted?: string[]; crashed?: string[] }) => {
+const aimAtLast = (name: string, past: { restarted?: string[]; crashed?: string[]; hasStalled?: boolean }) => {
   const card = deck.find(({ fault }) => fault.name === name) ?? expect.unreachable();
-  return aim({ card, place: 2 }, { members: ['a', 'b', 'c'], restarted: [], crashed: [], ...past });
+  return aim({ card, place: 2 }, { members: ['a', 'b', 'c'], restarted: [], crashed: [], hasStalled: false, ...past });
 };
 
 it('a member that Quorate has restarted before must be replaced, unless a majority hangs', () => {
@@ -59,6 +59,12 @@ it('only a crash passes over the members that have crashed recently', () => {
   expect(aimAtLast('hung-member', { crashed: ['c'] })?.victims).toEqual(['c']);
   expect(aimAtLast('killed-member', { crashed: ['c'] })?.victims).toEqual(['a']);
   expect(aimAtLast('killed-member', { crashed: ['a', 'b', 'c'] })).toBeNull();
+});
+
+it('only a stall is passed over soon after another', () => {
+  expect(aimAtLast('stuck-member', {})?.victims).toEqual(['c']);
+  expect(aimAtLast('stuck-member', { hasStalled: true })).toBeNull();
+  expect(aimAtLast('hung-member', { hasStalled: true })?.victims).toEqual(['c']);
 });
 
 it.each([
