@@ -1,12 +1,22 @@
 /** When backups count as in sync, and which maps are reported as short of backups. */
 import { describe, expect, it } from 'vitest';
-import { areBackupsInSync, backupsOf, isBackupWaitOver } from '../../../../src/core/diagnosis/backups.ts';
-import { isCountDue } from '../../../../src/core/diagnosis/counted-copies.ts';
-import { activeGroupState, type State } from '../../../../src/core/model/state.ts';
+import {
+  areBackupsInSync,
+  backupsAfter,
+  backupsOf,
+  isBackupWaitOver,
+  isResyncAssumed,
+} from '../../../../src/core/diagnosis/backups.ts';
+import { isCountDue, withCountedCopies } from '../../../../src/core/diagnosis/counted-copies.ts';
+import { activeGroupState, type State, withNode } from '../../../../src/core/model/state.ts';
+import type { Backups, Resync } from '../../../../src/core/model/stored/group.ts';
 import * as w from '../../../support/core/observations.ts';
+import { decide } from '../../../support/core/timeline.ts';
+import { judged } from '../../../support/members/evaluated.ts';
 
 const { T0 } = w;
 const QUORATE = w.quorate();
+const HEALTHY = decide({ nodes: {}, untilS: 0 }).situation;
 const RESYNCING = w.withActiveGroup(QUORATE, { resync: { sinceMs: T0, safeRounds: 0 } });
 
 it('backups are in sync again only once the members have confirmed the re-replication', () => {
@@ -77,4 +87,86 @@ describe('entry counts', () => {
     expect(isCountDue(groupAfter(ofCarts(500, 500)), T0 + 10_000)).toBe(true);
     expect(isCountDue(groupAfter(ofCarts(500, 500, 500)), T0 + 10_000)).toBe(false);
   });
+});
+
+it('backups are assumed to be in sync only once a re-replication has outlasted its deadline', () => {
+  const policy = { ...w.POLICY, prefer: 'mitigation' } as const;
+
+  expect([1_000, 30_000].map((ms) => isResyncAssumed(policy, activeGroupState(RESYNCING), T0 + ms))).toEqual([
+    false,
+    true,
+  ]);
+  expect(isBackupWaitOver(policy, activeGroupState(QUORATE), T0, T0)).toBe(true);
+});
+
+describe('the record of backups', () => {
+  const GROUP = activeGroupState(QUORATE);
+  const { members } = backupsOf(GROUP);
+  const DROPPED = activeGroupState(withNode(QUORATE, 'i-3', { listedSinceMs: null })).nodes;
+  const RESYNC = { sinceMs: T0, safeRounds: 0 };
+  /** The record after five stable minutes with these members, when backups count as in sync. */
+  const recordWith = (ns: readonly number[], backups: Partial<Backups>, resync: Resync | null = null) => {
+    const nodes = ns.includes(3) ? GROUP.nodes : DROPPED;
+    const before = { ...GROUP, nodes, resync, backups: { ...backupsOf(GROUP), askingSinceMs: T0, ...backups } };
+    const now = { nodes, core: ns.map(w.idOf), listed: new Set(ns.map(w.addressOf)) };
+    return backupsAfter(w.POLICY, before, now, judged(QUORATE, w.observationAt(T0 + 300_000, w.HEALTHY_THREE)));
+  };
+
+  it('shows the data of a lost member as covered only if its process was known', () => {
+    const unknown = members.map((each) => (each.address === w.addressOf(3) ? { ...each, sinceMs: 0 } : each));
+
+    expect(recordWith([1, 2], {}).backups?.covered).toEqual(['i-3']);
+    expect(recordWith([1, 2], { members: unknown }).backups?.covered).toEqual([]);
+  });
+
+  it.each<[string, number | undefined, number[], Resync | null]>([
+    ['a member was lost', 300_000, [1, 2], RESYNC],
+    ['the member has returned', undefined, [1, 2, 3], RESYNC],
+    ['no re-replication was observed', undefined, [1, 2], null],
+  ])('gives the duration of the re-replication if %s: %s', (_, resyncMs, ns, resync) => {
+    expect(recordWith(ns, {}, resync).backups?.resyncMs).toBe(resyncMs);
+  });
+
+  it('starts a wait for re-replication when a member is found missing whose departure was not seen', () => {
+    expect(recordWith([1, 2], { askingSinceMs: null }).resync).not.toBeNull();
+    expect(recordWith([1, 2, 3], { askingSinceMs: null }).resync).toBeNull();
+  });
+
+  it.each([
+    [['i-3'], true],
+    [[], false],
+  ])('trusts a returning member only if its data was covered (%j): %s', (covered, isTrusted) => {
+    const { backups } = recordWith([1, 2, 3], { members: members.slice(0, 2), covered });
+
+    expect(backups?.members[2]?.sinceMs === members[2]?.sinceMs).toBe(isTrusted);
+  });
+
+  it.each([
+    ['fails again between two members', true, 'i-1', T0 - 1_000],
+    ['has failed only once', false, 'i-1', T0],
+    ['starts outside the cluster', false, 'i-9', T0 - 1_000],
+  ])('discards earlier entry counts if a link %s: %s', (_, isDiscarded, via, sinceMs) => {
+    const state = w.withActiveGroup(QUORATE, { cuts: [{ via, to: 'i-2', sinceMs, seenAtMs: T0 }] });
+
+    expect(backupsOf(w.activeGroupAfter(withCountedCopies({ ...HEALTHY, state }))!).countFromMs === T0).toBe(
+      isDiscarded,
+    );
+  });
+});
+
+it('entries are not counted while a member fails', () => {
+  const isDueWith = (failingSinceMs: number | null) =>
+    isCountDue(activeGroupState(withNode(QUORATE, 'i-3', { failingSinceMs })), T0 + 10_000);
+
+  expect([isDueWith(null), isDueWith(T0)]).toEqual([true, false]);
+});
+
+it('the redundancy is not recorded from entry counts alone, without the configured backups', () => {
+  const counts = { atMs: T0, times: 1, copies: 2, short: [], largest: [] };
+  const state = w.withActiveGroup(QUORATE, { backups: { ...backupsOf(activeGroupState(QUORATE)), counts } });
+  const group = w.activeGroupAfter(
+    withCountedCopies({ ...HEALTHY, state, policy: { ...w.POLICY, restartMajority: true } }),
+  );
+
+  expect(group?.redundancy).toBeUndefined();
 });

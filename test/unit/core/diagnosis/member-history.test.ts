@@ -1,16 +1,21 @@
 /** What is remembered about a member between ticks: its boot, its recent failures, its links and its neighbours. */
 import { describe, expect, it } from 'vitest';
 import { bootsAfter } from '../../../../src/core/diagnosis/grace.ts';
+import { islandSince } from '../../../../src/core/diagnosis/island.ts';
+import { rechecksAfter } from '../../../../src/core/diagnosis/late-responses.ts';
+import { isReplyDue, lateAfter, slownessOf } from '../../../../src/core/diagnosis/latency.ts';
 import { neighbourAfter, unlessInstanceIsShared } from '../../../../src/core/diagnosis/neighbour.ts';
 import { peerChecksOfRound } from '../../../../src/core/diagnosis/peer-checks.ts';
-import { withoutLinksOf } from '../../../../src/core/diagnosis/peers.ts';
+import { unreachedSince, withoutLinksOf } from '../../../../src/core/diagnosis/peers.ts';
 import { judgementFor } from '../../../../src/core/diagnosis/process.ts';
 import { activeGroupState, withNode } from '../../../../src/core/model/state.ts';
+import type { Eviction } from '../../../../src/core/model/stored/eviction.ts';
 import { hasRecentFailures, type MemberState } from '../../../../src/core/model/stored/group.ts';
 import type { ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
 import { evicting } from '../../../support/core/changes.ts';
 import * as w from '../../../support/core/observations.ts';
-import { decide } from '../../../support/core/timeline.ts';
+import { decide, takes } from '../../../support/core/timeline.ts';
+import { judged } from '../../../support/members/evaluated.ts';
 
 const { T0, POLICY } = w;
 const { last, situation } = decide({ nodes: {}, untilS: 0 });
@@ -21,6 +26,7 @@ describe('boot times', () => {
   it.each<[string, readonly number[], Partial<MemberState>, number]>([
     ['it was seen booting', [60_000], {}, 60_000],
     ['it was first seen an hour after its launch', [], {}, 3_600_000],
+    ['it was healthy when first seen', [], { firstSeenMs: T0 }, 60_000],
     ['it is not healthy yet', [], { worksSinceMs: null }, 60_000],
   ])('of a member that has just joined, when %s, are %j', (_, boots, change, ageMs) => {
     const node = { ...THIRD, firstSeenMs: T0 - 30_000, worksSinceMs: T0, listedSinceMs: T0, ...change };
@@ -144,4 +150,78 @@ describe('an instance that ran two members', () => {
 
     expect(unlessInstanceIsShared({ condition, because: '' }, { neighbour }).condition).toBe(shown);
   });
+});
+
+it.each<[string, number, number, Partial<Eviction>]>([
+  ['the learned grace was shorter than the configured one', 0, 40_000, {}],
+  ['the learned grace was longer', 5, 200_000, {}],
+  ['an operator asked for the eviction', 5, 40_000, { begunBy: 'order' }],
+])('when a booting instance is replaced and %s, %i boot times remain', (_, kept, bootMs, change) => {
+  const nodes = { 'i-3': { ...THIRD, hasWorked: false, listedSinceMs: null } };
+  const { evictions } = evicting(3, change)(situation).state;
+  const state = { boots: Array.from({ length: 5 }, () => bootMs), nodes, evictions };
+
+  expect(bootsAfter(POLICY, state, nodes, [w.instance(3, { lifecycle: 'Terminating' })])).toHaveLength(kept);
+});
+
+it.each([
+  ['began a minute ago', false, 60_000],
+  ['has outlasted its startup grace', true, 300_000],
+])('a new process that lists only itself and %s is split from the cluster: %s', (_, isSplit, ageMs) => {
+  const memory = { ...THIRD, uuid: 'restarted', uuidSinceMs: T0 - ageMs, view: [w.addressOf(3)], lastView: null };
+  const majority = { core: ['i-1'], addresses: [w.addressOf(1)], failingOutside: [] };
+
+  expect(islandSince(POLICY, { instance: w.instance(3), memory, isWorking: true }, majority, T0) !== null).toBe(
+    isSplit,
+  );
+});
+
+describe('slow responses', () => {
+  const LATE = { sinceMs: T0 - 30_000, seenAtMs: T0, tookMs: 900, crawlingSinceMs: T0 };
+  const observedAt = (nowMs: number) => ({ ...situation.observation, nowMs });
+  const lateWith = (tookMs: number, peerMs: number, nowMs = T0) => {
+    const [own, peer] = [tookMs, peerMs].map((ms) => ({ ...w.works(1, 2, 3), canary: takes(ms) }));
+    const observation = judged(QUORATE, w.observationAt(nowMs, { sights: { 1: peer!, 3: own! } }));
+    return lateAfter(POLICY, { instanceId: 'i-3', late: LATE }, () => ['i-1'], observation);
+  };
+
+  it.each([
+    [2_500, 2, T0],
+    [900, 2, null],
+    [2, 2, null],
+    [2_500, 900, null],
+  ])('of %i ms, beside a peer that takes %i ms, are severe since %s', (tookMs, peerMs, sinceMs) => {
+    expect(lateWith(tookMs, peerMs)?.crawlingSinceMs).toBe(sinceMs);
+  });
+
+  it('are timed anew after 10 s without any', () => {
+    expect([10_000, 11_000].map((ms) => lateWith(900, 2, T0 + ms)?.sinceMs)).toEqual([LATE.sinceMs, T0 + 11_000]);
+  });
+
+  it('are reported once they have lasted 30 s', () => {
+    expect(slownessOf({ ...THIRD, late: LATE }).slow).toBeDefined();
+    expect(slownessOf({ ...THIRD, late: { ...LATE, sinceMs: T0 - 29_000 } }).slow).toBeUndefined();
+  });
+
+  it('are waited for only a little longer than the last one took', () => {
+    expect([1_000, 20_000].map((ms) => isReplyDue(POLICY, { late: LATE }, T0 + ms))).toEqual([true, false]);
+  });
+
+  it('to rechecks are forgotten after 30 s', () => {
+    const before = { seenAtMs: T0, answers: '111' };
+
+    expect([30_000, 31_000].map((ms) => rechecksAfter(POLICY, before, 'i-3', observedAt(T0 + ms)))).toEqual([
+      before,
+      undefined,
+    ]);
+  });
+});
+
+it.each([
+  ['is in the cluster', 'i-1', T0],
+  ['is outside it', 'i-4', null],
+])('a member that no peer reaches is suspected for that only if it %s', (_, first, sinceMs) => {
+  const cuts = ['i-2', 'i-3', 'i-4'].map((via) => ({ via, to: 'i-1', sinceMs: T0, seenAtMs: T0 }));
+
+  expect(unreachedSince('i-1', { core: [first, 'i-2', 'i-3'], cuts }, T0)).toBe(sinceMs);
 });

@@ -8,6 +8,7 @@ import {
   memoryHistoryFrom,
   memoryLevelsFromHost,
   msUntilFull,
+  shortageOf,
   withReading,
 } from '../../../../src/core/diagnosis/forecast/memory.ts';
 import { metricsTurnOf } from '../../../../src/core/diagnosis/forecast/metrics-schedule.ts';
@@ -123,4 +124,57 @@ it.each([
   }));
 
   expect(areMostRunningOutOfMemory(members, T0)).toBe(isShared);
+});
+
+it('the history of a host keeps what the next report needs, and notes no limit that was not reported', () => {
+  const historyAfter = (words: string) =>
+    memoryHistoryFrom(EMPTY_MEMORY_HISTORY, { metrics: null, host: memoryLevelsFromHost(words) }, T0);
+
+  expect(historyAfter('running collections=2 since=5')).toEqual({
+    classes: [],
+    heap: [],
+    collections: 2,
+    collectedAtS: NOW_S - 5,
+  });
+});
+
+it('a heap reading is ignored if the full collection was too long ago', () => {
+  const before = { ...EMPTY_MEMORY_HISTORY, collections: 2, collectedAtS: NOW_S - 600 };
+  const host = memoryLevelsFromHost('running heap=6000 collections=3 since=200');
+
+  expect(memoryHistoryFrom(before, { metrics: null, host }, T0).heap).toEqual([]);
+});
+
+it.each([
+  ['are thinned out with age', 5_000, [30, 60, 90, 120, 150], [0, 60, 120, 150]],
+  ['are dropped after 16 hours', 5_000, [30, 60_000], [0, 30]],
+  ['are dropped when the usage falls by more than a tenth', 4_400, [30, 60], [0]],
+])('older readings %s', (_, full, agesS, keptS) => {
+  const before = agesS.map((ageS) => ({ atS: NOW_S - ageS, full: 5_000 }));
+
+  expect(withReading(before, full, T0).map(({ atS }) => NOW_S - atS)).toEqual(keptS);
+});
+
+it('a heap that grows beyond 75 % starts a forecast', () => {
+  expect(msUntilFull(readings(80, 60, 40, 40, 40), false, 'heap')).toBeCloseTo(150_000);
+});
+
+it.each([
+  ['Healthy', false],
+  ['Impaired', true],
+  ['Retiring', true],
+] as const)('a distant shortage is forecast for a member that is %s: %s', (condition, isForecast) => {
+  expect(shortageOf({ condition, filling: { classes: readings(55, 35, 15, 15, 15), heap: [] } }, T0) !== null).toBe(
+    isForecast,
+  );
+});
+
+it.each([
+  ['its own host reports it', true, 'i-3', T0],
+  ['another host reports it', false, 'i-2', T0],
+  ['the report is older than the process', false, 'i-3', T0 - 1],
+])('a member is out of memory if %s: %s', (_, isOut, instanceId, askedAtMs) => {
+  const asked = [{ instanceId, address: w.addressOf(3), askedAtMs, commandId: null, isExhausted: true }];
+
+  expect(isExhausted({ asked }, [], 'i-3', T0)).toBe(isOut);
 });

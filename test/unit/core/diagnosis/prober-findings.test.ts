@@ -1,5 +1,6 @@
 /** How the findings of several probers, and the member lists in them, are combined. */
 import { describe, expect, it } from 'vitest';
+import { reportsOf } from '../../../../src/core/diagnosis/backup-answers.ts';
 import { answersLate, rechecksAfter } from '../../../../src/core/diagnosis/late-responses.ts';
 import { answersInTime, isReplyDue, lateAfter } from '../../../../src/core/diagnosis/latency.ts';
 import { majorityPartitionOf, withEc2Addresses } from '../../../../src/core/diagnosis/membership.ts';
@@ -62,6 +63,7 @@ it.each<[string, string, readonly Finding[], boolean?]>([
 it('a warning about a member is shown only if every prober reports it', () => {
   expect(remarkOf('i-1', roundsOf([{ remark: 'on port 5702' }, { remark: 'on port 5702' }]))).toContain('5702');
   expect(remarkOf('i-1', roundsOf([{ remark: 'on port 5702' }, {}]))).toBe('');
+  expect(remarkOf('i-1', [])).toBe('');
 });
 
 it('a link works if any prober gets an answer over it, whichever reports first', () => {
@@ -214,4 +216,27 @@ describe('the process of a member that reports no member list', () => {
   ])('and has no UUID is taken to be the same if %s: %s', (_, isSame, listedSinceMs, gapMs) => {
     expect(processAfter({ uuid: '', listedSinceMs }, [''], gapMs).answered.health).toBe(isSame);
   });
+});
+
+it.each([
+  ['the side of the oldest member', 'a:a b:b', 'b', 'b'],
+  ['the side with the lowest UUID, if the oldest member is gone', 'b:b a:a', 'z', 'a'],
+  ['the members with the most links', 'a:ab b:abcd c:bcd d:bcd', 'z', 'bcd'],
+  ['the member that is omitted, not the one that omits it', 'a:ab b:abc c:abc', 'z', 'bc'],
+])('between equal claims, the cluster is %s', (_, views, oldest, core) => {
+  const listings = views
+    .split(' ')
+    .map((each) => ({ address: each.charAt(0), lists: [...each.slice(2)], uuid: each.charAt(0) }));
+
+  expect(majorityPartitionOf(listings, oldest).toSorted().join('')).toBe(core);
+});
+
+it('a member has not caught up while another check fails', () => {
+  expect(answersInTime('i-1', roundsOf([{ ...takes(2), ...fails('fault') }]))).toBe(false);
+});
+
+it('a backup state that the member did not tell is no report', () => {
+  const copies = { areMade: false, ageMs: 0 };
+
+  expect(reportsOf('i-1', roundsOf([{ copies }, { copies: { ...copies, isUntold: true } }]))).toEqual([copies]);
 });

@@ -2,10 +2,18 @@
 import { describe, expect, it } from 'vitest';
 import { expectedIdleMembers } from '../../../../src/core/diagnosis/no-traffic.ts';
 import { withOptionalReads } from '../../../../src/core/diagnosis/optional-reads.ts';
-import { applicationsFailingUsers, isPartlyServed } from '../../../../src/core/diagnosis/request-failures.ts';
+import {
+  applicationsFailingUsers,
+  isFailureUserVisible,
+  isPartlyServed,
+  onlyMemberFailingRequests,
+  requestFailuresAfter,
+  requestsFailingSince,
+} from '../../../../src/core/diagnosis/request-failures.ts';
 import { instanceIn } from '../../../../src/core/model/observation.ts';
 import type { Instance, Inventory } from '../../../../src/core/model/observed/inventory.ts';
 import { activeGroupState, INITIAL_STATE, type State, withNode } from '../../../../src/core/model/state.ts';
+import type { ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
 import * as w from '../../../support/core/observations.ts';
 import { judged } from '../../../support/members/evaluated.ts';
 
@@ -84,5 +92,95 @@ describe('failed application checks', () => {
 
     expect(isPartlyServed({ ...lasting, usersFail: null })).toBe(true);
     expect(isPartlyServed({ ...lasting, usersFail: { sinceMs: T0, ripeAtMs: T0 } })).toBe(false);
+  });
+});
+
+it.each<[string, boolean, Partial<Instance>]>([
+  ['is in service', true, {}],
+  ['was put in Standby by Quorate', false, { lifecycle: 'Standby', isRetiring: true }],
+])('a deregistered member that %s is noted as lacking traffic: %s', (_, isNoted, change) => {
+  const instances = [w.instance(1), w.instance(2), w.instance(3, { target: 'unregistered', ...change })];
+  const group = w.activeGroupAfter(w.stepAt(QUORATE, T0 + 1_000, { ...w.HEALTHY_THREE, instances }));
+
+  expect(group?.nodes['i-3']?.noTraffic != null).toBe(isNoted);
+});
+
+it.each<[string, boolean, string[], Instance['target'][]]>([
+  ['a failing member gets traffic', true, ['i-1'], ['healthy', 'healthy']],
+  ['the load balancer routes around it', false, ['i-1'], ['unhealthy', 'healthy']],
+  ['all targets are unhealthy', true, [], ['unhealthy', 'unhealthy']],
+  ['target health is unknown, and no member fails', false, [], ['unknown', 'unknown']],
+])('users see failures if %s: %s', (_, isVisible, failing, targets) => {
+  const instances = targets.map((target, at) => w.instance(at + 1, { target }));
+
+  expect(isFailureUserVisible(failing, w.inventoryOf(instances))).toBe(isVisible);
+});
+
+describe('failing requests', () => {
+  const HEALTHY = w.stepAt(QUORATE, T0, w.HEALTHY_THREE);
+  const observe = (
+    failing: readonly number[],
+    application: ProbeResponses['application'] = w.CLOSED,
+    target: Instance['target'] = 'healthy',
+  ) => {
+    const sights = Object.fromEntries(
+      [1, 2, 3].map((n) => [n, { ...w.works(1, 2, 3), ...(failing.includes(n) && { application }) }]),
+    );
+    return judged(QUORATE, w.observationAt(T0, { sights, instances: [1, 2, 3].map((n) => w.instance(n, { target })) }));
+  };
+  const SINCE_MS = T0 - 10_000;
+  const failuresAfter = (
+    observation: ReturnType<typeof observe>,
+    symptomsSinceMs: number | null,
+    nodes = HEALTHY.nodes,
+  ) =>
+    requestFailuresAfter(
+      w.POLICY,
+      { ...activeGroupState(QUORATE), usersFail: { sinceMs: SINCE_MS, ripeAtMs: T0 }, symptomsSinceMs },
+      observation,
+      { nodes, cluster: HEALTHY.cluster, listed: new Set([1, 2].map(w.addressOf)) },
+    ).usersFail;
+
+  it.each([
+    [[1, 2, 3], 'Healthy', 30_000],
+    [[1, 2], 'Healthy', 180_000],
+    [[1, 2], 'Starting', 30_000],
+  ] as const)('on members %j, with the third %s, are tolerated for %i ms', (failing, condition, toleranceMs) => {
+    const nodes = HEALTHY.nodes.map((each, at) => (at === 2 ? { ...each, condition } : each));
+
+    expect(failuresAfter(observe(failing), SINCE_MS, nodes)?.ripeAtMs).toBe(SINCE_MS + toleranceMs);
+  });
+
+  it.each([
+    ['the applications have just recovered', T0, SINCE_MS],
+    ['only the load balancer has ever reported them', SINCE_MS, null],
+  ])('behind unhealthy targets are timed anew only after a recovery: %s', (_, sinceMs, symptomsSinceMs) => {
+    expect(failuresAfter(observe([], w.CLOSED, 'unhealthy'), symptomsSinceMs)?.sinceMs).toBe(sinceMs);
+  });
+
+  it('end when the probers are only blocked from healthy targets', () => {
+    expect(failuresAfter(observe([1, 2, 3], w.NO_CONNECTION), null)).toBeNull();
+  });
+
+  it('are reported only after their tolerance', () => {
+    const usersFail = { sinceMs: SINCE_MS, ripeAtMs: T0 };
+
+    expect([T0 - 1, T0].map((lastTickMs) => requestsFailingSince({ usersFail, lastTickMs }))).toEqual([null, SINCE_MS]);
+  });
+
+  it('are blamed on a member only if it alone fails', () => {
+    const blamed = (...failing: number[]) => onlyMemberFailingRequests(HEALTHY.cluster.core, observe(failing).rounds);
+
+    expect([blamed(3), blamed(2, 3)]).toEqual(['i-3', null]);
+  });
+
+  it('include those of a member that takes longer than users wait', () => {
+    const state = withNode(QUORATE, 'i-3', {
+      late: { sinceMs: T0, seenAtMs: T0, tookMs: 2_500, crawlingSinceMs: null },
+    });
+
+    expect(applicationsFailingUsers(w.POLICY, activeGroupState(state).nodes, observe([3], w.NO_ANSWER))).toEqual([
+      'i-3',
+    ]);
   });
 });
