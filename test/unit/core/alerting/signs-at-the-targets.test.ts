@@ -79,8 +79,16 @@ describe('the sign at the targets', () => {
   const explained = all(answers(3, SILENT), answers(1, ERROR));
   const wrongPath = all(neverPassed, answers(3, ERROR));
   const out = (n: number, outAtMs: number, isOut = true) => ({
-    ...{ instanceId: w.idOf(n), address: w.addressOf(n), failingSinceMs: T0, untilMs: T0, askedAtMs: T0 },
-    ...{ commandId: null, service: null, isStartedAgain: false, isOut, outAtMs },
+    instanceId: w.idOf(n),
+    address: w.addressOf(n),
+    failingSinceMs: T0,
+    untilMs: T0,
+    askedAtMs: T0,
+    commandId: null,
+    service: null,
+    isStartedAgain: false,
+    isOut,
+    outAtMs,
   });
   const aside = (...members: ReturnType<typeof out>[]): Change =>
     all(answers(3, REFUSED), earlier('down', 3), state({ aside: members }));

@@ -85,7 +85,7 @@ describe('peer checks', () => {
     ['has fewer broken links than another', false, [...cutsTo(1, 2, 3, 4), ...cutsTo(5, 6, 7, 8, 9)]],
   ])('ask all peers about a member that %s: %s', (_, isAll, cuts) => {
     const checks = checksAmong(
-      Array.from({ length: 12 }, (_, at) => at + 1),
+      Array.from({ length: 12 }, (_each, at) => at + 1),
       { cuts },
     );
 

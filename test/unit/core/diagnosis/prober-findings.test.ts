@@ -188,7 +188,9 @@ it.each([
   ['two members without UUIDs do not list each other', 'a:abc b:ab c:ac', 'ab'],
   ['they are reported in another order', 'c:ac b:ab a:abc', 'ab'],
 ])('the majority partition when %s (%s) is "%s"', (_, views, core) => {
-  const listings = views.split(' ').map((each) => ({ address: each.charAt(0), lists: [...each.slice(2)], uuid: '' }));
+  const listings = views
+    .split(' ')
+    .map((each) => ({ address: each.charAt(0), lists: each.slice(2).split(''), uuid: '' }));
   const found = majorityPartitionOf(listings, 'a', (address) => address === 'x');
 
   expect(found.toSorted().join('')).toBe(core);
@@ -226,7 +228,7 @@ it.each([
 ])('between equal claims, the cluster is %s', (_, views, oldest, core) => {
   const listings = views
     .split(' ')
-    .map((each) => ({ address: each.charAt(0), lists: [...each.slice(2)], uuid: each.charAt(0) }));
+    .map((each) => ({ address: each.charAt(0), lists: each.slice(2).split(''), uuid: each.charAt(0) }));
 
   expect(majorityPartitionOf(listings, oldest).toSorted().join('')).toBe(core);
 });

@@ -165,10 +165,18 @@ describe('an old group without a verified copy may be retired', () => {
     expect(mayRetire(change, false)).toBe(expected);
   });
 
+  const silent: Change = (each) => ({
+    ...each,
+    nodes: each.nodes.map((one) => {
+      const { isResponsive: _, ...others } = one;
+      return others;
+    }),
+  });
+
   it.each<[string, boolean, Change, Partial<Failover>]>([
     ['its members respond', false, all(), {}],
     ['all of them have restarted empty', true, restarted, {}],
-    ['none of them responds', true, all(...[1, 2, 3].map((n) => node(n, { isResponsive: false }))), {}],
+    ['none of them responds', true, silent, {}],
     ['they have restarted, and served users before a failback', false, restarted, { wasCopied: true }],
   ])('in a fleet with session maps, when %s: %s', (_, expected, change, failover) => {
     expect(mayRetire(change, true, failover)).toBe(expected);

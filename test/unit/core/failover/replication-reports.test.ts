@@ -158,7 +158,7 @@ describe('a snapshot', () => {
     ['the last one is recent', false, 100_000, 0, {}],
     ['one has just been requested', false, vault.everyMs, T0, {}],
     ['the fleet is in shadow mode', false, vault.everyMs, 0, { mode: 'shadow' }],
-  ])('is taken when %s: %s', ([_, isTaken, ageMs, askedAtMs, policy]) => {
+  ])('is taken when %s: %s', ([, isTaken, ageMs, askedAtMs, policy]) => {
     const value = takenAgo(ageMs);
     const before = { ...situation.state, vault: { askedAtMs, word: value } };
     const scene = { ...w.HEALTHY_THREE, more: { vault: { ok: true, value } } } as const;
@@ -171,7 +171,7 @@ describe('a snapshot', () => {
     ['one member is healthy', false, [1], 1_000, true],
     ['it is too old', false, [], vault.maxAgeMs + 1, true],
     ['the fleet has no standby', false, [], 1_000, false],
-  ])('can be restored when %s: %s', ([_, expected, healthy, ageMs, standby]) => {
+  ])('can be restored when %s: %s', ([, expected, healthy, ageMs, standby]) => {
     const lost = all(core(...healthy), state({ vault: { askedAtMs: 0, word: takenAgo(ageMs) } }))(situation);
     expect(sessions.awaitsSnapshot({ ...lost, policy: { ...lost.policy, vault, standby } })).toBe(expected);
   });

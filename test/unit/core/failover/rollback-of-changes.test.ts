@@ -154,7 +154,7 @@ describe('after a rollback, the next automatic failover', () => {
     ['the cluster recovered', 0, 1, recovered, all()],
     ['the cluster recovered for the second time', 30_000, 2, recovered, falseStart(60_000)],
     ['the cluster recovered, long after the first time', 0, 1, recovered, falseStart(2 * BACKOFF_MS)],
-  ])('when %s, is delayed by %i ms (false starts: %s)', ([_, delayMs, falseStarts, failover, change]) => {
+  ])('when %s, is delayed by %i ms (false starts: %s)', ([, delayMs, falseStarts, failover, change]) => {
     const after = planUndo(tickOf(change(situation)), undoing(failover)).state;
     expect([Math.max(0, after.failoverAfterMs - T0), after.falseStarts?.count]).toEqual([delayMs, falseStarts]);
   });

@@ -137,7 +137,7 @@ describe('a new member that has not joined the others is replaced', () => {
     ['it is already terminating', false, 30_000, island, third({ lifecycle: 'Terminating' })],
     ['it lacks the fleet tag', false, 30_000, island, third({ tagged: false })],
     ['the group cannot be read', false, 30_000, island, sceneOf(null)],
-  ])('when %s: %s', ([_, isReplaced, forMs, first, second]) => {
+  ])('when %s: %s', ([, isReplaced, forMs, first, second]) => {
     const steps = playFor(forMs, stateIn('verify'), first, second);
     expect(steps.flatMap(destructiveOrScaling)).toEqual(isReplaced ? ['terminate i-13'] : []);
     expect(blocksOf(steps.at(-1)!.plan).filter(({ instanceId }) => instanceId === 'i-13')).toEqual([]);

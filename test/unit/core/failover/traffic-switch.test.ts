@@ -140,7 +140,7 @@ it.for<[string, string[], boolean, Action['kind'], Failover]>([
   ['another action of a planned switchover', [], false, 'suspend', { ...SWITCHING, isPlanned: true }],
   ['the verification rule of a failover', ['preview'], false, 'preview', VERIFYING],
   ['the verification rule of a planned switchover', ['preview'], true, 'preview', { ...VERIFYING, isPlanned: true }],
-])('when AWS refuses %s, %j is not retried, and the failover ends: %s', ([_, refused, ends, kind, failover]) => {
+])('when AWS refuses %s, %j is not retried, and the failover ends: %s', ([, refused, ends, kind, failover]) => {
   const call = { startedAtMs: T0, finishedAtMs: T0, commandId: null, instanceId: null, fence: null, hosts: [] };
   const after = withRoutingOutcome(failover, { ...call, kind, outcome: 'failed', detail: 'AccessDenied' });
   expect([Object.keys(after.refused ?? {}), fatalRefusal(after) !== null]).toEqual([refused, ends]);

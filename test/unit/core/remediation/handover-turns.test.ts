@@ -33,10 +33,10 @@ describe('when AWS reclaims two members', () => {
   const answering =
     (copies?: ProbeResult['copies']): Change =>
     (each) => {
-      const answer = ({ copies: _, ...finding }: ProbeResult): ProbeResult => ({
-        ...finding,
-        ...(copies && { copies }),
-      });
+      const answer = (before: ProbeResult): ProbeResult => {
+        const { copies: _, ...finding } = before;
+        return { ...finding, ...(copies && { copies }) };
+      };
       const rounds = each.observation.rounds.map((round) =>
         'findings' in round
           ? {

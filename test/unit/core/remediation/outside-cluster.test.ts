@@ -71,7 +71,7 @@ it.each<[string, string[], Change]>([
   const suspicion = { ...DOWN.nodes[2]!.suspicion!, ripeAtMs: T0 + 60_000 };
   const restarting = all(
     state({ restarts: [restart], aside: [] }),
-    node(3, { condition: 'Suspect', suspicion }),
+    node(3, { condition: 'Healthy', suspicion }),
     change,
   );
 

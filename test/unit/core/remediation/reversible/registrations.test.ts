@@ -117,9 +117,10 @@ describe('a deregistered member is registered again', () => {
         .map((each) => ({ ...each, crossings: [crossing(1, 3, answer)] })),
     });
   const unprobed = observed({
-    rounds: healthy.observation.rounds
-      .filter(passedSelfTest)
-      .map(({ findings: { 'i-3': _, ...findings }, ...each }) => ({ ...each, findings })),
+    rounds: healthy.observation.rounds.filter(passedSelfTest).map((each) => {
+      const { 'i-3': _, ...findings } = each.findings;
+      return { ...each, findings };
+    }),
   });
   const unlisted = memory(3, { listedSinceMs: null });
   const crashedTwice = state({
@@ -251,8 +252,8 @@ describe('the record after a call', () => {
     ['the first call finds the member deregistered', FIRST, { wasUnregistered: true }, { isOut: true, wasOut: true }],
     ['a retry finds the member deregistered', { deregistrations: 2 }, { wasUnregistered: true }, DONE],
     ['a registration is throttled', OUT, { kind: 'register', outcome: 'deferred' }, {}],
-  ])('when %s', (_, record, outcome, change) => {
-    expect(recordsAfter(record, outcome)).toEqual([{ ...RECORD, ...record, ...change }]);
+  ])('when %s', (_, record, result, change) => {
+    expect(recordsAfter(record, result)).toEqual([{ ...RECORD, ...record, ...change }]);
   });
 
   it.each([
