@@ -88,6 +88,7 @@ export const judge = async (
   });
   return {
     ...measured,
+    wronglyEvicted: outcome.wronglyEvicted ?? measured.wronglyEvicted,
     ...scenario.measured?.(),
     ...(crossed.length > 0 && { crossedTickets: crossed.length }),
     ...rightsOf(stage),

@@ -105,4 +105,6 @@ export interface Outcome {
   readonly newcomer: Newcomer | null;
   /** What went wrong in the steps of a series. */
   readonly stepProblems?: readonly string[];
+  /** The sum over the steps of a series. Only a step can tell which departure a restart belongs to. */
+  readonly wronglyEvicted?: number;
 }

@@ -39,10 +39,11 @@ const fleetOf = (stage: Stage, past: readonly Past[]): Fleet => {
   };
 };
 
-/** The times are those of the first fault. Each instance counts as faulty from the start of its first step. */
+/** The times are those of the first fault. Each instance counts as faulty from its first fault on. */
 const combined = (first: Outcome, all: readonly Outcome[]): Outcome => ({
   ...first,
   faults: Object.fromEntries(all.toReversed().flatMap(({ faults }) => Object.entries(faults))),
+  wronglyEvicted: all.reduce((sum, { wronglyEvicted = 0 }) => sum + wronglyEvicted, 0),
   copies: null,
   bulkCopies: 'all',
   launched: all.flatMap(({ launched }) => launched),

@@ -59,9 +59,7 @@ export const playStep = async (whole: Stage, series: Run): Promise<Step> => {
   const outcome = { ...played, endedAtMs: Date.now() };
   const result = await judge(stage, run, { ...outcome, census: NO_CENSUS });
   return {
-    // A JVM that runs out of Metaspace can leave the cluster before its fault is dated. The step knows that the fault
-    // removes it, but the judgement of the whole run does not.
-    outcome: { ...outcome, faults: Object.fromEntries(Object.keys(outcome.faults).map((id) => [id, run.startedAtMs])) },
+    outcome: { ...outcome, wronglyEvicted: result.wronglyEvicted },
     problems: [...shortcomingsAgainst(run.scenario, result), ...longOutage(result), ...loggedOut(run), ...remains],
     isClean: hasRecovered && remains.length === 0,
     summary: summaryOf(outcome, result),
