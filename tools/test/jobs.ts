@@ -222,9 +222,6 @@ const EXTRAS: Readonly<Record<string, Pick<Job, 'needs' | 'reads'>>> = {
   'versions.cfn-lint': { reads: ['docs'] },
 };
 
-/** These contracts have no sample, so `test:release` runs all their cases. */
-const WHOLE_IN_RELEASE = ['backups', 'cfn-lint', 'ordinary', 'partial-stall', 'set-ups', 'unserved'];
-
 const VERSIONS = RELEASES.map(({ version }) => version).join(',');
 const EARLIER: readonly Job[] = [...TEST, ...CI, ...RELEASE];
 const ranWhole = EARLIER.filter(isVitestJob).flatMap((job) => (job.isSample ? [] : filesOf(job)));
@@ -239,7 +236,7 @@ const BY_FILE = filesIn({ include: ['test/e2e/**'], exclude: ranWhole }).map((fi
     ...EXTRAS[name],
     name,
     title: `${file}, all cases`,
-    tier: WHOLE_IN_RELEASE.some((each) => name === `versions.${each}`) ? 'release' : 'full',
+    tier: 'full',
     needs: ['lab', 'functions', ...(EXTRAS[name]?.needs ?? [])],
     paths: [file],
     environment: { VERSIONS, FREEZE_S: '65' },

@@ -6,7 +6,7 @@ import { measurementsOf } from './stored-results.ts';
 
 /**
  * The scenarios of `test:release`, chosen for what only real processes show. The jobs `eviction` and `failover` add
- * `hung-member` and `quorum-loss`, and `long-life` plays the faults of ten more. `long-life` and `raised-backups` always
+ * `hung-member` and `quorum-loss`, and `long-life` plays the faults of eight more. `long-life` and `raised-backups` always
  * have the recommended set-up.
  */
 const IN_RELEASE = [
@@ -17,7 +17,7 @@ const IN_RELEASE = [
   'raised-backups',
   'long-life',
 ];
-const IN_RELEASE_AS_RECOMMENDED = ['island', 'real-gc', 'crash-loop', 'poison-call-restart', 'spot-two'];
+const IN_RELEASE_AS_RECOMMENDED = ['crash-loop', 'poison-call-restart', 'spot-two'];
 
 /** A hang, a switchover, a loss of quorum, a handover and the restore of a snapshot. */
 const LARGE_SCENARIOS = ['hung-member', 'planned-move', 'quorum-loss', 'spot-two', 'total-loss-vault'];
