@@ -81,7 +81,7 @@ describe.skipIf(skipWithoutMoto)('quorate init', () => {
         asked.findIndex((each) => each.includes('type a number')),
       ),
     ).toEqual(
-      ['Auto Scaling group', 'SSM command', 'quorum is lost', 'Email', 'evict them at once'].map((words) =>
+      ['Auto Scaling group', 'SSM command', 'quorum is lost', 'Email', 'evict them within a minute'].map((words) =>
         expect.stringContaining(words),
       ),
     );
