@@ -168,11 +168,18 @@ const RELEASE: readonly Job[] = [
   },
   {
     name: 'contracts',
-    title: "the packaged functions and the CLI on an emulated AWS, also with earlier releases'",
+    title: 'the packaged functions, the CLI and faulty evictions on an emulated AWS',
     tier: 'release',
     needs: ['moto', 'functions'],
-    paths: ['test/integration/{aws,eviction,releases}'],
+    paths: ['test/integration/{aws,eviction}'],
     reads: ['docs'],
+  },
+  {
+    name: 'releases',
+    title: "earlier releases' CLI with these functions, and the reverse",
+    tier: 'release',
+    needs: ['moto', 'functions'],
+    paths: ['test/integration/releases'],
   },
   {
     name: 'emulator',
