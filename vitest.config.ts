@@ -36,6 +36,7 @@ export default defineConfig({
         ...SERIAL,
         globalSetup: [...SERIAL.globalSetup, './test/support/region/warm-moto.ts'],
         isolate: false,
+        sequence: { groupOrder: 2 },
         testTimeout: 120_000,
       }),
       project('serial', SERIAL),
