@@ -25,7 +25,7 @@ const all = <Kind extends string>() => {
 describe('the search draws', () => {
   it('every kind of fault', () => {
     // An event is a story's own code, and no fault.
-    const kinds = all<Exclude<Trouble['what'], 'event'>>()(
+    const kinds = all<Exclude<Trouble['what'], 'event' | 'packetLoss'>>()(
       ...(['strain', 'service', 'node', 'scaleIn', 'console', 'detach', 'ended', 'spot', 'terminating'] as const),
       ...(['refresh', 'refreshRollback', 'badRelease', 'listener', 'discovery', 'noCapacity', 'scaleOut'] as const),
       ...(['groupUntagged', 'groupDeleted', 'groupUnreadable', 'membersUnreadable', 'targetsBlocked'] as const),

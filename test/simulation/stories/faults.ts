@@ -37,6 +37,61 @@ export const terminating =
     lastsMs: 300_000,
   });
 
+/** The member's host loses `share` of its packets in each direction, until its instance ends or for `forS`. */
+export const packetLoss = (member: number, share: number, atS = 0, forS = Infinity): Trouble => ({
+  at: at(atS),
+  what: 'packetLoss',
+  node: member - 1,
+  share,
+  lastsMs: forS * 1_000,
+});
+
+/** Only the path between one prober and the member loses packets. */
+export const proberPacketLoss = (member: number, share: number, atS = 0, forS = Infinity): Trouble => ({
+  at: at(atS),
+  what: 'lossy',
+  observer: 'probe-b',
+  node: member - 1,
+  as: 'vanished',
+  share,
+  lastsMs: forS * 1_000,
+});
+
+/** The hosts of two members cannot reach each other, until one of the instances ends. */
+export const cutLink = (member: number, peer: number, atS = 0): Trouble => ({
+  at: at(atS),
+  what: 'link',
+  nodes: [member - 1, peer - 1],
+  lastsMs: Infinity,
+});
+
+const APPLICATION = { what: 'application', seenBy: 'everyone', lastsMs: Infinity } as const;
+
+/** The requests of one server time out until its process ends. Its member stays healthy. */
+export const poolFills: FaultInjector = (member, atS) => ({
+  ...APPLICATION,
+  at: at(atS),
+  nodes: [member - 1],
+  endsWithProcess: true,
+});
+
+/** Every JVM that runs at that time answers with errors until it ends. New JVMs work. */
+export const databaseFailover = (atS = 0): Trouble => ({
+  ...APPLICATION,
+  at: at(atS),
+  endsWithProcess: true,
+  answersErrors: true,
+});
+
+/** Every application answers with errors, and no process can start. */
+export const databaseOutage = (fromS: number, forS: number): Trouble => ({
+  ...APPLICATION,
+  at: at(fromS),
+  lastsMs: forS * 1_000,
+  answersErrors: true,
+  preventsStart: true,
+});
+
 export const command =
   (kind: Extract<Trouble, { what: 'command' }>['kind']) =>
   (atS: number, member?: number): Trouble => ({

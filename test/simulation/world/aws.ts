@@ -162,12 +162,13 @@ export class Aws {
     }
   }
 
-  /** A closed port refuses the health check. Every other fault of this world makes it time out. */
+  /** A closed port refuses the health check, and some applications answer it with an error. Every other fault makes it time out. */
   #noteFailure(node: Node): void {
     if (this.#passes(node)) return;
     const truth = this.#truth;
     const isReached = isHostUp(node, truth.nowMs) && truth.lastingOn(node.side, 'targetsBlocked').length === 0;
-    if (isReached && (node.process === 'dead' || !isBooted(node, truth.nowMs) || !truth.isPortOpen(node)))
+    const isError = node.process === 'up' && truth.answersErrors(node);
+    if (isReached && (isError || node.process === 'dead' || !isBooted(node, truth.nowMs) || !truth.isPortOpen(node)))
       this.#silent.delete(node);
     else this.#silent.add(node);
   }
@@ -177,8 +178,14 @@ export class Aws {
     const { healthCheck } = groups[node.side].size;
     if (healthCheck === undefined) return;
     if (this.#isInUse(node) && balancer.forwardsTo(node.side))
-      balancer.check(node, healthCheck, this.#passes(node), nowMs);
+      balancer.check(node, healthCheck, () => this.#passes(node) && this.#getsThrough(node), nowMs);
     else balancer.forget(node);
+  }
+
+  #getsThrough(node: Node): boolean {
+    const isInTime = this.#truth.packetLoss.passesCheck(node, CHECK_TIMEOUT_MS);
+    if (!isInTime) this.#silent.add(node);
+    return isInTime;
   }
 
   /** Whether the load balancer has the instance as a target. It does not use one that is stopped. */

@@ -36,11 +36,17 @@ export class Balancer {
    * Runs a target's health check if it is due. A new target is healthy after one passed check. Any later change of
    * state needs the threshold's number of consecutive results.
    */
-  check(node: Node, { intervalMs, healthyCount, unhealthyCount }: HealthCheck, passes: boolean, nowMs: number): void {
+  check(
+    node: Node,
+    { intervalMs, healthyCount, unhealthyCount }: HealthCheck,
+    probe: () => boolean,
+    nowMs: number,
+  ): void {
     const target = this.#targets.get(node) ?? { state: 'initial', nextCheckAtMs: nowMs + FIRST_CHECK_MS, streak: 0 };
     this.#targets.set(node, target);
     if (nowMs < target.nextCheckAtMs) return;
     target.nextCheckAtMs += intervalMs;
+    const passes = probe();
     const found = passes ? 'healthy' : 'unhealthy';
     target.streak = found === target.state ? 0 : target.streak + 1;
     const isFirstPass = passes && target.state === 'initial';

@@ -153,7 +153,21 @@ export type Trouble =
       readonly seenBy: 'everyone' | 'users' | 'probers';
       /** All members if absent. */
       readonly nodes?: readonly number[];
+      /** Only the JVMs that run when the fault begins are affected. */
+      readonly endsWithProcess?: true;
+      /** The application answers with errors. By default its requests time out. */
+      readonly answersErrors?: true;
+      /** A process that starts meanwhile fails before its member joins. */
+      readonly preventsStart?: true;
     })
+  /** The host loses this share of its packets in each direction, whichever process runs on it. */
+  | {
+      readonly at: number;
+      readonly what: 'packetLoss';
+      readonly node: number;
+      readonly share: number;
+      readonly lastsMs: number;
+    }
   /** The members reach no peer, but the probers reach them. After the heartbeat timeout each runs alone. */
   | (OnMembers & { readonly what: 'severed' })
   /** The instances lack the opt-in tag, or have the `keep` tag. */
@@ -200,7 +214,7 @@ export type Trouble =
   | { readonly at: number; readonly what: 'outsider'; readonly fault: Fault }
   /**
    * Two members cannot reach each other. Both stay in the member list, as they do in Hazelcast when neither is the
-   * master.
+   * master. The cut stays with the two hosts, whichever processes run on them.
    */
   | {
       readonly at: number;
@@ -226,6 +240,8 @@ export type Trouble =
       readonly observer: string;
       readonly node: number;
       readonly as: 'vanished' | 'hung' | 'zombie';
+      /** The path loses only this share of its packets, at random. `as` then has no effect. */
+      readonly share?: number;
       readonly lastsMs: number;
     }
   | {

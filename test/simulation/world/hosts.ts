@@ -4,7 +4,8 @@ import type { Action, HostQuery, MemberAction } from '../../../src/core/model/ac
 import type { CommandStatus } from '../../../src/core/model/observed/commands.ts';
 import { seededDraw } from './draw.ts';
 import type { Fleet, Size } from './fleet.ts';
-import { isHostUp, isStopped, isWorking, NEVER, type Node } from './node.ts';
+import { hasAddress, isHostUp, isStopped, isWorking, NEVER, type Node } from './node.ts';
+import { advanceShutdown } from './shutdown.ts';
 import type { Truth } from './world.ts';
 
 /** The default range of times from sending an SSM command until the host runs it. */
@@ -16,7 +17,8 @@ const DELIVERY_MS = 60_000;
 /** The exit codes of Quorate's SSM documents. */
 const LATE = 11;
 const NEWER_PROCESS = 14;
-const STILL_RUNNING = 20;
+
+const STILL_RUNNING: CommandStatus = { status: 'failed', detail: 'failed: pid 7 still runs', exitCode: 20 };
 
 export type HostAct = HostQuery | Extract<MemberAction, { kind: 'kill' | 'stop' | 'start' | 'fence' | 'lift' }>;
 
@@ -35,6 +37,8 @@ interface Command {
   readonly isUseless: boolean;
   /** The host has sent SIGKILL, and waits until `dueAtMs` for the process to end. */
   readonly isDying?: true;
+  /** The host has sent SIGTERM to the process that was spawned at `spawnedAtMs`, and waits for its exit. */
+  readonly stopping?: { readonly sinceMs: number; readonly spawnedAtMs: number };
 }
 
 const succeeded = (detail: string): CommandStatus => ({ status: 'succeeded', detail });
@@ -129,21 +133,41 @@ export class Hosts {
   live(nowMs: number): void {
     if (this.#waiting.length === 0) return;
     this.#waiting = this.#waiting.flatMap((command) => {
-      const { commandId, node, sentAtMs, dueAtMs } = command;
+      const { node, sentAtMs, dueAtMs } = command;
+      if (command.stopping) return this.#awaitExit(command, command.stopping, nowMs);
       if (nowMs < dueAtMs || !isHostUp(node, nowMs) || this.#truth.afflicts('agentDown', node)) {
         return nowMs < sentAtMs + DELIVERY_MS ? command : [];
       }
       const decidesAtMs = decisionTimeOf(command);
       if (nowMs < decidesAtMs) return { ...command, dueAtMs: decidesAtMs };
       const status = this.#run(command, nowMs);
-      const { dyingMs = 0, ssmReportMs = REPORT_MS } = this.#truth.groups[node.side].size;
+      const { dyingMs = 0 } = this.#truth.groups[node.side].size;
       if (status === 'dying') return { ...command, isDying: true, dueAtMs: nowMs + dyingMs };
-      this.#results.set(`${commandId} ${node.instanceId}`, { atMs: nowMs + ssmReportMs, status });
+      if (status === 'stopping') return { ...command, stopping: { sinceMs: nowMs, spawnedAtMs: node.spawnedAtMs } };
+      this.#report(command, status, nowMs);
       return [];
     });
   }
 
-  #run(command: Command, nowMs: number): CommandStatus | 'dying' {
+  #report({ commandId, node }: Command, status: CommandStatus, nowMs: number): void {
+    const { ssmReportMs = REPORT_MS } = this.#truth.groups[node.side].size;
+    this.#results.set(`${commandId} ${node.instanceId}`, { atMs: nowMs + ssmReportMs, status });
+  }
+
+  /** The command fails after `stopMs`, but systemd goes on with the stop. Returns the command while the process runs. */
+  #awaitExit(command: Command, { sinceMs, spawnedAtMs }: NonNullable<Command['stopping']>, nowMs: number): Command[] {
+    const { commandId, node, act } = command;
+    const isRunning = (): boolean => node.spawnedAtMs === spawnedAtMs;
+    if (!isHostUp(node, nowMs)) return isRunning() && hasAddress(node, nowMs) ? [command] : [];
+    if (isRunning() && advanceShutdown(this.#truth, node, sinceMs) === 'exits')
+      this.#truth.groups[node.side].kill(node, nowMs);
+    const isDue = !isRunning() || (act.kind === 'stop' && nowMs >= sinceMs + act.stopMs);
+    if (isDue && !this.#results.has(`${commandId} ${node.instanceId}`))
+      this.#report(command, isRunning() ? STILL_RUNNING : succeeded('stopped pid 7'), nowMs);
+    return isRunning() ? [command] : [];
+  }
+
+  #run(command: Command, nowMs: number): CommandStatus | 'dying' | 'stopping' {
     const { node, act, isUseless, isDying } = command;
     const group = this.#truth.groups[node.side];
     if (isDying) {
@@ -173,11 +197,7 @@ export class Hosts {
       return succeeded('started');
     }
     if (isSpared(command)) return { status: 'failed', detail: 'spared: it answers, or is busy', exitCode: SPARED };
-    // A stop fails while any member is unresponsive or stalled. Otherwise it acts like a kill, because Hazelcast's
-    // default shutdown hook does not migrate the member's data.
-    if (act.kind === 'stop' && isRunning && !group.data.members.every(isWorking)) {
-      return { status: 'failed', detail: 'failed: pid 7 still runs', exitCode: STILL_RUNNING };
-    }
+    if (act.kind === 'stop' && isRunning && advanceShutdown(this.#truth, node, nowMs) === 'running') return 'stopping';
     if (isRunning && (group.size.dyingMs ?? 0) > 0) {
       group.beginToDie(node, nowMs);
       return 'dying';

@@ -65,6 +65,8 @@ export class Nodes {
   hasHadUsers: boolean;
   /** The service of every new instance fails. */
   hasBadRelease = false;
+  /** Every process fails at the end of its startup, as while its database is down. */
+  failsStarts = false;
   badLaunch: BadLaunch | null = null;
   /** Somebody has suspended `Launch` and `Terminate`. */
   isFrozen = false;
@@ -207,6 +209,7 @@ export class Nodes {
         const lagMs = node.hostGone ? this.size.heartbeatMs : BREAK_MS;
         this.#lists.drop(node, node.terminatedAtMs + lagMs);
       } else if (!node.hostGone) {
+        if (this.failsStarts && !node.hasJoined && isBooted(node, nowMs)) this.#crash(node, 'failed', nowMs);
         this.#liveOn(node, nowMs);
       }
       const isUnreached = node.zone === this.#cut?.zone && !PROBED.includes(node.zone);
@@ -333,6 +336,11 @@ export class Nodes {
     node.unit = 'failed';
     if (!this.hasBadRelease)
       this.restart(node, { how: 'restart', downMs: 0, bootMs: APPLICATION_START_MS, isRequested: true }, nowMs);
+  }
+
+  #crash(node: Node, unit: Node['unit'], nowMs: number): void {
+    if (this.size.restartsAlways) this.#respawn(node, nowMs);
+    else this.#die(node, unit, nowMs);
   }
 
   /** The process ends, and systemd starts the next one. */
@@ -491,8 +499,7 @@ export class Nodes {
         break;
       case 'kill':
       case 'exit':
-        if (this.size.restartsAlways) this.#respawn(node, nowMs);
-        else this.#die(node, fault.kind === 'kill' ? 'failed' : 'inactive', nowMs);
+        this.#crash(node, fault.kind === 'kill' ? 'failed' : 'inactive', nowMs);
         node.hasExited = fault.kind === 'exit';
         break;
     }

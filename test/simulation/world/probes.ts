@@ -35,6 +35,7 @@ interface Asked {
 }
 
 const WORKS = w.works();
+const UNAVAILABLE = { answer: 'wrong', cause: 'status', detail: 'HTTP 503', tookMs: 2 } as const;
 const NO_SUCH_PAGE = { answer: 'wrong', cause: 'status', detail: '404', tookMs: 2 } as const;
 
 export class Probes {
@@ -57,7 +58,12 @@ export class Probes {
     const nodes = this.#truth.nodes.filter((node) => ids.includes(node.instanceId));
     const sights = nodes.map((node) => [
       node.instanceId,
-      this.#filtered(node, this.#byClient(this.#sight(observer, node, asked))),
+      this.#filtered(
+        node,
+        this.#byClient(
+          this.#truth.packetLoss.received(observer, node, this.#sight(observer, node, asked), asked.deadlineMs),
+        ),
+      ),
     ]);
     return {
       observer,
@@ -140,14 +146,17 @@ export class Probes {
       target.process !== 'island' &&
       this.#truth.connects(from, target) &&
       this.#canaries.isAnsweredVia(`${observer} ${from.instanceId}`, target, this.#truth.nowMs, deadlineMs);
-    return { ...crossing, answer: isAnswered ? 'ok' : 'silent' };
+    return {
+      ...crossing,
+      answer: isAnswered ? this.#truth.packetLoss.peerCheck(observer, from, target, deadlineMs) : 'silent',
+    };
   }
 
   #sight(observer: string, node: Node, { deadlineMs, questions }: Asked): ProbeResponses {
     if (!this.#isReached(observer, node)) return w.vanished;
     const lossy = this.#truth
       .lasting('lossy')
-      .find((each) => each.observer === observer && this.#truth.hit(each, node));
+      .find((each) => each.observer === observer && each.share === undefined && this.#truth.hit(each, node));
     if (lossy !== undefined) return LOSSY[lossy.as];
     if (node.process === 'dead' || !isBooted(node, this.#truth.nowMs)) return w.killed;
     if (node.process === 'hung' && node.pauseUntilMs > this.#truth.nowMs + deadlineMs) return w.hung;
@@ -160,17 +169,22 @@ export class Probes {
     const members = this.#withJoinedStandby(node, listed)
       .filter((each) => !isTorn || each === node || this.#draw(2) === 0)
       .map(({ address, processMs }) => ({ address, uuid: `u-${address}-${processMs}` }));
-    const isWaiting = applicationMs(node) > deadlineMs || this.#truth.failsApplication(node, 'probers');
-    const application = isWaiting ? w.NO_ANSWER : WORKS.application;
     return {
       ...WORKS,
       view: { answer: 'ok', tookMs: 2, value: { members } },
       canary: node.isLite
         ? { answer: 'none', why: 'noPartition' }
         : this.#canaries.read(observer, node, this.#truth.nowMs, deadlineMs),
-      application: this.#truth.isPortOpen(node) ? application : w.REFUSED,
+      application: this.#application(node, deadlineMs),
       safe: questions.safety ? this.#delayed(observer, node, this.#safe(node, listed)) : null,
     };
+  }
+
+  #application(node: Node, deadlineMs: number): ProbeResponses['application'] {
+    if (!this.#truth.isPortOpen(node)) return w.REFUSED;
+    if (applicationMs(node) > deadlineMs) return w.NO_ANSWER;
+    if (!this.#truth.failsApplication(node, 'probers')) return WORKS.application;
+    return this.#truth.answersErrors(node) ? UNAVAILABLE : w.NO_ANSWER;
   }
 
   /**

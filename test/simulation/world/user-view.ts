@@ -16,7 +16,10 @@ export const userViewOf = ({ truth, acts, users, onCall, reports }: Stage, scrip
   ...(script.ticksRarely && { rareTickMs: truth.policy.tickEveryMs }),
   truth: {
     unhealthy: truth.nodes.flatMap((node) =>
-      unhealthyPeriodsOf(node, acts).map((period) => ({ ...period, instanceId: node.instanceId })),
+      [...unhealthyPeriodsOf(node, acts), ...lossyPeriodsOf(node, truth)].map((period) => ({
+        ...period,
+        instanceId: node.instanceId,
+      })),
     ),
     lostShares: users.lostShares,
     splits: users.splits,
@@ -34,6 +37,11 @@ export const userViewOf = ({ truth, acts, users, onCall, reports }: Stage, scrip
     actions: acts.map(({ atMs, act }) => ({ atMs, kind: act.kind, instanceId: instanceOf(act) })),
   },
 });
+
+const lossyPeriodsOf = (node: Node, truth: Stage['truth']): readonly Period[] =>
+  [...truth.effective.keys()]
+    .filter((fault) => fault.what === 'packetLoss' && truth.hit(fault, node))
+    .map((fault) => ({ fromMs: fault.at, toMs: truth.endOf(fault) }));
 
 /**
  * The periods in which a member was faulty or its instance was gone. A member that Quorate has stopped is down on

@@ -86,7 +86,7 @@ export class Users {
     this.#lookBeyondCluster();
     this.#lookAtTargets();
     const isSlow = groups[active].data.members.some(({ strains, waves }) => strains.length > 0 || waves !== null);
-    track(this.slowdowns, isSlow, nowMs);
+    track(this.slowdowns, isSlow || this.#truth.lasting('packetLoss').length > 0, nowMs);
     if (this.#last !== null && nowMs > this.#last.atMs) {
       const total = nowMs - this.#last.atMs;
       const { atMs, share, unreported } = this.#last;
@@ -241,16 +241,21 @@ export class Users {
     const isUseless = target.process === 'dead' || isApart || !truth.isPortOpen(target);
     const owners = truth.groups[target.side].listOf(target, nowMs).filter(({ isLite }) => !isLite);
     if (isUseless || owners.length === 0 || truth.failsApplication(target, 'users', ignored)) return 1;
-    const own = this.#unresponsiveShare(target);
-    const silent = owners.reduce((sum, owner) => sum + this.#unresponsiveShare(owner), 0);
+    const own = this.#timeoutShare(target);
+    const silent = owners.reduce((sum, owner) => sum + this.#timeoutShare(owner), 0);
     const { backupCount = 1 } = truth.groups[target.side].size;
     const waiting = owners.map((owner) => {
-      const unresponsive = owner === target ? 0 : this.#unresponsiveShare(owner);
+      const unresponsive = owner === target ? 0 : this.#timeoutShare(owner);
       const atOwner = truth.connects(target, owner) ? Math.max(unresponsive, stalledShare(owner)) : 1;
-      const silentPeers = (silent - this.#unresponsiveShare(owner)) / Math.max(1, owners.length - 1);
+      const silentPeers = (silent - this.#timeoutShare(owner)) / Math.max(1, owners.length - 1);
       return atOwner + (1 - atOwner) * WRITE_SHARE * Math.min(1, backupCount * silentPeers);
     });
     return own + ((1 - own) * waiting.reduce((sum, each) => sum + each, 0)) / owners.length;
+  }
+
+  /** Packet loss fails requests too, but puts no session out of reach. */
+  #timeoutShare(node: Node): number {
+    return Math.max(this.#unresponsiveShare(node), node.hasJoined ? this.#truth.packetLoss.timeoutShareOf(node) : 0);
   }
 
   /**

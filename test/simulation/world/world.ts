@@ -11,6 +11,7 @@ import type { Policy } from '../../../src/core/policy.ts';
 import { T0 } from '../../support/core/observations.ts';
 import { Aws } from './aws.ts';
 import { Balancer } from './balancer.ts';
+import { affectsApplication, canEndEarly, hasEndedEarly } from './fault-ends.ts';
 import type { Trouble } from './faults.ts';
 import type { Fleet } from './fleet.ts';
 import { Hosts, isForHosts } from './hosts.ts';
@@ -18,6 +19,7 @@ import { actOnInstance } from './instance-actions.ts';
 import { Maintenance } from './maintenance.ts';
 import { hasAddress, isAnswering, isBooted, NEVER, type Node, OUTSIDE } from './node.ts';
 import { Nodes } from './nodes.ts';
+import { PacketLoss } from './packet-loss.ts';
 import { policyOf } from './policies.ts';
 import { Probes } from './probes.ts';
 import { Sessions } from './sessions.ts';
@@ -48,6 +50,7 @@ export class Truth {
   readonly aws: Aws;
   readonly hosts: Hosts;
   readonly maintenance = new Maintenance(this);
+  readonly packetLoss = new PacketLoss(this);
   readonly probes: Probes;
   readonly sessions: Sessions;
   /** Called whenever time has passed. */
@@ -61,6 +64,8 @@ export class Truth {
   readonly #struck = new Map<Trouble, readonly Node[]>();
   /** How many running members each fault met. A fault for a process that is already down or hung changes nothing. */
   readonly effective = new Map<Trouble, number>();
+  /** When each fault that can end early did so; `NEVER` while it has not. */
+  readonly #earlyEnds = new Map<Trouble, number>();
   readonly #knowsAgents: boolean;
   readonly #namesInstances: boolean;
   #commands = 0;
@@ -160,12 +165,17 @@ export class Truth {
     this.maintenance.live();
     this.hosts.live(this.nowMs);
     this.aws.live();
+    for (const side of ['blue', 'green'] as const)
+      this.groups[side].failsStarts = this.lastingOn(side, 'application').some(({ preventsStart }) => preventsStart);
     blue.live(this.nowMs);
     if (green.desired + green.all.length > 0) green.live(this.nowMs);
+    for (const [fault, endMs] of this.#earlyEnds)
+      if (endMs === NEVER && hasEndedEarly(this, fault)) this.#earlyEnds.set(fault, this.nowMs);
     this.onPass?.();
   }
 
   heal(): void {
+    for (const [fault, endMs] of this.#earlyEnds) this.#earlyEnds.set(fault, Math.min(endMs, this.nowMs));
     this.maintenance.heal();
     this.#answers = [];
     this.aws.heal();
@@ -210,8 +220,13 @@ export class Truth {
   /** Whether a fault of this kind was active at any time between `fromMs` and now. */
   lasted(what: Trouble['what'], fromMs: number): boolean {
     return this.#troubles.some(
-      (each) => each.what === what && each.at <= this.nowMs && 'lastsMs' in each && each.at + each.lastsMs > fromMs,
+      (each) => each.what === what && each.at <= this.nowMs && 'lastsMs' in each && this.endOf(each) > fromMs,
     );
+  }
+
+  /** When the fault ended or will end, as far as that is known now. */
+  endOf(fault: Trouble): number {
+    return Math.min('lastsMs' in fault ? fault.at + fault.lastsMs : NEVER, this.#earlyEnds.get(fault) ?? NEVER);
   }
 
   /** Whether a fault of this kind began after `fromMs`. */
@@ -224,7 +239,7 @@ export class Truth {
     if (!this.#kinds.has(what)) return NONE;
     return this.#troubles.filter(
       (each): each is Extract<Trouble, { what: K }> =>
-        each.what === what && each.at <= this.nowMs && 'lastsMs' in each && this.nowMs < each.at + each.lastsMs,
+        each.what === what && each.at <= this.nowMs && 'lastsMs' in each && this.nowMs < this.endOf(each),
     );
   }
 
@@ -248,9 +263,14 @@ export class Truth {
   failsApplication(node: Node, caller: 'users' | 'probers' | 'balancer', ignored: readonly Trouble[] = []): boolean {
     return this.lastingOn(node.side, 'application').some(
       (each) =>
-        !ignored.includes(each) &&
-        ['everyone', caller].includes(each.seenBy) &&
-        (each.nodes === undefined || this.hit(each, node)),
+        !ignored.includes(each) && ['everyone', caller].includes(each.seenBy) && affectsApplication(this, each, node),
+    );
+  }
+
+  /** Whether a failing application answers with errors, instead of timing out. */
+  answersErrors(node: Node): boolean {
+    return this.lastingOn(node.side, 'application').some(
+      (each) => each.answersErrors && affectsApplication(this, each, node),
     );
   }
 
@@ -309,6 +329,7 @@ export class Truth {
       .flatMap((n) => candidates[n % Math.max(1, candidates.length)] ?? [])
       .filter((node) => hasAddress(node, this.nowMs));
     this.#struck.set(trouble, struck);
+    if (canEndEarly(trouble)) this.#earlyEnds.set(trouble, NEVER);
     this.effective.set(
       trouble,
       new Set(struck.filter((node) => node.process === 'up' && isBooted(node, this.nowMs))).size,

@@ -1,0 +1,29 @@
+/** A JVM between SIGTERM and its exit. */
+import { isAnswering, isWorking, type Node } from './node.ts';
+import type { Truth } from './world.ts';
+
+/** systemd's default `TimeoutStopSec`, after which it kills the process. */
+const STOP_TIMEOUT_MS = 90_000;
+/** The assumed duration of a hand-over under packet loss is this time, multiplied by the share of requests that time out. */
+const LOSSY_HAND_OVER_MS = 120_000;
+
+/**
+ * Hands the data over if that is due, and says whether the process exits now.
+ * A paused JVM runs its shutdown hook only when it resumes. Hazelcast's default hook then
+ * ends the member like a kill. The `GRACEFUL` hook first hands the copies over, which needs every member and every link.
+ */
+export const advanceShutdown = (truth: Truth, node: Node, signalledAtMs: number): 'running' | 'exits' => {
+  const { data, size } = truth.groups[node.side];
+  const { members } = data;
+  const waitedMs = truth.nowMs - signalledAtMs;
+  if (waitedMs >= STOP_TIMEOUT_MS || !node.hasJoined) return 'exits';
+  if (!isAnswering(node)) return 'running';
+  if (!size.stopsGracefully || !members.includes(node)) return 'exits';
+  const isReady = (member: Node): boolean =>
+    isWorking(member) &&
+    members.every((peer) => truth.connects(member, peer)) &&
+    waitedMs >= LOSSY_HAND_OVER_MS * truth.packetLoss.timeoutShareOf(member);
+  if (!members.every(isReady)) return 'running';
+  data.handOver(node);
+  return 'exits';
+};
