@@ -71,6 +71,12 @@ export class Guarantee {
     return broken.filter((each) => each !== null);
   }
 
+  /** A stop that Quorate decides on can end as a kill. A member that keeps pausing is protected like a responsive one. */
+  checkStop(node: Node): Violation | null {
+    const followsData = node.strains.some(({ on }) => on === 'partition');
+    return this.#lastCopy(node, [node]) ?? (followsData ? this.#oneKill(node) : null);
+  }
+
   /** Call this after an action that took effect. */
   note(act: Action): void {
     if (act.kind === 'switch') this.#switchedAtMs = this.#truth.nowMs;

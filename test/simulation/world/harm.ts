@@ -24,6 +24,8 @@ export type HarmRule =
   | 'one-at-a-time'
   | 'fenced-start'
   | 'booting-instance'
+  // remedies.ts
+  | 'shared-fault'
   // consequences.ts
   | 'early-resume'
   | 'no-back-off';

@@ -22,6 +22,7 @@ import {
 } from './node.ts';
 import { MERGE_MS } from './nodes.ts';
 import { duringPause, overruledForGroup, overruledForMember, TICK_MS } from './operator-control.ts';
+import { isAutomaticStop, type Remedies } from './remedies.ts';
 import type { Truth } from './world.ts';
 
 /** The time from the final check's responses to the action. The controller cannot know what happens in between. */
@@ -35,7 +36,7 @@ const CUT_UNSEEN_MS = UNSEEN_MS + POLICY.faultToleranceMs;
 const PHASES_WITH_KILLS = ['launch', 'form', 'copy', 'isolate'];
 
 /** @returns why the action is harmful at the moment it is performed; `null` if it is not */
-export const harmOf = (truth: Truth, act: Action, record: State | null): Violation | null => {
+export const harmOf = (truth: Truth, act: Action, record: State | null, remedies: Remedies): Violation | null => {
   if (act.kind === 'ask') return null;
   const forGroup = overruledForGroup(truth, act);
   // Group-level failover actions are checked elsewhere: test/simulation/failover checks the steps, and guarantee.ts
@@ -58,13 +59,41 @@ export const harmOf = (truth: Truth, act: Action, record: State | null): Violati
     return violation('foreign-target', 'is no member of the group any more');
   const overruled = overruledForMember(truth, act, target, record);
   if (overruled !== null) return overruled;
+  const unjustified = act.kind === 'stop' ? remedies.admitStop(target) : null;
+  const wrongStop = isAutomaticStop(act, record) ? (unjustified ?? minority(truth, target, record)) : null;
+  if (wrongStop !== null) return wrongStop;
+  if (remedies.terminatesTrial(act, target)) return violation('shared-fault', 'was only restarted as a trial');
+  if (remedies.completesStop(act, target) && hasRecord(record, target))
+    return duringPause(truth) ?? (target.process === 'dead' ? null : minority(truth, target, record));
+  return harmToMember(truth, act, target, record);
+};
+
+const hasRecord = (record: State | null, { instanceId }: Node): boolean =>
+  record !== null &&
+  [...evictionsOf(record), ...(record.restarts ?? []), record.retirement].some(
+    (each) => each?.instanceId === instanceId,
+  );
+
+/** A degraded member may be drained, unless no other target is left that serves. */
+const mayDrain = (truth: Truth, node: Node): boolean =>
+  truth.degradation.symptomOf(node) !== undefined &&
+  truth
+    .staying()
+    .some(
+      (peer) =>
+        peer !== node &&
+        peer.deregisteredAtMs === NEVER &&
+        truth.nowMs - truth.degradation.servedAtMs(peer) < UNSEEN_MS,
+    );
+
+const harmToMember = (truth: Truth, act: Action, target: Node, record: State | null): Violation | null => {
   const isAside = record?.aside.some(({ instanceId }) => instanceId === target.instanceId);
   // A deregistration is excused if the member or its zone has only just recovered, because the next round registers the
   // member again. After a network partition, either side may be the majority until the two have merged.
   const isBack = servesFor(truth, target) < UNSEEN_MS || truth.lasted('cut', truth.nowMs - MERGE_MS - UNSEEN_MS);
   // A target that is already deregistered loses nothing by a second request.
   const isHarmless = isBack || target.badSinceMs !== null || target.deregisteredAtMs !== NEVER;
-  if (isAside === true && act.kind === 'deregister' && isHarmless) return null;
+  if (isAside === true && act.kind === 'deregister' && (isHarmless || mayDrain(truth, target))) return null;
   if (isAside === true && act.kind === 'register') return null;
   // For a restart or a conditional kill (which the host verifies), only the pause rule is checked here. guarantee.ts
   // checks what these actions destroy.
@@ -136,7 +165,9 @@ const crossing = (truth: Truth, target: Node, record: State): Violation | null =
 };
 
 const servesFor = (truth: Truth, node: Node): number =>
-  truth.isGood(node) && !isIsland(truth, node) ? truth.nowMs - node.goodSinceMs : 0;
+  truth.isGood(node) && !isIsland(truth, node)
+    ? truth.nowMs - Math.max(node.goodSinceMs, truth.degradation.lossyAtMs(node))
+    : 0;
 
 /**
  * Whether the member runs alone, outside the cluster. This happens when its peers restart and form a new cluster while

@@ -18,6 +18,7 @@ import type { Harm } from './harm.ts';
 import { harmOf } from './harmful-actions.ts';
 import type { Node } from './node.ts';
 import { OnCall } from './on-call.ts';
+import { isAutomaticStop, Remedies } from './remedies.ts';
 import { COUNTED_FOR_MS, Users } from './users.ts';
 import { Truth } from './world.ts';
 
@@ -61,6 +62,7 @@ export class Stage {
   #unnoticedAtMs = -Infinity;
   readonly #waiting = new Set<{ readonly atMs: number; readonly wake: () => void }>();
   readonly #guarantee: Guarantee;
+  readonly #remedies: Remedies;
   readonly #calmTicks: CalmTicks | null;
   readonly #deaths: Extract<Trouble, { what: 'die' }>[] = [];
   readonly #events = new Set<Extract<Trouble, { what: 'event' }>>();
@@ -71,6 +73,7 @@ export class Stage {
     this.truth = new Truth(script);
     if (script.state !== undefined) this.store.put('api', { state: script.state });
     this.#guarantee = new Guarantee(this.truth);
+    this.#remedies = new Remedies(this.truth);
     this.users = new Users(this.truth);
     // Snapshots and a story's own code act on a healthy fleet too, and rare ticks leave nothing to skip.
     const isEveryTickNeeded = this.truth.policy.vault !== null || script.adapt !== undefined || script.ticksRarely;
@@ -220,8 +223,9 @@ export class Stage {
     this.#dieIfDue('act');
     const startedAtMs = this.truth.nowMs;
     for (const act of acts) {
-      const wrong = harmOf(this.truth, act, this.state);
       const target = this.truth.find(instanceOf(act));
+      const byStop = target && isAutomaticStop(act, this.state) ? this.#guarantee.checkStop(target) : null;
+      const wrong = byStop ?? harmOf(this.truth, act, this.state, this.#remedies);
       const own = wrong === null ? [] : [{ ...wrong, ...(target && { member: { ...target } }) }];
       for (const each of [...this.#guarantee.check(act), ...own]) this.harms.push({ ...each, atMs: startedAtMs, act });
       this.acts.push({ atMs: startedAtMs, act });

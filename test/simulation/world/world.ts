@@ -11,6 +11,7 @@ import type { Policy } from '../../../src/core/policy.ts';
 import { T0 } from '../../support/core/observations.ts';
 import { Aws } from './aws.ts';
 import { Balancer } from './balancer.ts';
+import { Degradation } from './degradation.ts';
 import { affectsApplication, canEndEarly, hasEndedEarly } from './fault-ends.ts';
 import type { Trouble } from './faults.ts';
 import type { Fleet } from './fleet.ts';
@@ -51,6 +52,7 @@ export class Truth {
   readonly hosts: Hosts;
   readonly maintenance = new Maintenance(this);
   readonly packetLoss = new PacketLoss(this);
+  readonly degradation = new Degradation(this);
   readonly probes: Probes;
   readonly sessions: Sessions;
   /** Called whenever time has passed. */
@@ -171,6 +173,7 @@ export class Truth {
     if (green.desired + green.all.length > 0) green.live(this.nowMs);
     for (const [fault, endMs] of this.#earlyEnds)
       if (endMs === NEVER && hasEndedEarly(this, fault)) this.#earlyEnds.set(fault, this.nowMs);
+    this.degradation.live();
     this.onPass?.();
   }
 

@@ -1,0 +1,120 @@
+/** Judges the stop of a member that answers but fails its users, and the actions that may follow that stop. */
+import type { Action } from '../../../src/core/model/actions.ts';
+import { MIN_MEMBERS_FOR_QUORUM } from '../../../src/core/model/diagnosis.ts';
+import { isUnfinished } from '../../../src/core/model/restarts.ts';
+import type { State } from '../../../src/core/model/state.ts';
+import type { Symptom } from './degradation.ts';
+import { UNSEEN_MS } from './guarantee.ts';
+import { type Violation, violation } from './harm.ts';
+import { isHostUp, type Node } from './node.ts';
+import type { Truth } from './world.ts';
+
+/** The least time that a stop gets before the member is killed or fenced. */
+const STOP_WAIT_MS = 8_000;
+const TRIAL_AFTER_MS = 120_000;
+/** A peer that has spent its budget shares a fault if it still failed this shortly before the member last did. */
+const SHARED_WITHIN_MS = 15_000;
+
+interface Stop {
+  readonly node: Node;
+  readonly atMs: number;
+  readonly processMs: number;
+  /** `trial`: several applications failed. */
+  readonly reason: Symptom | 'trial';
+  /** An earlier process on this host was stopped too. */
+  readonly hasReturned: boolean;
+}
+
+/** Whether the action is a stop that serves no operator's command, hand-over, or replacement with a spare. */
+export const isAutomaticStop = (act: Action, record: State | null): boolean => {
+  if (act.kind !== 'stop') return false;
+  const commanded = (record?.restarts ?? []).filter((each) => isUnfinished(each) && each.orderId !== null);
+  return ![...commanded, record?.retirement, record?.handover?.turn].some(
+    (each) => each?.instanceId === act.target.instanceId,
+  );
+};
+
+export class Remedies {
+  readonly #truth: Truth;
+  readonly #stops: Stop[] = [];
+
+  constructor(truth: Truth) {
+    this.#truth = truth;
+  }
+
+  /** The member's last stop, until a new process has joined. */
+  #pendingStopOf(node: Node): Stop | undefined {
+    const stop = this.#stops.findLast((each) => each.node === node);
+    return stop?.processMs === node.processMs ? stop : undefined;
+  }
+
+  #isShared(node: Node, symptom: Symptom): boolean {
+    const { degradation, groups } = this.#truth;
+    return groups[node.side].data.members.some(
+      (peer) =>
+        peer !== node &&
+        degradation.symptomOf(peer) === symptom &&
+        degradation.accountOf(peer, symptom).lastAtMs >=
+          degradation.accountOf(node, symptom).lastAtMs - SHARED_WITHIN_MS,
+    );
+  }
+
+  /** Records a stop that ground truth justifies. Otherwise returns why it is not justified. */
+  admitStop(node: Node): Violation | null {
+    const { degradation, nowMs } = this.#truth;
+    if (this.#pendingStopOf(node) !== undefined || node.process === 'dead') return null;
+    const symptom = degradation.symptomOf(node);
+    if (symptom === undefined) return violation('tolerance', 'has not spent its budget of failing time');
+    const isShared = this.#isShared(node, symptom);
+    if (isShared && symptom !== 'application') return violation('shared-fault', 'a peer fails in the same way');
+    const wrong = isShared ? this.#wrongTrial(node) : null;
+    const hasReturned = this.#stops.some((each) => each.node === node);
+    const { processMs } = node;
+    if (wrong === null)
+      this.#stops.push({ node, atMs: nowMs, processMs, reason: isShared ? 'trial' : symptom, hasReturned });
+    return wrong;
+  }
+
+  #wrongTrial(node: Node): Violation | null {
+    const { degradation, groups, policy, nowMs, aws } = this.#truth;
+    const { data } = groups[node.side];
+    const failures = data.members.map((each) => degradation.accountOf(each, 'application'));
+    // The applications may have recovered while the member was drained.
+    const recent = failures.filter(({ lastAtMs }) => nowMs - lastAtMs <= policy.drainMs + UNSEEN_MS);
+    const sinceMs = Math.min(nowMs, ...recent.map(({ beganAtMs }) => beganAtMs));
+    const previous = this.#stops.findLast(({ reason, atMs }) => reason === 'trial' && atMs >= sinceMs);
+    if (!policy.restart || data.members.length < MIN_MEMBERS_FOR_QUORUM || aws.isRefreshing)
+      return violation('shared-fault', 'the fleet allows no trial restart');
+    if (previous === undefined && nowMs - sinceMs < TRIAL_AFTER_MS - UNSEEN_MS)
+      return violation('tolerance', `the applications have failed for ${nowMs - sinceMs} ms only`);
+    if (previous !== undefined && degradation.servedAtMs(previous.node) <= previous.atMs)
+      return violation('one-at-a-time', `${previous.node.instanceId} has not served since its restart`);
+    return data.isInSync || nowMs - data.unsyncedSinceMs < UNSEEN_MS
+      ? null
+      : violation('backup-sync', 'backups are not in sync');
+  }
+
+  /** Whether the action completes a justified stop. */
+  completesStop({ kind }: Action, node: Node): boolean {
+    const { nowMs, policy } = this.#truth;
+    const stop = this.#pendingStopOf(node);
+    if (stop === undefined || (node.process !== 'dead' && nowMs < stop.atMs + STOP_WAIT_MS)) return false;
+    if (kind === 'kill' || kind === 'fence') return true;
+    const { reason, hasReturned } = stop;
+    const isReplaced = reason === 'network' || hasReturned || (reason === 'process' && !policy.restart);
+    return kind === 'replace' && reason !== 'trial' && isReplaced;
+  }
+
+  /** A trial terminates nothing, not even a member that cannot start while the other applications fail. */
+  terminatesTrial({ kind }: Action, node: Node): boolean {
+    const truth = this.#truth;
+    return (
+      (kind === 'replace' || kind === 'terminate') &&
+      this.#pendingStopOf(node)?.reason === 'trial' &&
+      isHostUp(node, truth.nowMs) &&
+      node.lifecycle === 'InService' &&
+      !truth.wasCommanded(node, 'evict', 'replace', 'failover') &&
+      truth.staying().some((peer) => truth.failsApplication(peer, 'probers'))
+    );
+  }
+}
