@@ -1,7 +1,8 @@
 /** `npm run test:search`: plays random stories on all cores, and fails on a finding of a new class (test/simulation/README.md). */
 import { randomInt } from 'node:crypto';
 import { Command, Option } from 'commander';
-import type { Outcome } from '../test/simulation/search/play.ts';
+import { SET_UPS, type SetUp } from '../test/simulation/search/draw.ts';
+import type { Outcome, Task } from '../test/simulation/search/play.ts';
 import { describeStory, progressLine, summaryLines } from '../test/simulation/search/report.ts';
 import { Tally } from '../test/simulation/search/tally.ts';
 import { Threads } from '../test/simulation/search/threads.ts';
@@ -14,6 +15,7 @@ interface Options {
   readonly minutes: number;
   readonly stories?: number;
   readonly story?: number;
+  readonly setUp?: SetUp;
   readonly bail?: true;
   readonly json?: true;
 }
@@ -36,6 +38,12 @@ const options = new Command('npm run test:search --')
       .argParser(wholeFrom(0))
       .conflicts(['minutes', 'stories']),
   )
+  .addOption(
+    new Option(
+      '--set-up <NAME>',
+      "play only ordinary stories, with the recommended settings or Hazelcast's defaults",
+    ).choices(Object.keys(SET_UPS)),
+  )
   .option('--bail', 'stop at the first new class, and shrink only new classes')
   .option('--json', 'print the result as JSON, and the progress to stderr')
   .showHelpAfterError()
@@ -43,7 +51,7 @@ const options = new Command('npm run test:search --')
   .parse()
   .opts<Options>();
 
-const { seed, bail, json } = options;
+const { seed, setUp, bail, json } = options;
 const say = json ? console.error : console.log;
 const tally = new Tally();
 const threads = new Threads();
@@ -55,12 +63,12 @@ process.on('SIGINT', () => {
   isInterrupted = true;
 });
 
-function* storiesToPlay(): Generator<{ readonly seed: number; readonly number: number }> {
+function* storiesToPlay(): Generator<Extract<Task, { seed: number }>> {
   const { story: first = 0, stories = options.story === undefined ? Infinity : 1, minutes } = options;
   for (let number = first; number < first + stories; number += 1) {
     const isTimeUp = stories === Infinity && elapsedS() >= 60 * minutes;
     if (isInterrupted || isTimeUp || (bail && tally.newClasses.length > 0)) return;
-    yield { seed, number };
+    yield { seed, number, setUp };
   }
 }
 
@@ -82,18 +90,19 @@ await threads.run(storiesToShrink(), (outcome, { className }) =>
 );
 await threads.end();
 
-const { stories, ticks, verdicts, losingMore, failures } = tally;
+const { stories, ticks, verdicts, losingMore, elbTwin, costs, failures } = tally;
 if (json) {
   const classes = tally.classes.map(({ example, ...found }) => ({
     ...found,
     example: describeStory(found.name, shrunk.get(found.name) ?? example),
   }));
-  console.log(JSON.stringify({ seed, seconds, stories, ticks, verdicts, losingMore, classes, failures }, null, 2));
+  const result = { seed, setUp, seconds, stories, ticks, verdicts, losingMore, elbTwin, costs, classes, failures };
+  console.log(JSON.stringify(result, null, 2));
 } else {
   // The new classes come last, next to the summary.
   for (const { name, example } of toShrink.toReversed()) say(`\n${describeStory(name, shrunk.get(name) ?? example)}`);
   say(`\n${summaryLines(tally, seconds).join('\n')}`);
-  say(`To play one story again: npm run test:search -- --seed ${seed} --story N`);
+  say(`To play one story again: npm run test:search -- --seed ${seed}${setUp ? ` --set-up ${setUp}` : ''} --story N`);
   const failed = ['FAILED (test/simulation/README.md, "Random search", says what to do):', ...failures].join('\n  ');
   say(`\n${failures.length === 0 ? 'Passed.' : failed}`);
 }

@@ -2,10 +2,11 @@
 import { createHash } from 'node:crypto';
 import fc from 'fast-check';
 import { at } from '../world/faults.ts';
+import { SET_UP } from '../world/fleet.ts';
 import { is, seconds } from '../world/random-faults.ts';
 import { aimed, ordinaryFault, wideFaults, zoneVanishes } from './draw-faults.ts';
 import { mediumSize, ordinaryFleet, wideFleet } from './draw-fleets.ts';
-import type { RandomStory } from './stories.ts';
+import type { RandomStory, Settings } from './stories.ts';
 
 /**
  * The faults of an ordinary story name different members, and only the original ones, so that they strike the same
@@ -39,6 +40,29 @@ export const drawStory = (searchSeed: number, number: number): RandomStory => {
   const troubles = story!.troubles.toSorted((a, b) => a.at - b.at);
   // The copy gives every object the usual prototype, which fast-check leaves out now and then.
   return structuredClone(withMajorityRestart({ kind: story!.kind, fleet: { ...story!.fleet, seed }, troubles }, seed));
+};
+
+export const SET_UPS = {
+  /** docs/tuning.md. */
+  recommended: { ...SET_UP, placesByZone: true, stopsGracefully: true, hasElbChecks: false, isUnitDisabled: false },
+  /** Hazelcast's defaults, with the policy that `init` writes. */
+  defaults: {
+    backupCount: 1,
+    heartbeatMs: 60_000,
+    placesByZone: false,
+    stopsGracefully: false,
+    isRestOff: true,
+    profile: 'balanced',
+    policy: { restart: true },
+  },
+} as const satisfies Record<string, Settings>;
+
+export type SetUp = keyof typeof SET_UPS;
+
+/** An ordinary story with this set-up. The other settings stay as drawn, and every set-up meets the same faults. */
+export const drawWithSetUp = (searchSeed: number, number: number, setUp: SetUp): RandomStory => {
+  const story = drawStory(searchSeed, 2 * number);
+  return { ...story, fleet: { ...story.fleet, ...SET_UPS[setUp] } };
 };
 
 /**

@@ -1,11 +1,31 @@
 /** The two tasks of a search: playing a story, and shrinking one. Their results are plain data. */
 import { lineOf } from '../stories/line.ts';
-import type { Comparison } from '../world/twin.ts';
+import { type Comparison, compareWithElbTwin, goneShareOf, type World } from '../world/twin.ts';
 import { type ClassedFinding, classify } from './classes.ts';
-import { drawStory } from './draw.ts';
-import { judge } from './findings.ts';
+import { drawStory, drawWithSetUp, type SetUp } from './draw.ts';
+import { type Judged, judge } from './findings.ts';
 import { shrink } from './shrink.ts';
 import { type RandomStory, scriptOf } from './stories.ts';
+
+export const WORLDS = ['quorate', 'twin', 'elbTwin'] as const;
+
+interface Cost {
+  readonly lostShare: number;
+  readonly failedSeconds: number;
+}
+
+interface Twins {
+  readonly elbVerdict: Comparison['verdict'];
+  readonly costs: Readonly<Record<(typeof WORLDS)[number], Cost>>;
+}
+
+const costOf = (world: World): Cost => ({ lostShare: goneShareOf(world), failedSeconds: world.users.failedMs / 1_000 });
+
+const twinsOf = ({ script, played }: Judged, comparison: Comparison): Twins => {
+  const elb = script.hasElbChecks ? comparison : compareWithElbTwin(script, played);
+  const costs = { quorate: costOf(played), twin: costOf(comparison.twin), elbTwin: costOf(elb.twin) };
+  return { elbVerdict: elb.verdict, costs };
+};
 
 export interface Outcome {
   readonly story: RandomStory;
@@ -14,6 +34,8 @@ export interface Outcome {
   readonly verdict: Comparison['verdict'] | null;
   /** More sessions are gone for good than in the twin. */
   readonly losesMore: boolean;
+  /** Absent for a story without a twin. */
+  readonly twins?: Twins;
   readonly findings: readonly ClassedFinding[];
   /** The actions, messages and outage, as in a pinned line. */
   readonly line: string;
@@ -25,7 +47,8 @@ export const playStory = async (story: RandomStory): Promise<Outcome> => {
     const { played, comparison } = judged;
     const [ticks, verdict] = [played.reports.length, comparison?.verdict ?? null];
     const losesMore = comparison?.losesMore ?? false;
-    return { story, ticks, verdict, losesMore, findings: classify(judged), line: lineOf('played', played) };
+    const twins = comparison && { twins: twinsOf(judged, comparison) };
+    return { story, ticks, verdict, losesMore, ...twins, findings: classify(judged), line: lineOf('played', played) };
   } catch (error) {
     const detail = (error instanceof Error && error.stack) || String(error);
     const findings = [{ name: 'exception', standing: 'new', detail } as const];
@@ -34,11 +57,14 @@ export const playStory = async (story: RandomStory): Promise<Outcome> => {
 };
 
 export type Task =
-  | { readonly seed: number; readonly number: number }
+  | { readonly seed: number; readonly number: number; readonly setUp?: SetUp | undefined }
   | { readonly example: Outcome; readonly className: string };
 
 export const perform = async (task: Task): Promise<Outcome> => {
-  if ('seed' in task) return await playStory(drawStory(task.seed, task.number));
+  if ('seed' in task) {
+    const { seed, number, setUp } = task;
+    return await playStory(setUp === undefined ? drawStory(seed, number) : drawWithSetUp(seed, number, setUp));
+  }
   const { example, className } = task;
   const isKnown = ({ name, standing }: ClassedFinding): boolean =>
     standing !== 'new' || example.findings.some((each) => each.name === name);

@@ -1,7 +1,7 @@
 /** The text that a search prints. */
-import type { Outcome } from './play.ts';
+import { type Outcome, WORLDS } from './play.ts';
 import { printStory } from './print.ts';
-import { type FoundClass, PAGE_BUDGET, type Tally } from './tally.ts';
+import { type FoundClass, PAGE_BUDGET, type Tally, type Verdicts } from './tally.ts';
 import { TRADE_OFF_BUDGET } from './trade-offs.ts';
 
 const NUMBERS_SHOWN = 4;
@@ -20,6 +20,41 @@ export const describeStory = (name: string, { story, line, findings }: Outcome):
   return `${comments.join('\n').replaceAll(/^/gm, '// ')}\n${printStory(name, story)}`;
 };
 
+/** Aligns the first column left and the others right, and adds an empty line. */
+const table = (rows: readonly (readonly string[])[]): readonly string[] => {
+  const widthOf = (column: number): number => Math.max(...rows.map((row) => row[column]!.length));
+  const pad = (cell: string, column: number): string =>
+    column === 0 ? cell.padEnd(widthOf(0)) : cell.padStart(widthOf(column));
+  return [...rows.map((row) => row.map(pad).join('  ')), ''];
+};
+
+const verdictRow = ([name, verdicts]: readonly [string, Verdicts]): readonly string[] => {
+  const counts = [verdicts.worse, verdicts.equal, verdicts.better, verdicts.incomparable];
+  const stories = counts.reduce((sum, count) => sum + count);
+  return [name, `${stories}`, ...counts.map((count) => percent(count, stories))];
+};
+
+const WORLD_NAMES = { quorate: 'With Quorate', twin: 'Without', elbTwin: 'Without, ELB health checks' };
+
+const twinLines = ({ elbTwin, costs }: Tally): readonly string[] => [
+  ...table([
+    ['Against ELB health checks', 'Stories', 'Worse', 'Equal', 'Better', 'Incomparable'],
+    ...Object.entries(elbTwin.byFault)
+      .toSorted(([a, one], [b, other]) => other.worse - one.worse || a.localeCompare(b))
+      .map(verdictRow),
+    verdictRow(['All faults', elbTwin.verdicts]),
+  ]),
+  ...table([
+    [`${costs.stories} comparable stories`, 'Stories with a loss', 'Mean sessions lost', 'Mean failed seconds'],
+    ...WORLDS.map((world) => [
+      WORLD_NAMES[world],
+      `${costs[world].storiesWithLoss}`,
+      percent(costs[world].lostShare, costs.stories),
+      (costs[world].failedSeconds / Math.max(1, costs.stories)).toFixed(1),
+    ]),
+  ]),
+];
+
 export const summaryLines = (tally: Tally, seconds: number): readonly string[] => {
   const { stories, ticks, ordinary, verdicts, excused, classes } = tally;
   const width = Math.max('Class'.length, ...classes.map(({ name }) => name.length));
@@ -32,6 +67,7 @@ export const summaryLines = (tally: Tally, seconds: number): readonly string[] =
   };
   const shares = Object.entries(verdicts).map(([verdict, count]) => `${percent(count, ordinary)} ${verdict}`);
   return [
+    ...(ordinary > 0 ? twinLines(tally) : []),
     ...(classes.length > 0
       ? [`${row('', 'Class', 'Stories', 'Of all', 'Of ordinary')}  First numbers`, ...classes.map(rowOf), '']
       : []),

@@ -1,11 +1,11 @@
 /** Shrinking, printing, the verdict of a search, and its command. */
 import { spawnSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
-import { FAULTS } from '../stories/faults.ts';
+import { FAULTS, poolFills } from '../stories/faults.ts';
 import { at } from '../world/faults.ts';
 import type { Standing } from './classes.ts';
 import { drawStory } from './draw.ts';
-import type { Outcome } from './play.ts';
+import { type Outcome, playStory } from './play.ts';
 import { printStory } from './print.ts';
 import { summaryLines } from './report.ts';
 import { shrink } from './shrink.ts';
@@ -62,6 +62,17 @@ describe('a search', () => {
     expect(summaryLines(tally, 1)).toContain('Stories that lose more sessions than their twin: 1 (50.0 %).');
   });
 
+  it('reports a story that is worse than with ELB health checks, and does not fail on it', async () => {
+    const tally = new Tally();
+    const troubles = [poolFills(1), poolFills(2, 200), poolFills(3, 400)];
+    const outcome = await playStory({ kind: 'ordinary', fleet: { policy: { mode: 'shadow' } }, troubles });
+    tally.add(outcome, 0);
+
+    expect(summaryLines(tally, 1)).toContainEqual(expect.stringMatching(/^poolFills +1 +100.0 %/));
+    expect(tally.costs.elbTwin.failedSeconds).toBeLessThan(tally.costs.twin.failedSeconds);
+    expect([outcome.verdict, tally.failures]).toEqual(['equal', []]);
+  });
+
   it('fails on one finding of a new class', () => {
     expect(failuresWith('new', 1, 1_000)).toEqual(['a finding of the rule worse is in no known class']);
   });
@@ -91,6 +102,7 @@ describe('the command', () => {
 
   it.each([
     [['--minutes', 'ten'], 'Give a number above 0'],
+    [['--set-up', 'tuned'], 'Allowed choices are recommended, defaults'],
     [['--seed', '-1'], 'Give a whole number from 0'],
     [['--minutes', '1', '--stories', '5'], 'cannot be used with'],
   ])('refuses %j', (args, message) => {

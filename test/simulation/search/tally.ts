@@ -1,6 +1,7 @@
 /** Adds up the outcomes of a search, and decides whether it has failed. */
 import type { ClassedFinding, Standing } from './classes.ts';
-import type { Outcome } from './play.ts';
+import { faultClassesOf } from './fault-classes.ts';
+import { type Outcome, WORLDS } from './play.ts';
 import { TRADE_OFF_BUDGET } from './trade-offs.ts';
 
 export interface FoundClass extends Pick<ClassedFinding, 'name' | 'standing'> {
@@ -18,6 +19,11 @@ const BUDGET_FROM_STORIES = 500;
 /** The share of the ordinary stories that may have a needless or repeated page. */
 export const PAGE_BUDGET = 0.01;
 
+const noVerdicts = () => ({ better: 0, equal: 0, worse: 0, incomparable: 0 });
+const noCosts = () => ({ storiesWithLoss: 0, lostShare: 0, failedSeconds: 0 });
+
+export type Verdicts = ReturnType<typeof noVerdicts>;
+
 export class Tally {
   stories = 0;
   ticks = 0;
@@ -25,11 +31,16 @@ export class Tally {
   overpaged = 0;
   /** The ordinary stories that lose more sessions for good than their twin, whether or not a trade-off excuses that. */
   losingMore = 0;
-  readonly verdicts = { better: 0, equal: 0, worse: 0, incomparable: 0 };
+  readonly verdicts = noVerdicts();
+  /** The verdicts against the twin with ELB health checks. A story counts under each of its classes of fault. */
+  readonly elbTwin = { verdicts: noVerdicts(), byFault: {} as Record<string, Verdicts> };
+  /** Sums over the stories that are comparable with both twins. */
+  readonly costs = { stories: 0, quorate: noCosts(), twin: noCosts(), elbTwin: noCosts() };
   readonly #classes = new Map<string, FoundClass>();
 
   add(outcome: Outcome, number: number): void {
     this.stories += 1;
+    this.#addTwins(outcome);
     this.ticks += outcome.ticks;
     if (outcome.losesMore) this.losingMore += 1;
     if (outcome.verdict !== null) this.verdicts[outcome.verdict] += 1;
@@ -40,6 +51,24 @@ export class Tally {
       if (outcome.story.kind === 'ordinary') found.ordinary += 1;
       if (outcome.ticks < found.example.ticks) found.example = outcome;
       this.#classes.set(name, found);
+    }
+  }
+
+  #addTwins({ story, verdict, twins }: Outcome): void {
+    if (twins === undefined) return;
+    const { verdicts, byFault } = this.elbTwin;
+    verdicts[twins.elbVerdict] += 1;
+    for (const name of faultClassesOf(story.troubles)) {
+      byFault[name] ??= noVerdicts();
+      byFault[name][twins.elbVerdict] += 1;
+    }
+    if ([verdict, twins.elbVerdict].includes('incomparable')) return;
+    this.costs.stories += 1;
+    for (const world of WORLDS) {
+      const { lostShare, failedSeconds } = twins.costs[world];
+      this.costs[world].storiesWithLoss += Number(lostShare > 0);
+      this.costs[world].lostShare += lostShare;
+      this.costs[world].failedSeconds += failedSeconds;
     }
   }
 

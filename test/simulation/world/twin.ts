@@ -64,10 +64,17 @@ const metOtherMembers = ({ troubles }: Script, played: World, twin: World): bool
   );
 };
 
-export const compareWithTwin = (script: Script, played: Played): Comparison => {
-  const timesMs = played.users.requests.map(({ atMs }) => atMs);
-  // Probes and host queries change nothing, so a story without an action is its own twin.
-  const twin = played.acts.length === 0 ? played : playTwin(script, timesMs);
+const timesOf = ({ users }: World): readonly number[] => users.requests.map(({ atMs }) => atMs);
+
+/** Probes and host queries change nothing, so a story without an action is its own twin. */
+export const compareWithTwin = (script: Script, played: Played): Comparison =>
+  compare(script, played, played.acts.length === 0 ? played : playTwin(script, timesOf(played)));
+
+/** This twin has ELB health checks, so it also shows the harm of Quorate's advice to turn them off. */
+export const compareWithElbTwin = (script: Script, played: Played): Comparison =>
+  compare(script, played, playTwin({ ...script, hasElbChecks: true }, timesOf(played)));
+
+const compare = (script: Script, played: World, twin: World): Comparison => {
   const gone = goneShareOf(played) - goneShareOf(twin);
   const sessions = gone !== 0 ? gone : played.users.unreachableShare - twin.users.unreachableShare;
   const by = Math.abs(sessions) > EPSILON ? 'sessions' : 'requests';
