@@ -22,6 +22,14 @@ const failsAtEnd = (...troubles: readonly Trouble[]) => playTwin(scriptOf(troubl
 const restart = serviceFault('restart', 0);
 
 describe('packet loss', () => {
+  it('keeps an ended process in the member list', () => {
+    const truth = new Truth(scriptOf([packetLoss(2, 0.3), FAULTS.crash(2, 10)]));
+    truth.advance(at(27));
+    expect(truth.isListed(truth.nodes[1]!)).toBe(true);
+    truth.advance(at(30));
+    expect(truth.isListed(truth.nodes[1]!)).toBe(false);
+  });
+
   // The bounds for 15 % and 30 % are the best and the worst run on real members.
   it.each([
     [0.03, 0, 0],
@@ -101,7 +109,7 @@ describe('a stop that arrives after 2 s', () => {
   it.each([
     ['a full pool', 2, 2, poolFills(3)],
     ['a pause of 6 s', 7, 7, FAULTS.waves(3)],
-    ['packet loss', 2, 47, packetLoss(3, 0.3)],
+    ['packet loss', 2, 25, packetLoss(3, 0.3)],
     ['a cut link', 2, 92, cutLink(2, 3)],
     ['a hang', 92, 92, FAULTS.hang(3)],
   ])('ends a member with %s at %d s, or at %d s with the graceful hook', (_, byDefault, gracefully, fault) => {

@@ -74,6 +74,8 @@ export class Nodes {
   undiscoveredUntilMs = -NEVER;
   /** How many more instances EC2 can launch until `untilMs`. */
   shortage = { launches: 0, untilMs: -NEVER };
+  /** The extra time that peers need to notice the end of a process. */
+  closeDelayMs: (node: Node) => number = () => 0;
   readonly size: Size;
   readonly #side: GroupColor;
   /** For each member, the last network partition that kept it from serving users. */
@@ -311,7 +313,7 @@ export class Nodes {
     node.bootedAtMs = NEVER;
     this.data.lose(node, nowMs, unit === 'failed' ? 'crashed' : 'ended');
     if (this.#waitsForMaster(node, nowMs)) this.#undropped.add(node);
-    else this.#lists.drop(node, nowMs + BREAK_MS);
+    else this.#lists.drop(node, nowMs + BREAK_MS + this.closeDelayMs(node));
   }
 
   /** The process has received SIGKILL. It answers nothing, but its peers see no closed connection yet. */

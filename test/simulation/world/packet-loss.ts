@@ -14,6 +14,8 @@ const SYN_RETRY_MS = 1_000;
 const LONGEST_RETRY_MS = 120_000;
 /** Up to this loss, retransmissions deliver nearly every request in time. */
 const HARMLESS_LOSS = 0.05;
+/** Multiplied by the share of requests that time out. Real peers listed an ended process for 18 s at 30 % loss. */
+const CLOSE_DELAY_MS = 50_000;
 
 const either = (one: number, other: number): number => 1 - (1 - one) * (1 - other);
 
@@ -45,6 +47,11 @@ export class PacketLoss {
   timeoutShareOf(node: Node): number {
     const share = this.#shareOf(node);
     return share <= HARMLESS_LOSS ? 0 : Math.min(1, ((share - HARMLESS_LOSS) / 0.45) ** 1.7);
+  }
+
+  /** How much later the peers learn that a process on this host has closed its connections. */
+  closeDelayMs(node: Node): number {
+    return Math.round(CLOSE_DELAY_MS * this.timeoutShareOf(node));
   }
 
   #retriesMs(path: string, share: number, firstRetryMs: number): number {

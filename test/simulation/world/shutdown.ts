@@ -4,8 +4,8 @@ import type { Truth } from './world.ts';
 
 /** systemd's default `TimeoutStopSec`, after which it kills the process. */
 const STOP_TIMEOUT_MS = 90_000;
-/** The assumed duration of a hand-over under packet loss is this time, multiplied by the share of requests that time out. */
-const LOSSY_HAND_OVER_MS = 120_000;
+/** Multiplied by the share of requests that time out. A real hand-over took 22 s at 30 % packet loss. */
+const LOSSY_HAND_OVER_MS = 60_000;
 
 /**
  * Hands the data over if that is due, and says whether the process exits now.

@@ -253,9 +253,10 @@ export class Users {
     return own + ((1 - own) * waiting.reduce((sum, each) => sum + each, 0)) / owners.length;
   }
 
-  /** Packet loss fails requests too, but puts no session out of reach. */
+  /** Packet loss fails requests too, but puts no session out of reach. It also keeps an ended process listed. */
   #timeoutShare(node: Node): number {
-    return Math.max(this.#unresponsiveShare(node), node.hasJoined ? this.#truth.packetLoss.timeoutShareOf(node) : 0);
+    const byLoss = this.#truth.packetLoss.timeoutShareOf(node);
+    return byLoss > 0 && node.process === 'dead' ? 1 : Math.max(this.#unresponsiveShare(node), byLoss);
   }
 
   /**

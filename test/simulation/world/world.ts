@@ -84,6 +84,7 @@ export class Truth {
       blue: new Nodes('blue', this.nowMs, story),
       green: new Nodes('green', this.nowMs, { ...story, nodes: 0, ...story.standby }),
     };
+    for (const group of Object.values(this.groups)) group.closeDelayMs = (node) => this.packetLoss.closeDelayMs(node);
     this.aws = new Aws(this);
     this.hosts = new Hosts(this, story.seed);
     this.probes = new Probes(this, story.seed);
