@@ -8,7 +8,7 @@ import { namesOf } from '../core/model/stored/group.ts';
 import type { Policy } from '../core/policy.ts';
 
 /**
- * A numeric field of `Policy` that a fleets file may set. The settings for restart and early deregistration, which can
+ * A numeric field of `Policy` that a fleets file may set. The settings for the remedies, which can
  * be turned off, are handled in remedies.ts instead.
  */
 export type PolicyKey = Exclude<
@@ -25,6 +25,8 @@ export type PolicyKey = Exclude<
   | 'deregisterAfterMs'
   | 'witnessedToleranceMs'
   | 'restartMajority'
+  | 'failureBudgetMs'
+  | 'leavesDegraded'
 >;
 
 export interface PolicyField {

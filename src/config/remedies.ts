@@ -11,6 +11,8 @@ import type { UnlocatedProblem } from './yaml-source.ts';
 /** The names that the parameter `Cluster` of infra/host/ask-host.yml accepts. */
 const READABLE_CLUSTER = /^[A-Za-z0-9][\w:.@-]*$/;
 
+const BUDGET_MIN_MS = 5_000;
+
 const isLowCost = (tickEveryMs: number): boolean => tickEveryMs >= 60_000;
 
 /**
@@ -26,13 +28,17 @@ const namesNetworkBalancer = ({ routing }: FleetEntry): boolean => toRouting(rou
 export const remediesOf = (
   entry: FleetEntry,
   tickEveryMs: number,
-): Pick<Policy, 'restart' | 'deregisterAfterMs' | 'witnessedToleranceMs' | 'restartMajority'> => {
+): Pick<Policy, 'restart' | 'deregisterAfterMs' | 'witnessedToleranceMs' | 'restartMajority' | 'leavesDegraded'> &
+  Partial<Pick<Policy, 'failureBudgetMs'>> => {
   const { profile, policy } = entry;
   const isFast = profile === 'fast';
   const isOff = profile === 'careful' || isLowCost(tickEveryMs) || namesNetworkBalancer(entry);
   const defaultMs = isOff ? null : isFast ? FAST.deregisterAfterMs : DEREGISTER_AFTER_MS;
   const afterMs = policy.deregisterAfter === undefined ? defaultMs : parseDuration(policy.deregisterAfter);
+  const budgetMs = parseDuration(policy.failureBudget ?? '');
   return {
+    ...(budgetMs !== null && { failureBudgetMs: budgetMs }),
+    ...(policy.failureBudget === 'off' && { leavesDegraded: true }),
     ...(afterMs !== null && { deregisterAfterMs: afterMs }),
     ...((isFast || policy.restart === true) && { restart: true }),
     ...(isFast && { witnessedToleranceMs: FAST.witnessedToleranceMs }),
@@ -43,7 +49,7 @@ export const remediesOf = (
 export const remedyProblems = (
   name: string,
   entry: FleetEntry,
-  { tickEveryMs, silenceToleranceMs }: Policy,
+  { tickEveryMs, silenceToleranceMs, failureBudgetMs }: Policy,
 ): readonly UnlocatedProblem[] => {
   const { restart, restartMajority = false, deregisterAfter = 'off' } = entry.policy;
   const isFast = entry.profile === 'fast';
@@ -87,6 +93,11 @@ export const remedyProblems = (
       (parseDuration(deregisterAfter) ?? 0) >= silenceToleranceMs,
       ['deregisterAfter'],
       `found ${deregisterAfter}, by when the member is evicted; allowed: less than the silence tolerance (${formatDuration(silenceToleranceMs)}), or off`,
+    ],
+    [
+      failureBudgetMs < BUDGET_MIN_MS,
+      ['failureBudget'],
+      `found ${entry.policy.failureBudget}, which a few missed probes would spend; allowed: at least ${formatDuration(BUDGET_MIN_MS)}, or off`,
     ],
   ];
   return rules

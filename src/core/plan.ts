@@ -11,8 +11,8 @@
  * lists every block. A final check (`lastLook`) just before the kill cancels the eviction if the member has recovered.
  *
  * The order of priority is: operators' commands, the restart of a hung majority, failover, a handover (stopping members
- * that AWS is about to take away), the eviction in flight, a new eviction, graceful replacement. Firewall fences,
- * snapshots, suspensions and deregistrations (reversible/) are maintained alongside.
+ * that AWS is about to take away), the eviction in flight, a new eviction, a degraded member, graceful replacement.
+ * Firewall fences, snapshots, suspensions and deregistrations (reversible/) are maintained alongside.
  */
 
 import { decideOperatorCommand } from './commands.ts';
@@ -44,6 +44,7 @@ import { activeGroupState, evictionsOf } from './model/state.ts';
 import { type Failover, PHASES_ALLOWING_EVICTION } from './model/stored/failover.ts';
 import { hasRecentFailures } from './model/stored/group.ts';
 import { operationsOf } from './operations.ts';
+import { planAfterStop, planDegraded, reviewDrain } from './remediation/degraded.ts';
 import { isInStartupGrace, trackRestarts } from './remediation/deregistered.ts';
 import { beginEviction, planEviction } from './remediation/eviction.ts';
 import { maintainFences } from './remediation/fence.ts';
@@ -84,7 +85,7 @@ export const tickOf = (situation: Assessment): PlanContext => ({
 const planAll = (seen: PlanContext): PlanAndState => {
   const { fences, acts: kept } = maintainFences(seen);
   const vault = withSnapshotReport(seen.state.vault, seen.observation);
-  const tick = { ...seen, state: { ...seen.state, fences, vault } };
+  const tick = reviewDrain({ ...seen, state: { ...seen.state, fences, vault } });
   const stages = [withBackOff, withRetained, planSessionSnapshot, withReversibleChanges];
   const planned = stages.reduce((each, stage) => stage(tick, each), planFleet(tick));
   // An eviction that ends in this tick no longer needs its fence.
@@ -228,7 +229,8 @@ const planMember = (given: PlanContext): PlanAndState => {
     planWitnessedKill(tick) ??
     planEvictionInFlight(tick) ??
     planNewEviction(tick) ??
-    withMembersLeftToPeople(tick, planGracefulReplacement(tick))
+    planAfterStop(tick) ??
+    withMembersLeftToPeople(tick, planDegraded(tick, planGracefulReplacement))
   );
 };
 

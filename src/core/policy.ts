@@ -49,6 +49,10 @@ export interface Policy {
    * same and ends by itself, so this tolerance is longer than the others.
    */
   readonly partialStallToleranceMs: number;
+  /** The failing time after which a member is degraded (diagnosis/failure-budget.ts). */
+  readonly failureBudgetMs: number;
+  /** A degraded member is only reported. */
+  readonly leavesDegraded?: true;
   /** How long a member may take to start. facts/grace.ts says when it begins, and adapts it for new instances. */
   readonly startupGraceMs: number;
   /**
@@ -157,19 +161,30 @@ type Profile = 'careful' | 'balanced' | 'eager';
 
 /** Tolerances by profile. */
 export const PROFILES: Readonly<
-  Record<Profile, Pick<Policy, 'silenceToleranceMs' | 'faultToleranceMs' | 'partialStallToleranceMs'>>
+  Record<
+    Profile,
+    Pick<Policy, 'silenceToleranceMs' | 'faultToleranceMs' | 'partialStallToleranceMs' | 'failureBudgetMs'>
+  >
 > = {
   careful: {
     silenceToleranceMs: 30_000,
     faultToleranceMs: 15_000,
     partialStallToleranceMs: 60_000,
+    failureBudgetMs: 45_000,
   },
   balanced: {
     silenceToleranceMs: 10_000,
     faultToleranceMs: 5_000,
     partialStallToleranceMs: 30_000,
+    // Three or four long collections in a row. A member that pauses for 6 s of every 15 spends it within a minute.
+    failureBudgetMs: 15_000,
   },
-  eager: { silenceToleranceMs: 4_000, faultToleranceMs: 3_000, partialStallToleranceMs: 15_000 },
+  eager: {
+    silenceToleranceMs: 4_000,
+    faultToleranceMs: 3_000,
+    partialStallToleranceMs: 15_000,
+    failureBudgetMs: 15_000,
+  },
 };
 
 /**

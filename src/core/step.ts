@@ -43,6 +43,7 @@ import { planHostQueries } from './remediation/host-queries.ts';
 import { withWitnessedTolerance } from './remediation/witnessed-kill.ts';
 import { withRemedy } from './safety/remedy.ts';
 import { withRechecksDue } from './safety/silent-member.ts';
+import { withRemedyResults } from './safety/tried-remedies.ts';
 
 export interface StepResult {
   readonly state: State;
@@ -99,6 +100,7 @@ const RECORD_KEEPERS: readonly ((diagnosed: Diagnosed, before: State) => Diagnos
   withHostReports,
   withExits,
   withRemedy,
+  withRemedyResults,
   withDataAccount,
 ];
 

@@ -11,6 +11,7 @@ import { activeGroupState, type State } from '../../core/model/state.ts';
 import type { Eviction, EvictionStep, Fence } from '../../core/model/stored/eviction.ts';
 import { type Failover, reasonToUndo } from '../../core/model/stored/failover.ts';
 import type { GroupState, MemberState, NodeCondition } from '../../core/model/stored/group.ts';
+import { isTrial } from '../../core/model/symptoms.ts';
 import { operationsOf } from '../../core/operations.ts';
 import { keptSuspended } from '../../core/remediation/reversible/protection.ts';
 import { ruleName } from '../../core/safety/names.ts';
@@ -247,8 +248,10 @@ const endedRestartLines = ({ restarts = [] }: State, nowMs: number, isVerbose: b
   restarts
     .filter((each) => !isUnfinished(each) && each.servingDueAtMs === undefined)
     .filter(({ phase, cause }) => isVerbose || phase === 'failed' || cause !== 'commanded')
-    .flatMap(({ instanceId, phaseSinceMs, detail }) => {
-      const end = detail ?? 'it rejoined; a failure within the hour replaces its instance';
+    .flatMap(({ instanceId, phaseSinceMs, detail, remedy }) => {
+      const end =
+        detail ??
+        (isTrial(remedy?.kind) ? 'it rejoined' : 'it rejoined; a failure within the hour replaces its instance');
       return labelled('restart', `${instanceId}, ${span(nowMs - phaseSinceMs)} ago: ${end}`);
     });
 

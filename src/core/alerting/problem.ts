@@ -23,6 +23,7 @@ export type Section =
   | 'dropped-members'
   | 'majority-is-restarted'
   | 'unhealthy-member'
+  | 'degraded-member'
   | 'requests-are-failing'
   | 'targets-unreachable'
   | 'load-balancer-errors'

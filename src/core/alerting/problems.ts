@@ -180,8 +180,10 @@ const blocked = (situation: Situation): Problem | null => {
   const blocks = lastingBlocksOf(situation);
   const main = mainBlock(blocks, state);
   if (main === undefined || summary.mode !== 'act' || UNCERTAIN_CONDITIONS.includes(group.cluster)) return null;
+  const isDegraded = summary.degraded?.some(({ instanceId }) => instanceId === main.instanceId) === true;
   // A block needs an operator if users or data are affected, or if a member may have crashed and nobody else knows.
   const needsOperator =
+    isDegraded ||
     ruleOf(main).needsOperator === true ||
     isStopUnclear(hostOf(state, main.instanceId ?? '')) ||
     impactOf(summary, 'member') !== undefined ||
@@ -189,7 +191,7 @@ const blocked = (situation: Situation): Problem | null => {
   const pageAfterMs = main.code === 'awaited' ? AWAITED_MS : HELD_MS;
   const isDue = nowMs - (told.heldSinceMs ?? nowMs) >= (needsOperator ? pageAfterMs : SOON_MS);
   return {
-    section: 'blocked-actions',
+    section: isDegraded ? 'degraded-member' : 'blocked-actions',
     topic: 'held',
     level: isDue ? (needsOperator ? 'page' : 'notice') : 'quiet',
     // A page already names the steps that have failed, so their back-off is no news.

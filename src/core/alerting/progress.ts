@@ -6,6 +6,11 @@ import type { Eviction } from '../model/stored/eviction.ts';
 import type { Progress } from '../model/stored/history.ts';
 import { followsGracefulStop } from '../remediation/eviction.ts';
 
+const TRIAL_REASONS: Readonly<Record<string, string>> = {
+  trial: ', as others do: one restart will show whether a new process serves',
+  followUp: ', and the last restart has helped',
+};
+
 /** @param isPlanned the state is what act mode would have stored, so no final check has confirmed its evictions */
 export const progressOf = (state: State, isPlanned = false): Progress | null => {
   const { failover, retirement, orders } = state;
@@ -26,12 +31,18 @@ export const progressOf = (state: State, isPlanned = false): Progress | null => 
   }
   const restarts = unfinishedRestarts(state);
   if (restarts.length > 0) {
-    const because = restarts.slice(0, 2).flatMap(({ instanceId, cause }) => {
+    const because = restarts.slice(0, 2).flatMap(({ instanceId, cause, remedy }) => {
+      if (remedy?.because !== undefined) return `${instanceId} ${remedy.because}${TRIAL_REASONS[remedy.kind] ?? ''}`;
       if (cause === 'rebooted')
         return `the host of ${instanceId} rebooted and did not start its service: enable the unit`;
       return cause === 'commanded' ? `an operator requested the restart of ${instanceId}` : [];
     });
-    return { topic: 'restart', instanceIds: restarts.map(({ instanceId }) => instanceId), because };
+    const isReplaced = restarts.every(({ remedy }) => remedy?.kind === 'replacement');
+    return {
+      topic: isReplaced ? 'replacement' : 'restart',
+      instanceIds: restarts.map(({ instanceId }) => instanceId),
+      because,
+    };
   }
   return retirement && { topic: 'replacement', instanceIds: [retirement.instanceId], because: [retirement.because] };
 };

@@ -5,11 +5,14 @@ import { departuresOf } from '../data/departures.ts';
 import { graceOf } from '../facts/grace.ts';
 import { membersWhere, possiblyFailsUsers } from '../facts/serving.ts';
 import { type Assessment, blocksOf, type Plan, type PlanAndState } from '../model/actions.ts';
-import { isSlotFilledFrom, UNCERTAIN_CONDITIONS } from '../model/diagnosis.ts';
+import { isEvictable, isSlotFilledFrom, UNCERTAIN_CONDITIONS } from '../model/diagnosis.ts';
+import { isSame } from '../model/observed/identity.ts';
 import { activeGroupState, type State } from '../model/state.ts';
 import type { Summary } from '../model/stored/history.ts';
+import { describeDegradation } from '../model/symptoms.ts';
 import { tickOf } from '../plan.ts';
 import { crashLoopsOf } from '../remediation/crash-loop.ts';
+import { mayTry } from '../remediation/degraded-choice.ts';
 import { endsInRestart } from '../remediation/restart-begin.ts';
 import { blocksKept } from '../safety/operator-intent.ts';
 import { membersLeftDown } from './left-down.ts';
@@ -51,11 +54,19 @@ export const summaryOf = (situation: Assessment, plan: Plan, unheld: PlanAndStat
   const leftDown = membersLeftDown(situation, holds);
   const scaling = inventory.ok ? inventory.value.scaling : undefined;
   const isRepairable = activeGroupState(state).loss !== null && situation.facts.cluster.isRepairable;
+  const degraded = nodes
+    .filter((node) => holds.some(isSame(node)) && !isEvictable(node, nowMs))
+    .flatMap(({ instanceId, degraded: it }) =>
+      it ? { instanceId, symptom: it.symptom, because: describeDegradation(it) } : [],
+    );
+  const mayTryRestart = nodes.some(({ facts }) => possiblyFailsUsers(facts)) && mayTry(situation);
   const would = unheld && progressOf(unheld.state, true);
   return {
     atMs: activeGroupState(state).lastTickMs,
     ...membersOf(situation),
     ...(would && { would }),
+    ...(degraded.length > 0 && { degraded }),
+    ...(mayTryRestart && { mayTryRestart }),
     ...(departures && { departures }),
     ...(crashLoops.length > 0 && { crashLoops }),
     ...(leftDown.length > 0 && { leftDown }),
@@ -103,12 +114,12 @@ const membersOf = ({ nodes, cluster, state, facts, observation: { inventory } }:
     }));
   const symptoms = membersWhere(facts, possiblyFailsUsers);
   const alone = nodes.flatMap(({ instanceId, isAlone }) => (isAlone ? instanceId : []));
-  // A network cut between two members is no reason to replace either, but the fleet is not whole with it.
+  // The fleet has not recovered while a link is cut, or a member is only between two of its pauses.
   const isComplete =
     !UNCERTAIN_CONDITIONS.includes(cluster.condition) &&
     seats.length > 0 &&
     seats.every((seat) => isSlotFilledFrom(cluster.core)(seat) && !failing.has(seat.instanceId ?? '')) &&
-    nodes.every(({ condition }) => condition !== 'Severed');
+    nodes.every(({ condition, degraded }) => condition !== 'Severed' && degraded?.symptom !== 'silence');
   return {
     ...(members.length > 0 && { members }),
     ...(symptoms.length > 0 && { symptoms }),

@@ -22,6 +22,7 @@ import type { Policy } from '../policy.ts';
 import { backupsAfter } from './backups.ts';
 import { bootsAfter, healthCheckGraceIn, inServiceAfter } from './boots.ts';
 import { clusterOf, memberSlotsAfter, quorumLossAfter, withOutsiders } from './cluster.ts';
+import { withFailingTime } from './failure-budget.ts';
 import {
   answerOf,
   areMostRunningOutOfMemory,
@@ -117,7 +118,8 @@ const diagnoseGroup = (
   const cuts = withoutLinksOf(busy, cutsAfter(known, rounds, nowMs), nowMs, prompt);
   const isEachFilling = areMostRunningOutOfMemory(judged, nowMs);
   const context = { ...operations, ...members, policy, observation, cuts, isEachFilling };
-  const { nodes, memory } = diagnoseNodes(judged, context, tracked, ghosts);
+  const timed = withFailingTime(judged, { ...context, lastTickMs: state.lastTickMs });
+  const { nodes, memory } = diagnoseNodes(timed, context, tracked, ghosts);
   const seats = memberSlotsAfter(state.seats, inventory, memory, nowMs - policy.stableAfterMs);
   const patienceMs = graceOf(policy, group, 'boot');
   const detached = judged.filter(isHealthyAndDetached);
@@ -328,19 +330,13 @@ const judgeInstance = (
     ...before
   } = known?.address === instance.address ? known : newNodeMemory(instance, observation);
   const { instanceId, tagged, zone } = instance;
-  const peers = (): readonly InstanceId[] => Object.keys(state.nodes).filter((id) => id !== instanceId);
   const { verdict, process, timers } = evaluateRound(policy, state, observation, {
     ...before,
     instanceId,
   });
   // Late replies and the results of rechecks (probes with a long deadline) say nothing about a new process.
   const isSameProcess = process.uuidSinceMs !== observation.nowMs;
-  const late = lateAfter(
-    policy,
-    { instanceId, ...(isSameProcess && wasLate && { late: wasLate }) },
-    peers,
-    observation,
-  );
+  const late = lateAfter(policy, { instanceId, ...(isSameProcess && wasLate && { late: wasLate }) }, observation);
   const rechecks = rechecksAfter(policy, isSameProcess ? asked : undefined, instanceId, observation);
   const [listedAs] = findingsOf(instanceId, observation.rounds).flatMap((finding) => finding.listedAs ?? []);
   return {

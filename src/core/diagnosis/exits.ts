@@ -14,6 +14,7 @@ import { type InstanceId, isSame } from '../model/observed/identity.ts';
 import { activeGroupState, hostOf, type State } from '../model/state.ts';
 import type { Exit, HostRecord } from '../model/stored/host-record.ts';
 import { isPaused } from '../safety/operator-intent.ts';
+import { isOnTrial } from '../safety/tried-remedies.ts';
 import { answerOf } from './forecast/memory.ts';
 import { type HostAnswer, parseHostAnswer } from './host-answer.ts';
 import { DETECTION_DELAY_MS } from './host-reports.ts';
@@ -38,7 +39,7 @@ export const withExits = (diagnosed: Diagnosed, before: State): Diagnosed => {
     return (earlier === undefined ? seen : withAnswer(diagnosed, earlier, seen)).slice(-EXITS_PER_MEMBER_MAX);
   });
   const exits = [...known.filter((each) => !hosts.some(isSame(each))), ...updated]
-    .filter(({ atMs }) => nowMs - atMs < EXITS_WINDOW_MS)
+    .filter(({ instanceId, atMs }) => nowMs - atMs < EXITS_WINDOW_MS && !isOnTrial(state, instanceId))
     .toSorted((a, b) => a.atMs - b.atMs);
   return { ...diagnosed, state: exits.length === 0 ? state : { ...state, exits } };
 };

@@ -20,12 +20,14 @@ import { type Impairment, type Instance, isDetached, isInForeignStandby } from '
 import { failingApplications, passedApplicationCheck, type Round } from '../model/observed/probes.ts';
 import type { State } from '../model/state.ts';
 import type { BrokenLink, MemberState } from '../model/stored/group.ts';
+import { describeDegradation } from '../model/symptoms.ts';
 import type { Policy } from '../policy.ts';
 import { seconds } from '../seconds.ts';
+import { degradationOf } from './failure-budget.ts';
 import { shortageOf } from './forecast/memory.ts';
 import { isJoining } from './island.ts';
 import { answersLate } from './late-responses.ts';
-import { severeLatencySuspicionOf, slownessOf } from './latency.ts';
+import { slownessOf } from './latency.ts';
 import { type NodeAssessment, neighbourRemark, unlessInstanceIsShared } from './neighbour.ts';
 import { disconnectedPeers, unreachedSince } from './peers.ts';
 import { findingsOf, listRemedy, observersOf, remarkOf, roundList, selfRemedy, type Verdict } from './round.ts';
@@ -71,7 +73,15 @@ export interface ClusterContext extends Core, Stops, Pick<State, 'asked'> {
 }
 
 export const diagnoseNode = (judged: ProbedNode, context: ClusterContext): Diagnosis =>
-  unlessStoppedByQuorate(diagnoseByProbes(judged, context), judged, context);
+  unlessStoppedByQuorate(withDegradation(diagnoseByProbes(judged, context), judged, context), judged, context);
+
+const withDegradation = (found: Diagnosis, judged: ProbedNode, { observation }: ClusterContext): Diagnosis => {
+  const degraded = isListed(judged) ? degradationOf(judged.memory, observation.nowMs) : undefined;
+  if (degraded === undefined) return found;
+  return found.condition === 'Healthy'
+    ? { ...found, degraded, condition: 'Impaired', because: describeDegradation(degraded) }
+    : { ...found, degraded };
+};
 
 /**
  * A member that shuts down gracefully gives wrong answers while it hands its data over, and then refuses connections.
@@ -94,12 +104,8 @@ const diagnoseByProbes = (judged: ProbedNode, context: ClusterContext): Diagnosi
   const cause = verdict.verdict === 'fails' ? verdict.cause : '';
   const failing = withShortenedTolerance(suspicionOf(policy, timers, cause), judged, context);
   const isOverdue = failing !== null && observation.nowMs >= failing.ripeAtMs;
-  const crawling = isOverdue ? null : severeLatencySuspicion(judged);
-  const suspicion = crawling ?? failing ?? suspicionOfHealthyMember(judged, context);
-  const found = unlessInstanceIsShared(
-    crawling === null ? conditionOf(judged, context) : assessed('Stuck', crawling.cause),
-    memory,
-  );
+  const suspicion = failing ?? suspicionOfHealthyMember(judged, context);
+  const found = unlessInstanceIsShared(conditionOf(judged, context), memory);
   const isUnresponsive =
     isOverdue &&
     failing.evidence !== 'stuck' &&
@@ -146,15 +152,6 @@ const hasFormedOwnCluster = ({ instance, memory, timers, facts }: ProbedNode, co
       islandToleranceMs(policy, memory)
   );
 };
-
-const severeLatencySuspicion = (judged: ProbedNode): Suspicion | null =>
-  isAnswering(judged.verdict) && isListed(judged) && !isLeaving(judged.instance)
-    ? severeLatencySuspicionOf(judged.memory)
-    : null;
-
-/** The member gives Hazelcast-level answers in this round; an open port is not enough. */
-const isAnswering = (verdict: Verdict): boolean =>
-  verdict.verdict === 'works' || (verdict.verdict === 'fails' && verdict.evidence === 'stuck');
 
 /**
  * Whether the member missed the probe deadline in this round, but answers the rechecks, which have a longer deadline.
@@ -378,29 +375,10 @@ const conditionOfMember = (judged: ProbedNode, context: ClusterContext): NodeAss
   );
   if (cut.length > 0) return assessed('Severed', `responds, but its link to ${cut.join(', ')} is cut`);
   const [impairment] = impairments;
-  if (impairment === undefined && hasApplicationFailedTooLong(judged, nowMs)) {
-    return impaired(APPLICATION_FAILURE_REASON);
-  }
   return impairment === undefined
     ? assessed('Healthy', 'is a healthy cluster member')
     : impaired(`AWS says ${describeImpairment(impairment, nowMs)}`);
 };
-
-/**
- * How long the application may fail on a single member before that member is replaced. The wait is long because the
- * application may be warming up or being deployed in place, and a new instance would need as long to start.
- */
-const APPLICATION_FAILURE_TOLERANCE_MS = 300_000;
-
-const APPLICATION_FAILURE_REASON = 'its application has failed for 5 min, while the others serve';
-
-/**
- * Whether the application has failed on this member alone for the whole tolerance. Only the time in which the Hazelcast
- * member itself continuously passed its probes is counted.
- */
-const hasApplicationFailedTooLong = ({ memory: { unservedSinceMs }, timers }: ProbedNode, nowMs: number): boolean =>
-  unservedSinceMs != null &&
-  nowMs - Math.max(unservedSinceMs, timers.worksSinceMs ?? nowMs) >= APPLICATION_FAILURE_TOLERANCE_MS;
 
 export const describeImpairment = ({ kind, code, atMs }: Impairment, nowMs: number): string => {
   const words = {

@@ -1,6 +1,5 @@
 /**
- * Detects that requests fail although all members are healthy. If the application fails on several members, Quorate
- * only notifies. If it fails on a single member, that member is replaced gracefully (member.ts).
+ * Detects that requests fail although all members are healthy. That leads to messages; failure-budget.ts leads to actions.
  *
  * Failures count only after requests have been seen to succeed, so a wrong path in the fleets file is not an outage.
  */

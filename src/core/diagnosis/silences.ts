@@ -1,10 +1,8 @@
 /**
  * Records silences: periods in which a member did not answer and then recovered by itself, such as GC pauses. `quorate
- * audit` bases its advice on this record. remediation/early-drain.ts uses it to wait longer before it registers a
- * repeatedly silent member with the load balancer again.
+ * audit` bases its advice on this record, and alerting/repeated-silences.ts its message.
  */
 import type { Diagnosed } from '../model/actions.ts';
-import type { InstanceId } from '../model/observed/identity.ts';
 import { activeGroupState, type State } from '../model/state.ts';
 import type { Silences } from '../model/stored/restart.ts';
 
@@ -54,6 +52,3 @@ export const withSilences = (diagnosed: Diagnosed, before: State): Diagnosed => 
   };
   return { ...diagnosed, state: { ...state, silences } };
 };
-
-export const recentSilencesOf = ({ silences }: State, instanceId: InstanceId): number =>
-  (silences?.recent ?? []).filter((each) => each.instanceId === instanceId).length;

@@ -2,10 +2,12 @@
  * The types for the diagnosis of members and clusters, which diagnosis/ computes in each tick. The diagnosis is not
  * stored.
  */
+
 import type { GroupFacts } from '../facts/facts.ts';
 import type { Address, InstanceId } from './observed/identity.ts';
 import type { Evidence } from './observed/probes.ts';
 import type { ClusterCondition, GroupState, MemberSlot, NodeCondition } from './stored/group.ts';
+import type { Degradation } from './symptoms.ts';
 
 export interface Diagnosis {
   readonly instanceId: InstanceId;
@@ -28,8 +30,9 @@ export interface Diagnosis {
    * evict` can therefore still remove it.
    */
   readonly mayBeEvictedByCommand?: true;
-  /** Why an `Impaired` member needs replacing. */
+  /** Why an `Impaired` member needs replacing, unless it is only degraded. */
   readonly impairment?: string;
+  readonly degraded?: Degradation;
   /**
    * The member gives Hazelcast-level answers, even if it is stalled or outside the majority partition. The last-copy
    * rule (I13) protects the data of such a member.

@@ -57,6 +57,12 @@ export const withRestarts = (state: State, restarts: readonly Restart[]): State 
 export const withRestart = (state: State, restart: Restart): State =>
   withRestarts(state, [...(state.restarts ?? []).filter((each) => !isSame(restart)(each)), restart]);
 
+export const withoutRestart = (state: State, restart: Restart): State =>
+  withRestarts(
+    state,
+    (state.restarts ?? []).filter((each) => !isSame(restart)(each)),
+  );
+
 export const withRestartOutcome = (state: State, outcome: ActionOutcome): State => {
   const restart = restartOf(state, outcome.instanceId ?? '');
   return restart?.phase === outcome.kind ? withRestart(state, { ...restart, commandId: outcome.commandId }) : state;

@@ -1,8 +1,10 @@
 /** The state of a fleet: everything that Quorate has started, and its members. The parts' schemas are in stored/. */
+
 import * as v from 'valibot';
 import { OperatorCommandKind } from './observed/commands.ts';
 import { GroupColor, InstanceId } from './observed/identity.ts';
 import { Attempt, FailedLaunches } from './stored/attempts.ts';
+import { TriedRemedy } from './stored/degraded.ts';
 import { Handover, RefreshHold } from './stored/departures.ts';
 import { type Eviction, Fence, GracefulReplacement, Kill, Remedy } from './stored/eviction.ts';
 import { Failover, Retained, SnapshotState } from './stored/failover.ts';
@@ -58,6 +60,8 @@ export const StoredFleetState = v.looseObject({
    * symptoms, stall and isolation (safety/remedy.ts).
    */
   earlierRemedy: v.exactOptional(Remedy),
+  /** The remedies for degraded members that still count, oldest first. Absent: none. */
+  triedRemedies: v.exactOptional(v.array(TriedRemedy)),
   retirement: v.optional(v.nullable(GracefulReplacement), null),
   /** No graceful replacement starts before this time, because the last one could not get a spare. */
   retireAfterMs: v.optional(Ms, 0),

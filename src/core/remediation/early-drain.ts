@@ -1,12 +1,13 @@
 /**
  * Early drain: when exactly one member is failing, it is deregistered from the load balancer before its failure
- * tolerance has run out. So is a silent last copy, while its eviction waits. Deregistering destroys nothing, so neither
- * the safety gate nor the rate limit applies.
+ * tolerance has run out. So is a silent last copy or a degraded member, while its remedy waits. Deregistering destroys
+ * nothing, so neither the safety gate nor the rate limit applies.
  * reversible/registrations.ts makes the change and undoes it.
  */
 
-import { recentSilencesOf } from '../diagnosis/silences.ts';
+import { isUnsteady, keepsFailing } from '../diagnosis/failure-budget.ts';
 import { standingOf } from '../facts/instance.ts';
+import { certainlyServes } from '../facts/serving.ts';
 import { isHealthyTarget } from '../facts/targets.ts';
 import type { Member, PlanContext } from '../model/actions.ts';
 import { isEvictable } from '../model/diagnosis.ts';
@@ -15,6 +16,7 @@ import { isSame } from '../model/observed/identity.ts';
 import type { Instance, Inventory } from '../model/observed/inventory.ts';
 import { activeGroupState } from '../model/state.ts';
 import { hasRecentFailures } from '../model/stored/group.ts';
+import { SYMPTOMS, stallsPeers } from '../model/symptoms.ts';
 import { blocksDeregistration } from '../safety/rules.ts';
 import { isAwaitedLastCopy } from '../safety/silent-member.ts';
 
@@ -24,9 +26,11 @@ export const mayDrainEarly = (tick: PlanContext, node: Member): boolean => {
   const { policy, state, observation } = tick;
   const { inventory, nowMs } = observation;
   const { deregisterAfterMs } = policy;
-  if (deregisterAfterMs === undefined) return false;
   const isDue =
-    isSoleSuspect(tick, node, deregisterAfterMs) || (isEvictable(node, nowMs) && isAwaitedLastCopy(tick, node.facts));
+    isDrainedAsDegraded(tick, node) ||
+    (deregisterAfterMs !== undefined &&
+      (isSoleSuspect(tick, node, deregisterAfterMs) ||
+        (isEvictable(node, nowMs) && isAwaitedLastCopy(tick, node.facts))));
   if (!isDue || !inventory.ok || state.failover !== null) return false;
   const instance = instanceIn(observation, node.instanceId);
   return (
@@ -37,6 +41,27 @@ export const mayDrainEarly = (tick: PlanContext, node: Member): boolean => {
     inventory.value.instances.some((each) => canTakeOver(each, instance, inventory.value)) &&
     blocksDeregistration(tick, node.instanceId).length === 0
   );
+};
+
+/** A failing application is left to the load balancer's own check, so that Auto Scaling can still replace its member. */
+const isDrainedAsDegraded = (tick: PlanContext, node: Member): boolean =>
+  tick.policy.leavesDegraded !== true &&
+  node.degraded !== undefined &&
+  stallsPeers(node.degraded.symptom) &&
+  isDegradedAlone(tick, node);
+
+/** Whether the member is degraded, and its peers are healthy apart from what its symptom does to them. */
+export const isDegradedAlone = (tick: PlanContext, node: Member): boolean => {
+  const { policy, state, observation } = tick;
+  if (node.degraded === undefined) return false;
+  const isStalling = stallsPeers(node.degraded.symptom);
+  const peers = tick.nodes.filter((each) => each.facts.isListed && !isSame(node)(each));
+  const isSound = ({ instanceId, facts }: Member): boolean =>
+    (isStalling || certainlyServes(facts)) &&
+    SYMPTOMS.filter((each) => stallsPeers(each) || !isStalling).every(
+      (each) => !keepsFailing(policy, activeGroupState(state).nodes[instanceId] ?? {}, each, observation.nowMs),
+    );
+  return peers.length > 0 && peers.every(isSound) && areOthersHealthy({ ...tick, nodes: peers }, node);
 };
 
 const isSoleSuspect = (tick: PlanContext, node: Member, deregisterAfterMs: number): boolean => {
@@ -89,27 +114,22 @@ export const areOthersHealthy = (
     });
 
 /**
- * How often the wait before a drained member is registered again can double. The longest wait is thus 8 times
- * `stableAfterMs`, 80 s by default.
+ * Whether a member that was drained early has been healthy for long enough to be registered again. One that keeps failing
+ * must be steady first, unless its peers fail too. Any other has no wait if its process has been restarted since
+ * the failure began, or if it is only `Unreachable`.
  */
-const DOUBLINGS_MAX = 3;
-
-/**
- * Whether a member that was drained early has been healthy for long enough to be registered again. The required time
- * doubles with each further recent period in which the member did not respond (a GC pause, for example). There is no
- * wait if its process has been restarted since the failure began, or if it is only `Unreachable`.
- */
-export const isStableAgain = (
-  tick: PlanContext,
-  { instanceId, condition }: Member,
-  failingSinceMs: number,
-): boolean => {
-  const { policy, state, observation } = tick;
-  const { worksSinceMs = null, refusedAtMs = 0 } = activeGroupState(state).nodes[instanceId] ?? {};
-  const doublings = Math.min(DOUBLINGS_MAX, Math.max(0, recentSilencesOf(state, instanceId) - 1));
+export const isStableAgain = (tick: PlanContext, node: Member, failingSinceMs: number): boolean => {
+  const { policy, state, nodes, observation } = tick;
+  const memory = activeGroupState(state).nodes[node.instanceId];
+  const { worksSinceMs = null, refusedAtMs = 0 } = memory ?? {};
+  const isRecurring = (id: string): boolean =>
+    isUnsteady(policy, activeGroupState(state).nodes[id] ?? {}, observation.nowMs);
+  const peers = nodes.filter((each) => !isSame(node)(each)).map(({ instanceId }) => instanceId);
+  const isNeeded = peers.some(isRecurring) || !peers.some((id) => isHealthyTarget(instanceIn(observation, id)));
+  if (!isNeeded && isRecurring(node.instanceId)) return false;
   return (
     refusedAtMs >= failingSinceMs ||
-    condition === 'Unreachable' ||
-    observation.nowMs - (worksSinceMs ?? Infinity) >= policy.stableAfterMs * 2 ** doublings
+    node.condition === 'Unreachable' ||
+    observation.nowMs - (worksSinceMs ?? Infinity) >= policy.stableAfterMs
   );
 };

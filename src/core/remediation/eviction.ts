@@ -30,6 +30,7 @@ import { blocksDestruction } from '../safety/gate.ts';
 import { blocksEvictionUnderWay, blocksFor } from '../safety/permit.ts';
 import { symptomOf } from '../safety/remedy.ts';
 import { blocksDroppedMember } from '../safety/stale-member.ts';
+import { remedyBehind } from '../safety/tried-remedies.ts';
 import {
   type EvictionContext,
   type EvictionProgress,
@@ -290,7 +291,9 @@ const asRestart = (tick: PlanContext, eviction: Eviction, node: Member): State =
     isOut: evictionStepOf(eviction, 'deregister')?.outcome === 'done',
     ...(wasOut && { wasOut }),
   });
-  return withRestart(spared, newRestart(tick, node, about));
+  const tried = remedyBehind(tick.state, eviction);
+  const degraded = tried && { cause: 'degraded', remedy: { kind: tried.kind, symptom: tried.symptom } };
+  return withRestart(spared, { ...newRestart(tick, node, about), ...degraded });
 };
 
 /** Whether the host refused the kill because a newer process is running, and no later step has begun. */

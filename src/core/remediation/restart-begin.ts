@@ -1,15 +1,17 @@
 /** Decides which members are started again on their host. Every other failed member has its instance replaced. */
 
+import { losesPackets } from '../diagnosis/symptoms.ts';
 import { standingOf } from '../facts/instance.ts';
 import { hasProcessJoined } from '../facts/membership.ts';
 import { awaitsSnapshot } from '../failover/sessions.ts';
 import type { Assessment, Member, PlanContext } from '../model/actions.ts';
 import { instanceIn } from '../model/observation.ts';
 import { type InstanceId, type InstanceRef, isSame, targetOf } from '../model/observed/identity.ts';
-import { isRestarting, restartOf, withRestart } from '../model/restarts.ts';
+import { isRestarting, isUnfinished, restartOf, withRestart } from '../model/restarts.ts';
 import { activeGroupState, hostOf, type State } from '../model/state.ts';
 import { type Eviction, evictionStepOf } from '../model/stored/eviction.ts';
 import type { Restart } from '../model/stored/restart.ts';
+import { isTrial } from '../model/symptoms.ts';
 import { isDeploying } from '../safety/operator-intent.ts';
 import { harmProblems } from '../safety/ownership.ts';
 import { wasKilledInVain } from '../safety/remedy.ts';
@@ -51,7 +53,8 @@ export const endsInRestart = (situation: Assessment, eviction: Eviction): boolea
   // A kill that did not help is made good without `policy.restart`: the instance was not at fault, and its member is back
   // minutes before a new one would be.
   const mayRestart = policy.restart === true || wasKilledInVain(situation, instanceId);
-  const isWanted = isRestart === true || (mayRestart && begunBy === 'tolerance' && !wasRestarted(state, instanceId));
+  const mayHelp = !wasRestarted(state, instanceId) && !losesPackets(activeGroupState(state).nodes[instanceId] ?? {});
+  const isWanted = isRestart === true || (mayRestart && begunBy === 'tolerance' && mayHelp);
   return (
     isWanted &&
     condition !== 'Island' &&
@@ -65,10 +68,11 @@ export const endsInRestart = (situation: Assessment, eviction: Eviction): boolea
   );
 };
 
-/** A member gets one restart an hour. A start after a reboot is no remedy for a failure, and does not count if it worked. */
-const wasRestarted = (state: State, instanceId: InstanceId): boolean => {
+/** A member gets one restart an hour. A trial does not count, nor a start after a reboot that worked: neither says anything about the member. */
+export const wasRestarted = (state: State, instanceId: InstanceId): boolean => {
   const restart = restartOf(state, instanceId);
-  return restart !== undefined && !(restart.cause === 'rebooted' && restart.phase === 'rejoined');
+  if (restart === undefined || (isTrial(restart.remedy?.kind) && !isUnfinished(restart))) return false;
+  return !(restart.cause === 'rebooted' && restart.phase === 'rejoined');
 };
 
 /**

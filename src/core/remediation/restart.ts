@@ -1,12 +1,12 @@
 /**
  * Restarts a member on its own host, which takes seconds where a new instance takes minutes.
  *
- *   on command:  drain -> stop -.
+ *   if it runs:  drain -> stop -.
  *   after a kill or a crash:    '-> start -> join -> rejoined -> (serves requests)
  *                                     '-------'---------'----> failed
  *
- * After a failed restart the member is evicted and its instance replaced, unless somebody else has stopped it. The member
- * stays deregistered until the cluster lists it (reversible/registrations.ts). Each command is safe to repeat.
+ * After a failed restart the member is evicted and its instance replaced, unless somebody else has stopped it. A trial
+ * (degraded-choice.ts) starts it again instead. The member stays deregistered until the cluster lists it (reversible/registrations.ts). Each command is safe to repeat.
  */
 
 import { isStoppedByOthers } from '../diagnosis/host-reports.ts';
@@ -19,6 +19,7 @@ import { isSame, targetOf } from '../model/observed/identity.ts';
 import { isUnfinished, withRestarts } from '../model/restarts.ts';
 import { activeGroupState, hostOf, type State, withCommandResult } from '../model/state.ts';
 import type { Restart } from '../model/stored/restart.ts';
+import { isTrial, stallsPeers } from '../model/symptoms.ts';
 import { blocksKept } from '../safety/operator-intent.ts';
 import { blocksFor } from '../safety/permit.ts';
 import { COMMAND_EXPIRY_MS, commandResult, stopAction } from './host-commands.ts';
@@ -49,6 +50,7 @@ export const planRestarts = (given: PlanContext, state: State): MaintenanceActio
   const { nowMs } = tick.observation;
   const steps = (state.restarts ?? [])
     .filter((each) => isUnfinished(each) || nowMs - each.phaseSinceMs < REMEMBERED_MS)
+    .filter((each) => !isOvertaken(state, each))
     .map((each) => (isUnfinished(each) ? advance(tick, each) : awaitServing(tick, each)));
   const restarts = steps.map(({ restart }) => restart);
   const orders = restarts
@@ -69,6 +71,36 @@ export const planRestarts = (given: PlanContext, state: State): MaintenanceActio
   };
 };
 
+/** A degraded member that is evicted before its stop has ended has not had its restart, and may get it after the kill. */
+const isOvertaken = ({ evictions }: State, restart: Restart): boolean =>
+  restart.phase === 'stop' &&
+  restart.remedy !== undefined &&
+  restart.remedy.kind !== 'replacement' &&
+  evictions.some(isSame(restart));
+
+/**
+ * How long the stop of a member that stalls its peers may take. That covers SSM, one pause, and a stop that does not
+ * hang (docs/adr/0031).
+ */
+const STALLING_STOP_MS = 12_000;
+/** The exit code of a host whose process still runs at the stop's deadline (infra/host/stop-member.sh). */
+const STILL_RUNNING = 20;
+
+/** The step with which an eviction must take over from a degraded member's stop (degraded.ts); `null`: none, or not yet. */
+export const evictionAfterStop = (tick: PlanContext, restart: Restart): 'kill' | 'replace' | null => {
+  const { remedy, phase, phaseSinceMs, commandId, instanceId } = restart;
+  const member = tick.facts.members.get(instanceId);
+  if (remedy === undefined || phase !== 'stop' || member?.instance !== 'running' || member.isLeaving) return null;
+  if (tick.state.failover !== null || tick.state.evictions.some(isSame(restart))) return null;
+  const result = commandResult(tick, commandId);
+  const isReplaced = remedy.kind === 'replacement';
+  if (result?.status === 'succeeded' && isReplaced) return 'replace';
+  if (result?.status === 'failed')
+    return stallsPeers(remedy.symptom) || result.exitCode === STILL_RUNNING ? 'kill' : null;
+  const isAwaited = stallsPeers(remedy.symptom) && (isReplaced || ['member', 'listed'].includes(member.membership));
+  return isAwaited && tick.observation.nowMs >= phaseSinceMs + STALLING_STOP_MS ? 'kill' : null;
+};
+
 const advance = (tick: PlanContext, restart: Restart): Progress => {
   const { state, holds, observation } = tick;
   const { instanceId, phase } = restart;
@@ -82,9 +114,13 @@ const advance = (tick: PlanContext, restart: Restart): Progress => {
   if (state.evictions.some(isSame(restart))) return fail(tick, restart, 'it is being evicted');
   if (state.failover !== null && (phase === 'drain' || (phase === 'stop' && restart.commandId === null)))
     return fail(tick, restart, 'a failover has begun');
-  if (!isHostFit(tick, instanceId)) return fail(tick, restart, 'its instance is impaired or leaving');
+  // degraded.ts ends a degraded member's drain, and a stop that is not followed by a start.
+  if ((phase === 'drain' && restart.remedy !== undefined) || evictionAfterStop(tick, restart) !== null)
+    return { restart };
+  const isReplaced = restart.remedy?.kind === 'replacement' && phase === 'stop' && member?.isLeaving === false;
+  if (!isReplaced && !isHostFit(tick, instanceId)) return fail(tick, restart, 'its instance is impaired or leaving');
   const result = commandResult(tick, restart.commandId);
-  if (result?.status === 'failed') return fail(tick, restart, result.detail);
+  if (result?.status === 'failed') return (phase === 'start' ? failStart : fail)(tick, restart, result.detail);
   if (phase === 'join') return awaitJoin(tick, restart);
   if (phase === 'start' && result?.status === 'succeeded') return enter(tick, restart, 'join');
   // While all actions are blocked, as by `quorate pause`, the phase's timer is reset so that its deadline does not
@@ -113,6 +149,19 @@ const enter = ({ observation }: PlanContext, restart: Restart, phase: Phase): Pr
 const fail = (tick: PlanContext, restart: Restart, detail: string): Progress =>
   enter(tick, { ...restart, detail: `the restart failed: ${detail}`.slice(0, DETAIL_MAX) }, 'failed');
 
+/** The wait before a trial's second start. It doubles up to the maximum, which bounds the delay once a dependency is back. */
+const RETRY_MS = 15_000;
+const RETRY_MAX_MS = 120_000;
+
+/** The member of a trial may be unable to start while a dependency is down, and a new instance could not either. */
+const failStart = (tick: PlanContext, restart: Restart, detail: string): Progress => {
+  if (!isTrial(restart.remedy?.kind) || isStoppedByOthers(hostOf(tick.state, restart.instanceId)?.report))
+    return fail(tick, restart, detail);
+  const { count = 0 } = restart.retry ?? {};
+  const atMs = tick.observation.nowMs + Math.min(RETRY_MS * 2 ** count, RETRY_MAX_MS);
+  return enter(tick, { ...restart, retry: { count: count + 1, atMs } }, 'start');
+};
+
 const drain = (tick: PlanContext, restart: Restart): Progress =>
   tick.observation.nowMs < restart.phaseSinceMs + tick.policy.drainMs
     ? { restart }
@@ -125,7 +174,8 @@ const stop = (tick: PlanContext, restart: Restart): Progress => {
     return fail(tick, restart, 'the member did not stop in time');
   if (commandId !== null) return { restart };
   const isRunning = tick.facts.members.get(instanceId)?.isResponsive === true;
-  const [refusal] = blocksFor(tick, { kind: 'stop', purpose: 'restart', instanceId });
+  const purpose = restart.remedy === undefined ? 'restart' : 'degraded';
+  const [refusal] = blocksFor(tick, { kind: 'stop', purpose, instanceId });
   if (refusal !== undefined)
     return isRunning ? fail(tick, restart, refusal.reason) : start(tick, enter(tick, restart, 'start').restart);
   return { restart, act: stopAction(tick, restart, fence) };
@@ -133,13 +183,14 @@ const stop = (tick: PlanContext, restart: Restart): Progress => {
 
 const start = (tick: PlanContext, restart: Restart): Progress => {
   const { nowMs } = tick.observation;
-  const { fence, commandId, phaseSinceMs } = restart;
+  const { fence, commandId, phaseSinceMs, retry } = restart;
+  if (nowMs < (retry?.atMs ?? 0)) return { restart };
   // A fence stays in the state until every peer has confirmed its lift. A member that started before that would join
   // only some of its peers.
   const isFenced = tick.state.fences.some(isSame(restart));
   // The members of a majority wait longer, because a new instance could not join a silent survivor either.
-  if (nowMs >= phaseSinceMs + (restart.isOfMajority ? graceFor(tick, restart) : START_MS))
-    return fail(tick, restart, isFenced ? 'its peers did not lift their fence' : 'its host did not start it');
+  if (nowMs >= Math.max(phaseSinceMs, retry?.atMs ?? 0) + (restart.isOfMajority ? graceFor(tick, restart) : START_MS))
+    return failStart(tick, restart, isFenced ? 'its peers did not lift their fence' : 'its host did not start it');
   // The start of a protected member would be refused, and with it every other start of this tick.
   const isKept = blocksKept(tick.observation.inventory, restart.instanceId).length > 0;
   if (commandId !== null || isFenced || isKept || mayFormOwnCluster(tick)) return { restart };
@@ -155,9 +206,9 @@ const awaitJoin = (tick: PlanContext, restart: Restart): Progress => {
   const isCurrent = report !== undefined && report.askedAtMs >= restart.phaseSinceMs;
   if (isCurrent && isStoppedByOthers(report)) return fail(tick, restart, 'its service was stopped on its host');
   if (isCurrent && (report.service === 'failed' || report.service === 'inactive'))
-    return fail(tick, restart, `its service is ${report.service} again`);
+    return failStart(tick, restart, `its service is ${report.service} again`);
   return observation.nowMs >= restart.phaseSinceMs + graceFor(tick, restart)
-    ? fail(tick, restart, 'it did not rejoin within its startup grace')
+    ? failStart(tick, restart, 'it did not rejoin within its startup grace')
     : { restart };
 };
 
@@ -166,12 +217,13 @@ const awaitServing = (tick: PlanContext, restart: Restart): Progress => {
   const { state, observation } = tick;
   const { servingDueAtMs, ...ended } = restart;
   if (servingDueAtMs === undefined || !observation.inventory.ok) return { restart };
+  // An application may join the cluster first, and exit when it finds its dependency down.
+  const hasLeft = tick.facts.members.get(restart.instanceId)?.isListed !== true;
+  if (isTrial(restart.remedy?.kind) && hasLeft && !state.evictions.some(isSame(restart)))
+    return failStart(tick, ended, 'it has left the cluster again');
   // A member that fails again is diagnosed like any other, and a failover takes the traffic elsewhere.
   const isSuperseded =
-    tick.facts.members.get(restart.instanceId)?.isListed !== true ||
-    state.evictions.some(isSame(restart)) ||
-    state.failover !== null ||
-    !isHostFit(tick, restart.instanceId);
+    hasLeft || state.evictions.some(isSame(restart)) || state.failover !== null || !isHostFit(tick, restart.instanceId);
   const isRegistrationDue = state.aside.some((each) => isSame(restart)(each) && each.wasOut !== true);
   // Only an inventory that was read after the registration shows the state of the new target.
   const isCurrent = !isRegistrationDue && observation.inventory.value.readAtMs > restart.phaseSinceMs;

@@ -13,6 +13,7 @@
  */
 
 import { areBackupsInSync } from '../diagnosis/backups.ts';
+import { isBeingStopped } from '../facts/operation.ts';
 import {
   type Action,
   type ActionOutcome,
@@ -117,6 +118,8 @@ const mayKillAlone = (tick: PlanContext, node: Member): boolean => {
   const { state } = tick;
   return (
     node.facts.isSilentForBothProbers &&
+    // The kill's newer fencing token would make the host refuse the start that follows the stop.
+    !isBeingStopped(tick.policy, state, node.instanceId, tick.observation.nowMs) &&
     state.evictions.every(({ evictedAtMs }) => evictedAtMs !== null) &&
     (state.retirement ?? state.failover ?? state.handover ?? null) === null &&
     areBackupsInSync(activeGroupState(state)) &&

@@ -4,7 +4,7 @@ import { isUnnoticed } from '../facts/instance.ts';
 import type { Action, Assessment } from '../model/actions.ts';
 import { instanceIn, inventoryOf } from '../model/observation.ts';
 import { type GroupColor, type InstanceId, isSame } from '../model/observed/identity.ts';
-import { isRestarting } from '../model/restarts.ts';
+import { isRestarting, restartOf } from '../model/restarts.ts';
 import type { State } from '../model/state.ts';
 import { PHASES_ALLOWING_EVICTION } from '../model/stored/failover.ts';
 import { isOverridden } from './gate.ts';
@@ -21,6 +21,7 @@ export type MemberKind = 'kill' | 'fence' | 'stop' | 'replace' | 'terminate';
  * - `handover`: a member is stopped before AWS takes its instance away.
  * - `takeover`: Auto Scaling is told to replace an instance that EC2 has already terminated.
  * - `restart`: an operator has commanded a graceful restart.
+ * - `degraded`: a degraded member is stopped, or killed because its stop hangs.
  * - `majority`: members that hang together are killed, to be restarted on their hosts.
  */
 export type Purpose =
@@ -31,6 +32,7 @@ export type Purpose =
   | 'handover'
   | 'takeover'
   | 'restart'
+  | 'degraded'
   | 'majority';
 
 interface MemberDestruction {
@@ -106,23 +108,25 @@ export const destructionOf = (situation: Assessment, planned: State, act: Action
 const onMember = (before: State, planned: State, kind: MemberKind, instanceId: InstanceId): MemberDestruction => ({
   kind,
   instanceId,
-  purpose: purposeOf(before, planned, instanceId),
+  purpose: purposeOf(before, planned, kind, instanceId),
   isCommanded:
     kind === 'stop'
       ? planned.retirement?.instanceId === instanceId && planned.retirement.orderId !== null
       : isOverridden(planned, instanceId),
 });
 
-const purposeOf = (before: State, planned: State, instanceId: InstanceId): Purpose | null => {
+const purposeOf = (before: State, planned: State, kind: MemberKind, instanceId: InstanceId): Purpose | null => {
   const { failover, retirement } = planned;
   if (failover !== null && !PHASES_ALLOWING_EVICTION.includes(failover.phase)) return 'failover';
   const eviction = planned.evictions.find(isSame({ instanceId }));
-  if (eviction === undefined && planned.witnessedKill?.instanceId === instanceId) return 'eviction';
+  if (eviction === undefined && kind === 'kill' && planned.witnessedKill?.instanceId === instanceId) return 'eviction';
   if (eviction === undefined && planned.majorityKills?.some(isSame({ instanceId })) === true) return 'majority';
-  if (eviction === undefined && isRestarting(planned, instanceId)) return 'restart';
+  if (eviction === undefined && isRestarting(planned, instanceId))
+    return restartOf(planned, instanceId)?.remedy === undefined ? 'restart' : 'degraded';
   if (eviction === undefined && planned.handover?.turn?.instanceId === instanceId) return 'handover';
   if (eviction === undefined) return retirement === null ? null : 'replacement';
   if (eviction.confirmedAtMs === null) return 'eviction';
   if (before.evictions.some(({ fence }) => fence === eviction.fence)) return 'nextStep';
-  return eviction.begunBy === 'retirement' ? 'replacement' : 'eviction';
+  if (eviction.begunBy !== 'retirement') return 'eviction';
+  return isRestarting(before, instanceId) ? 'degraded' : 'replacement';
 };

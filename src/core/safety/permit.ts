@@ -29,7 +29,8 @@ import { blocksByGate, isOverridden } from './gate.ts';
 import { blocksUnfenceableGhost } from './ghost.ts';
 import { blocksForeignOrKept, blocksGroupWithTraffic } from './group.ts';
 import { blocksHandover } from './handover.ts';
-import { blocksKept, blocksReplacement } from './operator-intent.ts';
+import { blocksLastTarget } from './last-target.ts';
+import { blocksKept, blocksReplacement, blocksSharedInstance } from './operator-intent.ts';
 import { blocksForeignTarget } from './ownership.ts';
 import { blocksQuorumLoss, type Removal } from './quorum.ts';
 import { blocksOverRateLimit } from './rate-limit.ts';
@@ -125,6 +126,19 @@ const RESTART: readonly Rule[] = [
   notKept,
   (situation, member) => blocksByGate(situation, member).map(withoutOverride),
 ];
+/** The rules for stopping a degraded member. tried-remedies.ts has its rate limit, which applies when a remedy begins. */
+const DEGRADED: readonly Rule[] = [
+  blocksUnjudgedCluster,
+  blocksQuorumLoss,
+  blocksDuringReplication,
+  owned,
+  notKept,
+  (situation, { instanceId }) => blocksLastTarget(situation, instanceId),
+  ({ state }, { instanceId }) => blocksSharedInstance(state, instanceId),
+  gate,
+];
+/** A process that has closed its port during Quorate's own stop is not restarting, so it gets no restart grace (I15). */
+const HUNG_STOP: readonly Rule[] = [owned, ...UNDER_WAY, gateIfResponsive];
 const MAJORITY: readonly Rule[] = [blocksOverRateLimit, owned, notKept, blocksWithoutSurvivingCopy];
 const ISOLATION: readonly Rule[] = [owned, notKept, rechecked, gateOfIsolation];
 const IN_FAILOVER: readonly Rule[] = [owned, notKept, rechecked, gateInFailover];
@@ -135,13 +149,21 @@ const IN_FAILOVER: readonly Rule[] = [owned, notKept, rechecked, gateInFailover]
  * tick is late (insufficient evidence, I2), or during `quorate pause` or shadow mode (operator control, I5).
  */
 const MEMBER_RULES: Readonly<Record<MemberKind, Partial<Record<Purpose, readonly Rule[]>>>> = {
-  kill: { eviction: EVICTION, nextStep: NEXT_STEP, failover: ISOLATION, replacement: [gate], majority: MAJORITY },
-  fence: { eviction: EVICTION, nextStep: NEXT_STEP, replacement: [gate] },
+  kill: {
+    eviction: EVICTION,
+    nextStep: NEXT_STEP,
+    failover: ISOLATION,
+    replacement: [gate],
+    degraded: HUNG_STOP,
+    majority: MAJORITY,
+  },
+  fence: { eviction: EVICTION, nextStep: NEXT_STEP, replacement: [gate], degraded: HUNG_STOP },
   // A graceful stop must pass the gate too, because systemd turns it into a kill when its own timeout expires.
   stop: {
     replacement: [owned, notKept, gate],
     handover: [owned, notKept, blocksHandover, blocksByGate],
     restart: RESTART,
+    degraded: DEGRADED,
   },
   replace: {
     nextStep: [...NEXT_STEP, groupUndisturbed],

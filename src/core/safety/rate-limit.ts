@@ -21,6 +21,7 @@ import { type Eviction, evictionStepOf, type Kill } from '../model/stored/evicti
 import type { Policy } from '../policy.ts';
 import { seconds } from '../seconds.ts';
 import type { Removal } from './quorum.ts';
+import { remedyBehind } from './tried-remedies.ts';
 
 export const blocksOverRateLimit = (
   situation: Assessment,
@@ -100,10 +101,11 @@ const blocksFailedLaunch = (
   return [blockedUnlessEvicted('I9', reason, instanceId, lastAtMs + delayMs)];
 };
 
-/** Adds the kill of an eviction to the history for the rate limit, unless it is already recorded. */
+/** Adds the kill of an eviction to the history for the rate limit, unless it is recorded there or as a degraded member's remedy. */
 export const withKill = (policy: Policy, state: State, eviction: Eviction, nowMs: number): State => {
   const { instanceId, startedAtMs } = eviction;
   const rung = evictionStepOf(eviction, 'kill');
+  if (remedyBehind(state, eviction) !== undefined) return state;
   // An old kill was recorded earlier and may have expired from the history, so it must not be added again.
   if (rung === undefined || nowMs - rung.startedAtMs >= historyMsOf(policy)) return state;
   if (state.kills.some((each) => each.instanceId === instanceId && each.atMs >= startedAtMs)) return state;

@@ -32,7 +32,7 @@ const MAY_BE_STOPPED =
 
 /**
  * Whether the member is down because Quorate is removing it, in which case it gets no restart grace. That is so if
- * Quorate is replacing it gracefully and its spare has joined, has fenced it, or has sent a kill since its last start or reboot (`changedAtMs`).
+ * Quorate is replacing it gracefully and its spare has joined, has stopped or fenced it, or has sent a kill since its last start or reboot (`changedAtMs`).
  * The kill must have succeeded, or have passed its deadline without the host refusing it.
  */
 const isRemovedByQuorate = ({ state, observation }: Assessment, node: MemberFacts): boolean => {
@@ -43,6 +43,7 @@ const isRemovedByQuorate = ({ state, observation }: Assessment, node: MemberFact
   const isFenced = fences.some((each) => isSame(node)(each) && each.hosts.every(({ wanted }) => wanted === 'fence'));
   if (isFenced && !isRestarting(state, node.instanceId)) return true;
   const eviction = evictionsOf(state).find(isSame(node));
+  if (eviction?.begunBy === 'retirement') return true;
   const deadlineMs = (eviction && evictionStepOf(eviction, 'kill')?.deadlineMs) ?? 0;
   return deadlineMs >= changedAtMs && isPossiblyKilled(killStateOf(eviction, observation));
 };

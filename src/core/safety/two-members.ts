@@ -9,16 +9,16 @@ import { blockedBy, type SafetyBlock, withOverride } from '../model/actions.ts';
 
 export const blocksOneOfTwo = (
   { cluster, members }: Facts,
-  { instanceId, failingProbers, isTooSlow, isCutOff, hangsOutsideCluster }: MemberFacts,
+  { instanceId, failingProbers, isDegraded, isCutOff, hangsOutsideCluster }: MemberFacts,
   isOrdered: boolean,
 ): readonly SafetyBlock[] => {
   const other = cluster.majority.find((id) => id !== instanceId) ?? '';
   const block = (why: string): SafetyBlock => blockedBy('I3', `fleet of two: ${why}`, instanceId);
   if (members.get(other)?.servesReads !== true)
     return [block(`it is unknown whether ${other} is processing operations (canary)`)];
-  // A very slow member fails no probe and still answers its peer, so the checks below would never pass. The fact that
-  // the peer answers in time serves as the third source.
-  if (isTooSlow) return [];
+  // A degraded member still answers its peer, so the checks below would never pass. That the peer does not share its
+  // symptom serves as the third source.
+  if (isDegraded && members.get(other)?.isDegraded === false) return [];
   if (failingProbers < 2) return [block('it does not fail for both probers')];
   // A peer that has dropped the member has confirmed its failure, and cannot be asked about it any more.
   return isCutOff || hangsOutsideCluster || isOrdered

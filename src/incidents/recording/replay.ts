@@ -83,8 +83,9 @@ export const replay = async (entries: AsyncIterable<RecordingEntry>, profile?: P
       difference = withLaterAction(difference, entry);
       continue;
     }
-    // Versions before 0.6 did not wait for a silent last copy.
-    const policy = { ...DEFAULT_POLICY, lastCopyWaitMs: 0, ...header?.policy };
+    // Versions before 0.6 did not wait for a silent last copy, and had no remedy for degraded members.
+    const earlier = header?.policy.failureBudgetMs === undefined && ({ leavesDegraded: true } as const);
+    const policy = { ...DEFAULT_POLICY, lastCopyWaitMs: 0, ...earlier, ...header?.policy };
     const decision = stepOver(profile ? withProfile(policy, profile) : policy, entry, replayedState);
     replayedState = decision?.state ?? null;
     if (decision === null) counts.unreadable += 1;

@@ -107,7 +107,11 @@ const removing = ({ state, summary, nowMs }: Situation): Activity | null => {
   const isOnlyWaiting = holds.every(
     (block) => ruleOf(block).isGrace ?? (ruleOf(block).isDoubt && block.untilMs !== null),
   );
-  return restarts.length > 0 && isOnlyWaiting ? waiting(`restarting ${listMembers(restarts)} in place`) : null;
+  if (restarts.length === 0 || !isOnlyWaiting) return null;
+  const record = unfinishedRestarts(state).find(({ remedy }) => remedy !== undefined);
+  return waiting(
+    record ? describeOperation({ kind: 'restart', record }) : `restarting ${listMembers(restarts)} in place`,
+  );
 };
 
 type Block = NonNullable<Situation['summary']['holds']>[number];

@@ -152,7 +152,7 @@ export const MEMBERS = {
     why: [
       'probes went unanswered several times in the last minute, as in long garbage collections. Requests wait meanwhile',
     ],
-    idle: 'evicts only a member that outlasts its tolerance',
+    idle: 'acts only once a member has outlasted its tolerance or spent its failure budget',
     step: check('check the garbage collection log and the heap size, and then the CPU and the network'),
     isManual: true,
   }),
@@ -166,7 +166,7 @@ export const MEMBERS = {
           ? 'all members are slow'
           : `slow responses from ${listMembers(victims)}`,
       why: diagnosesOf(situation, victims),
-      idle: 'does not evict a member for being slow',
+      idle: 'acts only on a single member that is too slow for requests',
       step: {
         ...check(others.length === 0 ? 'look for a hot key or a busy host' : 'look for overload or a slow dependency'),
         ...(mayReplace && { option: replace }),

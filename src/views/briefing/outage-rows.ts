@@ -9,17 +9,34 @@ import { lossWithOnly } from '../../core/data/loss.ts';
 import { overrideCommand } from '../../core/model/actions.ts';
 import { isSame } from '../../core/model/observed/identity.ts';
 import { evictionsOf } from '../../core/model/state.ts';
+import type { Symptom } from '../../core/model/symptoms.ts';
 import { ruleOf } from '../../core/safety/names.ts';
 import { awsCommand, shell } from '../../core/shell.ts';
 import { listMembers } from '../../text/affected-members.ts';
 import { describeObservation, describeSign, usersClaimOf } from '../../text/claims.ts';
 import { describeUnserved } from '../../text/impact.ts';
 import { describeOutsiders } from '../../text/tick.ts';
-import { diagnosesOf, launchFailureOf, NO_USE_REPLACING } from './reasons.ts';
+import { diagnosesOf, launchFailureOf } from './reasons.ts';
 import type { Row, Wording } from './row.ts';
 import { check, type Step } from './row.ts';
 
 const SEE_APPLICATION = check("check the application's log, its dependencies and its last release");
+
+const NOTHING_TO_REMEDY = 'takes no action, because every member passes its checks';
+
+const restartOptionOf = ({ summary: { symptoms = [], mode }, group }: Situation): Pick<Step, 'option'> => {
+  const instanceId = symptoms.findLast((id) => group.core.includes(id));
+  if (instanceId === undefined || mode !== 'act' || group.core.length < 2) return {};
+  const command = shell`restart ${instanceId} --reason "..."`;
+  return { option: { text: 'restart one member, to see whether a new process serves', command } };
+};
+
+const CAUSES_TO_CHECK: Readonly<Record<string, string>> = {
+  silence: "check the garbage collection log and the heap size, and then the host's CPU and network",
+  slowness: 'look for a hot key or a busy host',
+  link: 'check the route tables, network ACLs and security groups between the members',
+  application: SEE_APPLICATION.text,
+} satisfies Record<Symptom, string>;
 
 const SEE_MEMBERS = check('check the members that fail, and whether a deployment is restarting them');
 const SEE_OWNERS = check('bring back the members that store the data, including any outside the group');
@@ -163,6 +180,17 @@ export const OUTAGES = {
     why: diagnosesOf(situation, victims),
     step: memberStepOf(situation, victims[0] ?? ''),
   }),
+  'degraded-member': (situation) => {
+    const [{ instanceId = '', symptom = '', because = '' } = {}] = situation.summary.degraded ?? [];
+    const block = mainBlock(lastingBlocksOf(situation), situation.state);
+    const hasOwnStep = (block?.code ?? block?.override) !== undefined;
+    return {
+      title: `${instanceId} ${because}`,
+      why: diagnosesOf(situation),
+      step: hasOwnStep ? blockStepOf(situation) : check(CAUSES_TO_CHECK[symptom] ?? 'check the member'),
+      isManual: true,
+    };
+  },
   'requests-are-failing': (situation, { victims = [], topic }) => {
     const { state, summary } = situation;
     const causes = [describeUnserved(summary) ?? [], diagnosesOf(situation)].flat();
@@ -189,19 +217,22 @@ export const OUTAGES = {
     const outsiders = describeOutsiders(state);
     const step =
       outsiders.length > 0 ? check('check the members outside the group, then the application') : SEE_APPLICATION;
+    const mayTry = summary.mayTryRestart === true && summary.mode === 'act';
     const isManual = topic !== 'users' || summary.outage?.notifyAtMs !== undefined;
     return {
       title,
       why: ['every member answers its probes now', ...outsiders],
-      idle: NO_USE_REPLACING,
-      step,
+      idle: mayTry
+        ? 'restarts one member if this lasts, and others only if that helps'
+        : 'is watching the application checks',
+      step: mayTry ? step : { ...step, ...restartOptionOf(situation) },
       isManual,
     };
   },
   'targets-unreachable': ({ summary }) => ({
     title: 'the load balancer reaches no target',
     why: [`the probers find ${summary.because}`],
-    idle: NO_USE_REPLACING,
+    idle: NOTHING_TO_REMEDY,
     step: check(
       "undo the last change to the security groups or network ACLs between the load balancer and the application's port",
     ),
@@ -210,7 +241,7 @@ export const OUTAGES = {
   'load-balancer-errors': ({ summary }) => ({
     title: 'the load balancer reports errors',
     why: [`${summary.because}, and no probe explains the errors`],
-    idle: NO_USE_REPLACING,
+    idle: NOTHING_TO_REMEDY,
     step: SEE_APPLICATION,
     isManual: true,
   }),
@@ -230,7 +261,7 @@ export const OUTAGES = {
   'network-cut': (situation) => ({
     title: 'the network between members is cut',
     why: diagnosesOf(situation),
-    idle: 'cannot fix this, because the members on both sides are healthy',
+    idle: 'can end only a single cut link that lasts, by replacing its younger end',
     step: NETWORK_STEP,
     isManual: true,
   }),

@@ -4,8 +4,6 @@ import type { Situation } from '../../core/alerting/problem.ts';
 import { NODE_CONDITIONS } from '../../core/model/stored/group.ts';
 import { describeInstance } from '../../text/tick.ts';
 
-export const NO_USE_REPLACING = 'takes no action, because replacing a member would not help';
-
 /** @param instanceIds by default, the members that have a problem */
 export const diagnosesOf = (
   { group, summary: { members = [] } }: Situation,

@@ -1,7 +1,6 @@
 /** Computes the facts of a tick (derived.ts) from the basic facts, the diagnosis and the hosts' reports. */
 
 import { backupsOf } from '../../diagnosis/backups.ts';
-import { severeLatencySuspicionOf } from '../../diagnosis/latency.ts';
 import { canServeWithoutMember, isRepairable } from '../../diagnosis/quorum-loss.ts';
 import { findingsOf } from '../../diagnosis/round.ts';
 import type { Assessment, Diagnosed } from '../../model/actions.ts';
@@ -119,7 +118,7 @@ const memberFacts = (
       isSilent &&
       Object.values(memory.streaks).filter(({ reached, quietSinceMs }) => reached && quietSinceMs === null).length >= 2,
     wasRechecked: memory.rechecks !== undefined,
-    isTooSlow: probes.probers > 1 && severeLatencySuspicionOf(memory) !== null,
+    isDegraded: node?.degraded !== undefined,
     servesReads: findings.some(({ work }) => work === 'done'),
     isCutOff,
     hasVanished: isListed && (condition === 'Ghost' || (isCutOff && probes.port === 'unreachable')),

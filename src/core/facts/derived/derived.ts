@@ -44,11 +44,8 @@ export interface MemberFacts extends BasicFacts, Pick<Diagnosis, 'instanceId' | 
    * responsive.
    */
   readonly wasRechecked: boolean;
-  /**
-   * The member passes its probes, but every canary read has taken seconds for a whole tolerance, while its peers answer
-   * in time. All probers see this.
-   */
-  readonly isTooSlow: boolean;
+  /** The member has spent its budget of failing time. */
+  readonly isDegraded: boolean;
   /** The member has served a canary read in this tick. */
   readonly servesReads: boolean;
   /** Its peers get no answer from the member, its JVM is out of memory, or its instance is down. */

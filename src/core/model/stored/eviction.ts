@@ -113,7 +113,7 @@ export const Eviction = v.looseObject({
   evictedAtMs: MsOrNull,
   /**
    * What began the eviction: a failure that outlasted its tolerance, an operator's command (`order`), or a graceful
-   * replacement (`retirement`). A final check does not cancel the last two.
+   * stop (`retirement`). A final check does not cancel the last two.
    */
   begunBy: v.optional(v.picklist(['tolerance', 'order', 'retirement']), 'tolerance'),
   orderId: v.optional(v.nullable(v.string()), null),
@@ -126,7 +126,7 @@ export const Eviction = v.looseObject({
   isFinishing: OptionalTrue,
   /** Why the victim was killed, if its host did that before the eviction began (remediation/witnessed-kill.ts). */
   because: v.exactOptional(v.string()),
-  /** An operator has commanded a restart, and not a replacement. */
+  /** The eviction is to end in a restart, and not in a replacement. */
   isRestart: OptionalTrue,
   /** Somebody else had already deregistered the victim. */
   wasOut: OptionalTrue,

@@ -4,10 +4,12 @@
  *
  * Times are milliseconds since the epoch on the controller's clock. The probers' clocks are never used.
  */
+
 import * as v from 'valibot';
 import { Address, InstanceId } from '../observed/identity.ts';
 import { Answered } from '../observed/probes.ts';
-import { Count, type DataOf } from './fields.ts';
+import { FailingTime } from './degraded.ts';
+import { Count, type DataOf, OptionalTrue } from './fields.ts';
 
 const Ms = v.number();
 const MsOrNull = v.nullable(Ms);
@@ -28,10 +30,10 @@ export const NODE_CONDITIONS = {
   Island: 'responds, but is split from the cluster: its users see different data',
   Ghost: 'its instance is gone, but it is still a cluster member and requests wait for it',
   Dead: 'fails, and no other member lists it',
-  Severed: 'is healthy, but cannot reach another healthy member; never evicted for that',
+  Severed: 'is healthy, but cannot reach another healthy member',
   Unreachable: 'the sources of evidence disagree; never evicted automatically',
   Impaired:
-    'responds, but needs replacing: its instance is impaired or will be reclaimed, its application fails, or it is running out of memory',
+    'responds, but needs a restart or a replacement: it keeps failing requests, it is running out of memory, or its instance is impaired or will be reclaimed',
   Retiring: 'is healthy, and is being replaced gracefully',
   Unknown: 'cannot be evaluated; never evicted automatically',
 } as const;
@@ -313,13 +315,19 @@ const MemberState = v.looseObject({
    * the instance's lifecycle state if that is not `InService`, and otherwise its target state.
    */
   noTraffic: v.exactOptional(v.nullable(v.looseObject({ sinceMs: Ms, cause: v.string() }))),
+  /** The current process has not passed the application check yet. */
+  isWarmingUp: OptionalTrue,
+  /** By `Symptom`, what the member has spent of its budget. Absent: nothing. */
+  failingTime: v.exactOptional(v.record(v.string(), FailingTime)),
+  /** Since when the member has missed every round, for all probers. */
+  silentSinceMs: v.exactOptional(Ms),
   /** A run of late canary replies (diagnosis/latency.ts). */
   late: v.exactOptional(
     v.looseObject({
       sinceMs: Ms,
       seenAtMs: Ms,
       tookMs: v.number(),
-      /** Since when this member alone has been very slow on all sampled partitions. */
+      /** Always `null`. Versions up to 0.5 require the field. */
       crawlingSinceMs: MsOrNull,
     }),
   ),

@@ -227,6 +227,12 @@ export const Summary = v.looseObject({
   fills: v.exactOptional(
     v.array(v.looseObject({ instanceId: InstanceId, of: v.string(), atMs: Ms, isShared: OptionalTrue })),
   ),
+  /** The degraded members whose remedy is blocked, each with its `Symptom` and that in words. */
+  degraded: v.exactOptional(
+    v.array(v.looseObject({ instanceId: InstanceId, symptom: v.string(), because: v.string() })),
+  ),
+  /** Applications fail, and the fleet meets the conditions for a trial restart. */
+  mayTryRestart: OptionalTrue,
   /** The commands that would be accepted now. Present only while something is blocked, slow or without quorum. */
   accepted: v.exactOptional(
     v.looseObject({

@@ -14,13 +14,13 @@ export const Restart = v.looseObject({
   instanceId: InstanceId,
   address: Address,
   fence: Integer,
-  /** Why the member is restarted: it was `killed`, it `crashed`, its host `rebooted` without starting it, or an operator `commanded` it. */
+  /** Why the member is restarted: it was `killed` or `degraded`, it `crashed`, its host `rebooted` without starting it, or an operator `commanded` it. */
   cause: v.string(),
   orderId: v.nullable(v.string()),
   startedAtMs: Ms,
   /**
-   * The phases in order are `drain`, `stop`, `start`, `join`, and then `rejoined` or `failed`. Only a restart that an
-   * operator commanded has the first two.
+   * The phases in order are `drain`, `stop`, `start`, `join`, and then `rejoined` or `failed`. Only a member that
+   * still runs has the first two.
    */
   phase: v.string(),
   phaseSinceMs: Ms,
@@ -33,6 +33,12 @@ export const Restart = v.looseObject({
   servingDueAtMs: v.exactOptional(Ms),
   /** The member was killed together with others (remediation/majority-restart.ts). */
   isOfMajority: OptionalTrue,
+  /** For a degraded member: its `Symptom`, the `RemedyKind`, and the reason for display. */
+  remedy: v.exactOptional(
+    v.looseObject({ symptom: v.string(), kind: v.string(), because: v.exactOptional(v.string()) }),
+  ),
+  /** In a trial: how many starts have failed, and when the next one is due. */
+  retry: v.exactOptional(v.looseObject({ count: Integer, atMs: Ms })),
   /** Why the restart failed. */
   detail: v.exactOptional(v.string()),
 });

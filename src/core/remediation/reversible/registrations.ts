@@ -134,7 +134,8 @@ const reconcile = (tick: PlanContext, record: DeregisteredMember, isBusy: boolea
   const isBeingStopped = [...unfinishedRestarts(tick.state), tick.state.handover?.turn, tick.state.retirement].some(
     (each) => each?.instanceId === node.instanceId,
   );
-  if (isBack(tick, node) && !isBeingStopped) {
+  const isDegraded = node.degraded !== undefined && mayDrainEarly(tick, node);
+  if (isBack(tick, node) && !isBeingStopped && !isDegraded) {
     const isOurs = record.wasOut !== true && (record.isOut || record.deregistrations !== undefined);
     if (!isOurs) return { record: null };
     return isBusy || isEvicted || isDamped(tick, node, record)

@@ -1,0 +1,159 @@
+/**
+ * Each member's budget of failing time (docs/adr/0031). A symptom (symptoms.ts) spends it, and good time refills it
+ * slowly. A member that has spent it is degraded, and remediation/degraded.ts chooses its remedy. The tolerances
+ * (timers.ts) judge one failure; the budget judges those that keep coming back, or that no tolerance covers.
+ */
+
+import { isLeaving } from '../facts/instance.ts';
+import { isPossiblyListed } from '../facts/membership.ts';
+import { isBeingStopped } from '../facts/operation.ts';
+import { possiblyServes } from '../facts/serving.ts';
+import type { FailingTime } from '../model/stored/degraded.ts';
+import type { MemberState } from '../model/stored/group.ts';
+import { type Degradation, SYMPTOMS, type Symptom } from '../model/symptoms.ts';
+import type { Policy } from '../policy.ts';
+import type { ClusterContext, ProbedNode } from './member.ts';
+import {
+  failsApplication,
+  isBusy,
+  isTooSlow,
+  losesPackets,
+  missesRound,
+  probersWithLostPacket,
+  youngerEndOfCut,
+} from './symptoms.ts';
+
+/** A member may fail for this share of the time for good. It is the share of failed requests that gets a message. */
+const REFILL_RATE = 0.05;
+/** A symptom other than silence spends at this rate, because it is one unbroken failure, which may end by itself. */
+const UNBROKEN_RATE = 0.5;
+/** The most of the budget that one silence spends. It takes three, so the tolerance alone decides about a single one. */
+const SILENCE_SHARE_MAX = 0.5;
+/** The most of the budget that one round spends, however rare the ticks are. */
+const ROUND_SHARE_MAX = 0.2;
+/** A symptom is current for this long after a round has shown it. A very late reply is seen only that often. */
+export const CURRENT_MS = 10_000;
+/** A member that keeps falling silent is steady after this long without a silence. */
+const STEADY_MS = 60_000;
+
+type Context = Omit<ClusterContext, 'troubled'> & { readonly lastTickMs: number };
+type Budget = Pick<MemberState, 'failingTime'>;
+
+export const withFailingTime = (given: readonly ProbedNode[], context: Context): readonly ProbedNode[] => {
+  const { policy, observation, lastTickMs, cuts, core } = context;
+  const { nowMs } = observation;
+  const nodes = given.map((node) => ({ ...node, memory: carriedOver(node, context) }));
+  const listed = nodes.filter(({ facts }) => isPossiblyListed(facts.membership));
+  const isCurrent = (symptom: Symptom, { memory }: ProbedNode): boolean =>
+    nowMs - (memory.failingTime?.[symptom]?.atMs ?? 0) < CURRENT_MS;
+  // A silent or slow member fails its peers' links and application checks too, and so does a cut link.
+  const isDisturbed = listed.some(
+    (node) => node.verdict.verdict !== 'works' || isBusy(node) || isCurrent('silence', node),
+  );
+  const hasCut = cuts.some(({ via, to }) => core.includes(via) && core.includes(to));
+  const cutEnd = youngerEndOfCut(listed, context);
+  const symptomOf = (node: ProbedNode): Symptom | null => {
+    if (isTooSlow(node) && !isCurrent('silence', node)) return 'slowness';
+    if (isDisturbed) return null;
+    if (hasCut) return node.instance.instanceId === cutEnd ? 'link' : null;
+    return failsApplication(node) ? 'application' : null;
+  };
+  return nodes.map((node) => {
+    if (isAfterGap(context) || !isAccountable(node, context)) return node;
+    const silentMs = silenceSpentMs(node.memory, context);
+    if (silentMs !== null) return spend(node, 'silence', silentMs, context);
+    const symptom = symptomOf(node);
+    const ms = Math.min(UNBROKEN_RATE * (nowMs - lastTickMs), ROUND_SHARE_MAX * policy.failureBudgetMs);
+    return symptom === null ? node : spend(node, symptom, ms, context);
+  });
+};
+
+const isAfterGap = ({ policy, observation, lastTickMs }: Context): boolean =>
+  observation.nowMs < lastTickMs || observation.startedAtMs - lastTickMs > policy.blindGapMs;
+
+/** The process has been a healthy member, and still is listed. What Quorate's own stop causes is no evidence. */
+const isAccountable = ({ facts, memory, instance }: ProbedNode, context: Context): boolean =>
+  isPossiblyListed(facts.membership) &&
+  memory.coreUuid === memory.uuid &&
+  !isLeaving(instance) &&
+  !isBeingStopped(context.policy, context, instance.instanceId, context.observation.nowMs);
+
+/** Follows the current silence and the warm-up, and forgets time that is refilled or was an earlier process's. */
+const carriedOver = (node: ProbedNode, context: Context): MemberState => {
+  const { nowMs, startedAtMs } = context.observation;
+  const { failingTime = {}, silentSinceMs = startedAtMs, isWarmingUp, ...memory } = node.memory;
+  const kept = Object.entries(failingTime).filter(
+    ([symptom, time]) =>
+      spentAt(time, nowMs) > 0 &&
+      // Packet loss is the host's fault, so it outlasts the process.
+      (time.atMs > memory.uuidSinceMs || (symptom === 'silence' && losesPackets(node.memory))),
+  );
+  return {
+    ...memory,
+    ...(kept.length > 0 && { failingTime: Object.fromEntries(kept) }),
+    ...(missesRound(node) && { silentSinceMs: isAfterGap(context) ? startedAtMs : silentSinceMs }),
+    ...((isWarmingUp ?? memory.uuidSinceMs === nowMs) && !possiblyServes(node.facts) && { isWarmingUp: true }),
+  };
+};
+
+/** A silence counts once it has lasted this long. That takes two rounds, so a pause of under a second never does. */
+const SILENCE_MIN_MS = 1_200;
+
+/** What this round adds for the current silence; `null`: there is none that counts. Every lost answer counts. */
+const silenceSpentMs = (memory: MemberState, { policy, observation, lastTickMs }: Context): number | null => {
+  const { silentSinceMs } = memory;
+  if (silentSinceMs === undefined) return null;
+  const minMs = losesPackets(memory) ? 0 : SILENCE_MIN_MS;
+  // On average, a silence goes on for half a tick after the last round that shows it.
+  const spentBy = (atMs: number): number =>
+    Math.min(atMs - silentSinceMs + policy.suspectTickEveryMs / 2, SILENCE_SHARE_MAX * policy.failureBudgetMs);
+  if (observation.nowMs - silentSinceMs < minMs || (minMs > 0 && lastTickMs <= silentSinceMs)) return null;
+  const countedAtMs = memory.failingTime?.silence?.atMs ?? 0;
+  return spentBy(observation.nowMs) - (countedAtMs > silentSinceMs ? spentBy(countedAtMs) : 0);
+};
+
+const spend = (node: ProbedNode, symptom: Symptom, ms: number, context: Context): ProbedNode => {
+  const { policy, observation, lastTickMs } = context;
+  const { nowMs } = observation;
+  const { failingTime } = node.memory;
+  const before = failingTime?.[symptom];
+  const spentMs = Math.min(policy.failureBudgetMs, Math.floor(spentAt(before, lastTickMs) + ms));
+  const earlierMs = lastTickMs - (before?.atMs ?? 0) < STEADY_MS ? before?.exhaustedAtMs : undefined;
+  const exhaustedAtMs = earlierMs ?? (spentMs === policy.failureBudgetMs ? nowMs : undefined);
+  const lostBy = symptom === 'silence' ? [...new Set([...(before?.lostBy ?? []), ...probersWithLostPacket(node)])] : [];
+  const time = {
+    spentMs,
+    atMs: nowMs,
+    ...(exhaustedAtMs !== undefined && { exhaustedAtMs }),
+    ...(lostBy.length > 0 && { lostBy }),
+  };
+  return { ...node, memory: { ...node.memory, failingTime: { ...failingTime, [symptom]: time } } };
+};
+
+const spentAt = (time: FailingTime | undefined, nowMs: number): number =>
+  time === undefined ? 0 : Math.max(0, time.spentMs - REFILL_RATE * Math.max(0, nowMs - time.atMs));
+
+/** The share of its budget that the member has spent on the symptom, from 0 to 1. */
+export const spentShareOf = (policy: Policy, { failingTime }: Budget, symptom: string, nowMs: number): number =>
+  spentAt(failingTime?.[symptom], nowMs) / policy.failureBudgetMs;
+
+/** Whether the member has spent more on the symptom than a single silence can. */
+export const keepsFailing = (policy: Policy, member: Budget, symptom: Symptom, nowMs: number): boolean =>
+  spentShareOf(policy, member, symptom, nowMs) > SILENCE_SHARE_MAX;
+
+/** Whether the member has fallen silent repeatedly, and not been steady since. */
+export const isUnsteady = (policy: Policy, member: Budget, nowMs: number): boolean => {
+  const atMs = member.failingTime?.silence?.atMs ?? 0;
+  return nowMs - atMs < STEADY_MS && keepsFailing(policy, member, 'silence', atMs);
+};
+
+/** Of several symptoms, the one that can cause the others is named. */
+export const degradationOf = (member: Budget, nowMs: number): Degradation | undefined => {
+  for (const symptom of SYMPTOMS) {
+    const { exhaustedAtMs, atMs = 0 } = member.failingTime?.[symptom] ?? {};
+    if (exhaustedAtMs === undefined || nowMs - atMs >= (symptom === 'silence' ? STEADY_MS : CURRENT_MS)) continue;
+    const isNetworkFault = symptom === 'link' || (symptom === 'silence' && losesPackets(member));
+    return { symptom, sinceMs: exhaustedAtMs, seenAtMs: atMs, isNetworkFault };
+  }
+  return undefined;
+};

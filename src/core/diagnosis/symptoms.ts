@@ -1,0 +1,67 @@
+/**
+ * Decides which symptoms a probe round shows on a member. Each needs both probers or a second source, so that a bad path
+ * of Quorate's own counts against nobody. failure-budget.ts adds up their time.
+ */
+
+import { PATIENCE_MS } from '../facts/probes.ts';
+import { certainlyFailsUsers } from '../facts/serving.ts';
+import { isUnhealthyTarget } from '../facts/targets.ts';
+import type { InstanceId } from '../model/observed/identity.ts';
+import type { MemberState } from '../model/stored/group.ts';
+import type { ClusterContext, ProbedNode } from './member.ts';
+import { observersOf } from './round.ts';
+
+const PROBERS = 2;
+
+/** The process runs, and gives no prober a good answer in time. A partial stall is left out: it follows the data. */
+export const missesRound = ({ facts: { probes }, memory }: ProbedNode): boolean => {
+  const { probers, failedFor, port, answer, peers } = probes;
+  if (port === 'closed' || failedFor.length < probers || !['silent', 'stalled', 'wrong'].includes(answer)) return false;
+  return peers === 'unreached' || (probers >= PROBERS && (port === 'open' || losesPackets(memory)));
+};
+
+/** The probers whose TCP handshake was lost in this round, while another prober's succeeded. */
+export const probersWithLostPacket = ({ facts, verdict }: ProbedNode): readonly string[] =>
+  facts.probes.port === 'open' ? observersOf(verdict.byObserver, 'unreached') : [];
+
+/**
+ * The kernel completes handshakes while a JVM pauses, an outage loses all of them, and one bad path loses those of one
+ * prober. Only packet loss at the host hits the probers in turn.
+ */
+export const losesPackets = ({ failingTime }: Pick<MemberState, 'failingTime'>): boolean =>
+  (failingTime?.silence?.lostBy?.length ?? 0) >= PROBERS;
+
+/** The member's canary replies have been late in more than one recent round. */
+export const isBusy = ({ memory: { late } }: ProbedNode): boolean => late !== undefined && late.seenAtMs > late.sinceMs;
+
+/** Reads take longer than users wait, or long enough to fail the application check. */
+export const isTooSlow = (node: ProbedNode): boolean => {
+  const { answer, probers } = node.facts.probes;
+  // `late.tookMs` is the better of the probers' results.
+  const isLate = answer === 'late' && probers >= PROBERS && (node.memory.late?.tookMs ?? 0) > PATIENCE_MS;
+  return isLate || (isBusy(node) && failsApplication(node));
+};
+
+/** A check that has never passed on the instance may have a wrong path, and a new process has its startup grace. */
+export const failsApplication = ({ facts, memory, instance }: ProbedNode): boolean =>
+  certainlyFailsUsers(facts) &&
+  (facts.probes.probers >= PROBERS || isUnhealthyTarget(instance)) &&
+  memory.unservedSinceMs !== undefined &&
+  (memory.isWarmingUp !== true || facts.grace === 'none');
+
+/** The younger end of the cluster's only cut link, which is never the master; `null`: no link is cut, or several are. */
+export const youngerEndOfCut = (
+  nodes: readonly ProbedNode[],
+  { cuts, core, policy, observation: { nowMs } }: Pick<ClusterContext, 'cuts' | 'core' | 'policy' | 'observation'>,
+): InstanceId | null => {
+  const inside = cuts.filter(({ via, to }) => core.includes(via) && core.includes(to));
+  const ids = new Set(inside.flatMap(({ via, to }) => [via, to]));
+  const isLasting = inside.some(
+    ({ sinceMs, seenAtMs, stalledUntilMs = 0 }) =>
+      seenAtMs === nowMs && nowMs >= Math.max(sinceMs + policy.faultToleranceMs, stalledUntilMs),
+  );
+  if (ids.size !== 2 || !isLasting) return null;
+  const rankOf = ({ memory }: ProbedNode): number => memory.view?.indexOf(memory.address) ?? 0;
+  const ends = nodes.filter(({ instance }) => ids.has(instance.instanceId));
+  return ends.toSorted((a, b) => rankOf(b) - rankOf(a))[0]?.instance.instanceId ?? null;
+};

@@ -1,0 +1,35 @@
+/** The stored records of members that answer, and still fail their users. Earlier versions ignore them. */
+import * as v from 'valibot';
+import { InstanceId } from '../observed/identity.ts';
+import { type DataOf, Ms } from './fields.ts';
+
+/** How much of its budget a member has spent on one symptom (diagnosis/failure-budget.ts). */
+export const FailingTime = v.looseObject({
+  /** The amount at `atMs`. The refill since then is computed, so that good time causes no writes. */
+  spentMs: v.number(),
+  /** The last round that showed the symptom. */
+  atMs: Ms,
+  /** When the budget ran out. Absent: it has not, or the member has been steady since. */
+  exhaustedAtMs: v.exactOptional(Ms),
+  /** The probers that have lost a TCP handshake in a round in which another prober's succeeded. */
+  lostBy: v.exactOptional(v.array(v.string())),
+});
+export type FailingTime = DataOf<typeof FailingTime>;
+
+/** A remedy that a degraded member got, for the remedy check and the rate limit (safety/tried-remedies.ts). */
+export const TriedRemedy = v.looseObject({
+  /** In a trial, the member that was restarted last. */
+  instanceId: InstanceId,
+  /** A `Symptom`. */
+  symptom: v.string(),
+  /** A `RemedyKind`. */
+  kind: v.string(),
+  atMs: Ms,
+  /** When the remedy was last in progress, or a member last had its symptom. */
+  seenAtMs: Ms,
+  /** Another member on which the symptom has appeared since. */
+  movedTo: v.exactOptional(InstanceId),
+  /** Since when the restarted member's application has passed its check without a break. */
+  servesSinceMs: v.exactOptional(Ms),
+});
+export type TriedRemedy = DataOf<typeof TriedRemedy>;

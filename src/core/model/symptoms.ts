@@ -1,0 +1,39 @@
+/** The ways in which a member that answers can fail its users, and the remedies for them. */
+
+/** Each symptom can cause those after it, on any member. */
+export const SYMPTOMS = ['silence', 'slowness', 'link', 'application'] as const;
+export type Symptom = (typeof SYMPTOMS)[number];
+
+/** A member has spent its budget of failing time, and has not been steady since. */
+export interface Degradation {
+  readonly symptom: Symptom;
+  /** When the budget ran out. */
+  readonly sinceMs: number;
+  /** The last round that showed the symptom. */
+  readonly seenAtMs: number;
+  /** A new process on the same host would fail too. */
+  readonly isNetworkFault: boolean;
+}
+
+/**
+ * - `restart`, `replacement`: for one degraded member among healthy peers.
+ * - `trial`: the restart of one of several members whose applications fail.
+ * - `followUp`: the restart of a further one, after the last restart has helped.
+ */
+export type RemedyKind = 'restart' | 'replacement' | 'trial' | 'followUp';
+
+export const isTrial = (kind: string | undefined): boolean => kind === 'trial' || kind === 'followUp';
+
+/** Whether requests fail on the other members too, for as long as the member is in the cluster. */
+export const stallsPeers = (symptom: string): boolean => symptom !== 'application';
+
+const CLAUSES: Readonly<Record<Symptom, string>> = {
+  silence: 'keeps pausing',
+  slowness: 'is too slow for requests',
+  link: 'is the younger end of a cut link',
+  application: 'keeps failing its application check',
+};
+
+/** What is wrong, as a clause that follows the member's name. */
+export const describeDegradation = ({ symptom, isNetworkFault }: Degradation): string =>
+  symptom === 'silence' && isNetworkFault ? 'keeps losing packets' : CLAUSES[symptom];

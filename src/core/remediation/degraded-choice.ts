@@ -1,0 +1,151 @@
+/**
+ * Chooses the degraded member that gets a remedy, and which one. degraded.ts carries it out.
+ *
+ *   one member among healthy peers    a restart; a replacement if a restart cannot help, or has not
+ *   several applications fail         a trial: one restart, and further ones only while the last one has helped
+ *   several members pause or are slow nothing, because that means load
+ */
+
+import { areBackupsInSync, backupsOf } from '../diagnosis/backups.ts';
+import { CURRENT_MS } from '../diagnosis/failure-budget.ts';
+import { possiblyFailsUsers } from '../facts/serving.ts';
+import { type Assessment, blockedBy, type Member, type PlanContext, type SafetyBlock } from '../model/actions.ts';
+import { currentCountsOf } from '../model/copies.ts';
+import { MIN_MEMBERS_FOR_QUORUM } from '../model/diagnosis.ts';
+import { restartOf } from '../model/restarts.ts';
+import { activeGroupState } from '../model/state.ts';
+import type { TriedRemedy } from '../model/stored/degraded.ts';
+import { type Degradation, isTrial, type RemedyKind, stallsPeers } from '../model/symptoms.ts';
+import { blocksKept, isDeploying } from '../safety/operator-intent.ts';
+import { blocksFor } from '../safety/permit.ts';
+import { blocksMovedSymptom, blocksTooManyRemedies, lastRemedyOn, openRemedyFor } from '../safety/tried-remedies.ts';
+import { isDegradedAlone } from './early-drain.ts';
+import { blocksGracefulReplacement } from './replacement.ts';
+import { isHostFit, wasRestarted } from './restart-begin.ts';
+import { isDeregisteredByOthers } from './reversible/registrations.ts';
+
+type DegradedMember = Member & { readonly degraded: Degradation };
+
+export interface Choice {
+  readonly node: DegradedMember;
+  readonly kind: RemedyKind;
+}
+
+/**
+ * How many budgets after its own has run out a member gets a trial. By default the application has then failed for two
+ * minutes, which outlasts the failover of a database.
+ */
+const TRIAL_AFTER_BUDGETS = 6;
+
+/** The members that still have their symptom, the one that has failed longest first. Of equals, the master is last. */
+const candidatesOf = (tick: PlanContext): readonly DegradedMember[] => {
+  const { nodes, state, observation } = tick;
+  const rankOf = ({ instanceId, address }: Member): number =>
+    activeGroupState(state).nodes[instanceId]?.view?.indexOf(address) ?? 0;
+  return (
+    nodes
+      .filter((node): node is DegradedMember => observation.nowMs - (node.degraded?.seenAtMs ?? 0) < CURRENT_MS)
+      .filter(({ facts }) => facts.isListed && facts.isResponsive && !facts.isLeaving)
+      // Deployments and operators take an application down on purpose.
+      .filter(
+        ({ instanceId, degraded }) =>
+          stallsPeers(degraded.symptom) || !(isDeploying(observation) || isDeregisteredByOthers(tick, instanceId)),
+      )
+      .toSorted((a, b) => a.degraded.sinceMs - b.degraded.sinceMs || rankOf(b) - rankOf(a))
+  );
+};
+
+export const chooseRemedy = (tick: PlanContext): Choice | null => {
+  const candidates = candidatesOf(tick);
+  const node = candidates.find(({ degraded }) => stallsPeers(degraded.symptom)) ?? candidates[0];
+  if (node === undefined) return null;
+  const trial = stallsPeers(node.degraded.symptom) ? null : chooseTrial(tick, candidates);
+  if (trial !== null || !isDegradedAlone(tick, node)) return trial;
+  return { node, kind: mayRestartHelp(tick, node) ? 'restart' : 'replacement' };
+};
+
+const mayRestartHelp = (tick: PlanContext, { instanceId, degraded }: DegradedMember): boolean => {
+  const { policy, state } = tick;
+  const hasReturned = wasRestarted(state, instanceId) || lastRemedyOn(state, instanceId)?.kind === 'restart';
+  return policy.restart === true && !degraded.isNetworkFault && !hasReturned && isHostFit(tick, instanceId);
+};
+
+const chooseTrial = (tick: PlanContext, candidates: readonly DegradedMember[]): Choice | null => {
+  const { policy, state, observation } = tick;
+  const { nowMs, inventory } = observation;
+  const last = lastRestartOf(tick);
+  const node = candidates.find(
+    ({ instanceId }) =>
+      (activeGroupState(state).nodes[instanceId]?.uuidSinceMs ?? 0) < (last?.atMs ?? Infinity) &&
+      isHostFit(tick, instanceId) &&
+      blocksKept(inventory, instanceId).length === 0,
+  );
+  if (node === undefined || !mayTry(tick)) return null;
+  // When a dependency returns, the other members get a budget's time to recover by themselves.
+  if (last !== undefined)
+    return nowMs - (last.servesSinceMs ?? nowMs) >= policy.failureBudgetMs ? { node, kind: 'followUp' } : null;
+  const isDue = nowMs - node.degraded.sinceMs >= TRIAL_AFTER_BUDGETS * policy.failureBudgetMs;
+  return isDue && !isDegradedAlone(tick, node) ? { node, kind: 'trial' } : null;
+};
+
+const lastRestartOf = (tick: PlanContext): TriedRemedy | undefined => {
+  const last = openRemedyFor(tick, 'application');
+  return last?.kind === 'replacement' ? undefined : last;
+};
+
+/** A trial rests on a guess, so it needs a healthy cluster and a counted copy of every map. */
+export const mayTry = ({ policy, state, nodes, observation }: Assessment): boolean => {
+  const group = activeGroupState(state);
+  const counts = currentCountsOf(backupsOf(group), observation.nowMs);
+  // Shadow mode reads no configuration from the hosts, so the entry counts alone decide what it would have done.
+  const copies = state.summary?.mode === 'shadow' ? counts?.copies : backupsOf(group).copies;
+  const listed = nodes.filter(({ facts }) => facts.isListed);
+  return (
+    policy.restart === true &&
+    policy.leavesDegraded !== true &&
+    !isDeploying(observation) &&
+    listed.length >= MIN_MEMBERS_FOR_QUORUM &&
+    listed.every(({ facts }) => facts.isHealthy) &&
+    areBackupsInSync(group) &&
+    (copies ?? 0) > 1
+  );
+};
+
+/** Only a member that stalls nobody can wait for a spare. */
+export const awaitsSpare = ({ node, kind }: Choice): boolean =>
+  kind === 'replacement' && !stallsPeers(node.degraded.symptom);
+
+export const blocksRemedy = (tick: PlanContext, choice: Choice): readonly SafetyBlock[] => {
+  const { instanceId, degraded } = choice.node;
+  if (tick.policy.leavesDegraded === true) return [blockedBy('I5', 'policy.failureBudget is off', instanceId)];
+  return [
+    ...(isTrial(choice.kind) ? [] : blocksMovedSymptom(tick, instanceId, degraded.symptom)),
+    ...(choice.kind === 'followUp' ? [] : blocksTooManyRemedies(tick, instanceId)),
+    ...(awaitsSpare(choice)
+      ? blocksGracefulReplacement(tick, instanceId)
+      : blocksFor(tick, { kind: 'stop', purpose: 'degraded', instanceId })),
+  ];
+};
+
+/** How long after its process has started a member may take to serve, before a message says that it does not. */
+const WARM_UP_MS = 60_000;
+
+/** Says what was tried, once the restarted member has had its time and other applications still fail. */
+export const blocksAfterFailedTrial = (tick: PlanContext): readonly SafetyBlock[] => {
+  const { state, facts, observation } = tick;
+  const last = lastRestartOf(tick);
+  const next = last && candidatesOf(tick).find(({ instanceId }) => instanceId !== last.instanceId);
+  if (last === undefined || next?.degraded.symptom !== 'application') return [];
+  const { instanceId, atMs } = last;
+  const { listedSinceMs = null } = activeGroupState(state).nodes[instanceId] ?? {};
+  const stopped = (result: string): readonly SafetyBlock[] => [
+    blockedBy(
+      'I14',
+      `restarted ${instanceId}, but ${result}; no other member is restarted until it serves`,
+      next.instanceId,
+    ),
+  ];
+  if (listedSinceMs === null) return restartOf(state, instanceId)?.retry ? stopped('it does not start') : [];
+  const hasHadTime = listedSinceMs > atMs && observation.nowMs - listedSinceMs >= WARM_UP_MS;
+  return hasHadTime && possiblyFailsUsers(facts.members.get(instanceId)) ? stopped('its application still fails') : [];
+};

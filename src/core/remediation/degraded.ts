@@ -1,0 +1,138 @@
+/**
+ * Carries out the remedy for a degraded member (degraded-choice.ts), with the operations that exist anyway:
+ *
+ *   drain -> stop -> start          a restart (restart.ts). It is called off if the choice changes during the drain.
+ *             |-> replace           an eviction's last step, if the member stalls its peers and a restart cannot help
+ *             '-> kill -> either    an eviction, if the stop hangs
+ *   spare -> drain -> stop          a graceful replacement (replacement.ts), if only its application fails
+ */
+
+import { blockedBy, blockedPlan, idlePlan, type PlanAndState, type PlanContext, withBlocks } from '../model/actions.ts';
+import { isSame } from '../model/observed/identity.ts';
+import { unfinishedRestarts, withoutRestart, withRestart } from '../model/restarts.ts';
+import type { State } from '../model/state.ts';
+import type { Restart } from '../model/stored/restart.ts';
+import { describeDegradation, stallsPeers } from '../model/symptoms.ts';
+import { awaitsTermination, type Operation, operationsOf } from '../operations.ts';
+import { blocksFor } from '../safety/permit.ts';
+import { withTriedRemedy } from '../safety/tried-remedies.ts';
+import { awaitsSpare, blocksAfterFailedTrial, blocksRemedy, type Choice, chooseRemedy } from './degraded-choice.ts';
+import { beginEviction, beginEvictionAfterStop } from './eviction.ts';
+import { isFinishing } from './finishing.ts';
+import { beginGracefulReplacement } from './replacement.ts';
+import { evictionAfterStop } from './restart.ts';
+import { newRestart } from './restart-begin.ts';
+
+/** @param otherwise gives the plan if no remedy begins */
+export const planDegraded = (tick: PlanContext, otherwise: (tick: PlanContext) => PlanAndState): PlanAndState => {
+  const choice = chooseRemedy(tick);
+  const isDue = choice !== null && !operationsOf(tick.state).some((each) => comesFirst(tick, each, choice));
+  const blocks = isDue ? blocksRemedy(tick, choice) : blocksAfterFailedTrial(tick);
+  if (isDue && blocks.length === 0) return begin(tick, choice);
+  const planned = otherwise(tick);
+  return { ...planned, plan: withBlocks(planned.plan, blocks) };
+};
+
+/** Whether the remedy waits for this operation, under the one-action-at-a-time rule (I1). */
+const comesFirst = (tick: PlanContext, operation: Operation, choice: Choice): boolean => {
+  const { node } = choice;
+  switch (operation.kind) {
+    case 'witnessedKill':
+    case 'refreshHold':
+      return false;
+    case 'restart':
+      return operation.record.phase !== 'rejoined' || !stallsPeers(node.degraded.symptom);
+    case 'replacement':
+      // A member that stalls its peers does not wait for its own spare.
+      return isSame(node)(operation.record)
+        ? !stallsPeers(node.degraded.symptom) || ['stop', 'undo'].includes(operation.record.phase)
+        : awaitsSpare(choice) || !isFinishing(tick, operation.record);
+    default:
+      return !awaitsTermination(operation);
+  }
+};
+
+const begin = (tick: PlanContext, choice: Choice): PlanAndState => {
+  const { state, observation } = tick;
+  const { node, kind } = choice;
+  const { retirement } = state;
+  const because = describeDegradation(node.degraded);
+  if (retirement !== null && isSame(node)(retirement)) {
+    const stopping = { ...retirement, phase: 'stop', phaseSinceMs: observation.nowMs, isAsked: false } as const;
+    const fence = state.fence + 1;
+    return idlePlan(tick, {
+      ...recorded(tick, { node, kind: 'replacement' }),
+      fence,
+      retirement: { ...stopping, fence },
+    });
+  }
+  if (awaitsSpare(choice))
+    return observation.nowMs < state.retireAfterMs
+      ? blockedPlan(tick, state, [
+          blockedBy('I16', 'the last replacement got no spare', node.instanceId, state.retireAfterMs),
+        ])
+      : beginGracefulReplacement({ ...tick, state: recorded(tick, choice) }, node, {
+          because: `it ${because}`,
+          orderId: null,
+        });
+  const fence = state.fence + 1;
+  const restart = newRestart(tick, node, { fence, cause: 'degraded', phase: 'drain', orderId: null });
+  const remedy = { kind, symptom: node.degraded.symptom, because };
+  return idlePlan(tick, withRestart({ ...state, fence }, { ...restart, remedy }));
+};
+
+const recorded = (tick: PlanContext, { node: { instanceId, degraded }, kind }: Choice): State =>
+  withTriedRemedy(tick, { instanceId, symptom: degraded.symptom, kind });
+
+/**
+ * The drain of a member that stalls its peers. It covers the time for which a load balancer is assumed to keep sending
+ * requests (lab/differences.md). Waiting for open requests would fail more of them on the peers.
+ */
+const SHORT_DRAIN_MS = 5_000;
+
+/** Ends a degraded member's drain: with its stop if the same choice is still made and permitted, and otherwise without. */
+export const reviewDrain = (given: PlanContext): PlanContext => {
+  const restart = unfinishedRestarts(given.state).find(
+    ({ remedy, phase }) => remedy !== undefined && phase === 'drain',
+  );
+  if (restart?.remedy === undefined) return given;
+  const tick = { ...given, state: withoutRestart(given.state, restart) };
+  const choice = chooseRemedy(tick);
+  if (choice === null || !isSame(restart)(choice.node) || awaitsSpare(choice)) return tick;
+  if (operationsOf(tick.state).some((each) => comesFirst(tick, each, choice))) return tick;
+  if (blocksRemedy(tick, choice).length > 0) return tick;
+  if (!isStopDue(tick, restart, choice)) return given;
+  const { node } = choice;
+  // This restart's record has taken the place of the earlier one that called for a replacement.
+  const kind = restart.remedy.kind === 'replacement' ? 'replacement' : choice.kind;
+  const remedy = { kind, symptom: node.degraded.symptom, because: describeDegradation(node.degraded) };
+  // The host refuses a fencing token that is older than that of a conditional kill during the drain.
+  const fence = tick.state.fence + 1;
+  const stopping = { ...restart, remedy, fence, phase: 'stop', phaseSinceMs: tick.observation.nowMs };
+  return { ...tick, state: withRestart({ ...recorded(tick, { node, kind }), fence }, stopping) };
+};
+
+/** The member is drained, and fails in this very round unless its symptom comes and goes. */
+const isStopDue = (
+  { policy, state, observation: { nowMs } }: PlanContext,
+  restart: Restart,
+  { node }: Choice,
+): boolean => {
+  const { symptom, seenAtMs } = node.degraded;
+  const outAtMs = state.aside.find(isSame(node))?.outAtMs ?? restart.phaseSinceMs;
+  const drainMs = stallsPeers(symptom) ? Math.min(SHORT_DRAIN_MS, policy.drainMs) : policy.drainMs;
+  return nowMs >= outAtMs + drainMs && (symptom === 'silence' || seenAtMs === nowMs);
+};
+
+/** Hands a degraded member over to an eviction, which kills it if its stop hangs, and replaces its instance if that is due. */
+export const planAfterStop = (given: PlanContext): PlanAndState | null => {
+  const restart = unfinishedRestarts(given.state).find((each) => evictionAfterStop(given, each) !== null);
+  const node = restart && given.nodes.find(isSame(restart));
+  if (restart === undefined || node === undefined) return null;
+  const tick = { ...given, state: withoutRestart(given.state, restart) };
+  const isRestart = restart.remedy?.kind !== 'replacement';
+  const how = { begunBy: 'retirement', orderId: null, ...(isRestart && { isRestart }) } as const;
+  if (evictionAfterStop(given, restart) === 'replace') return beginEvictionAfterStop(tick, node, how);
+  const holds = blocksFor(given, { kind: 'kill', purpose: 'degraded', instanceId: node.instanceId });
+  return holds.length > 0 ? blockedPlan(given, given.state, holds) : beginEviction(tick, node, how);
+};
