@@ -51,10 +51,32 @@ const unread = fc.record({
   lastsMs: is(3_000, 20_000, 120_000),
 });
 
+const failingApplication = { at, what: is('application'), seenBy: is('everyone') };
+const untilRestart = { ...failingApplication, endsWithProcess: is(true), lastsMs: is(Infinity) };
+const fullPool = fc.record({ ...untilRestart, nodes: one });
+const share = is(0.03, 0.15, 0.3);
+
+/** The members answer, and requests may still fail. */
+const partialFault: fc.Arbitrary<Trouble> = fc.oneof(
+  weighted(2, fc.record({ at, what: is('packetLoss'), node, share, lastsMs: is(20_000, 90_000, Infinity, Infinity) })),
+  fc.record({ at, what: is('lossy'), observer: is('probe-b'), node, as: is('vanished'), share, lastsMs: awhile }),
+  fc.record({ at, what: is('link'), nodes: fc.tuple(node, node), lastsMs: is(Infinity) }),
+  weighted(2, fullPool),
+  // The database fails over, or is down.
+  fc.record({ ...untilRestart, answersErrors: is(true) }),
+  fc.record({
+    ...failingApplication,
+    answersErrors: is(true),
+    preventsStart: is(true),
+    lastsMs: is(90_000, 300_000, 600_000),
+  }),
+);
+
 /** What every team meets sooner or later. Each fault names at most one member. */
 export const ordinaryFault: fc.Arbitrary<Trouble> = fc.oneof(
   weighted(10, fault),
   weighted(6, strain),
+  weighted(5, partialFault),
   weighted(
     5,
     processFault(
@@ -234,6 +256,7 @@ const situations: fc.Arbitrary<Situation> = fc.oneof(
     is({ hasElbChecks: true, healthCheck: DEFAULT_CHECK, lacksTargetHealth: false }),
   ),
   situation(2, futility),
+  situation(1, pair([fullPool, fullPool], seconds(360), 1)),
   // Somebody stops several instances, and keeps Auto Scaling from replacing them.
   situation(
     1,

@@ -25,7 +25,7 @@ const all = <Kind extends string>() => {
 describe('the search draws', () => {
   it('every kind of fault', () => {
     // An event is a story's own code, and no fault.
-    const kinds = all<Exclude<Trouble['what'], 'event' | 'packetLoss'>>()(
+    const kinds = all<Exclude<Trouble['what'], 'event'>>()(
       ...(['strain', 'service', 'node', 'scaleIn', 'console', 'detach', 'ended', 'spot', 'terminating'] as const),
       ...(['refresh', 'refreshRollback', 'badRelease', 'listener', 'discovery', 'noCapacity', 'scaleOut'] as const),
       ...(['groupUntagged', 'groupDeleted', 'groupUnreadable', 'membersUnreadable', 'targetsBlocked'] as const),
@@ -33,7 +33,7 @@ describe('the search draws', () => {
       ...(['link', 'command', 'cut', 'rolling', 'torn', 'lossy', 'blind', 'inventoryError', 'routingError'] as const),
       ...(['stale', 'leftOut', 'symptoms', 'answer', 'die', 'slow', 'pause', 'slowBackupAnswer'] as const),
       ...(['instanceStop', 'scalingSuspended', 'targetGroupDetached', 'deregistered', 'badLaunch'] as const),
-      ...(['patching', 'allLinks', 'unread'] as const),
+      ...(['patching', 'allLinks', 'unread', 'packetLoss'] as const),
     );
     expect(new Set(TROUBLES.map(({ what }) => what))).toEqual(kinds);
   });

@@ -17,14 +17,14 @@ export const actionsOn = ({ acts }: Played, node: Node, ...kinds: readonly Actio
 
 /** The faults of this kind that were active at some time between the two. */
 export const faultsDuring = <What extends Trouble['what']>(
-  { script }: Judged,
+  { script, played }: Judged,
   what: What,
   fromMs: number,
   toMs: number = fromMs,
 ): readonly (Trouble & { readonly what: What })[] =>
   script.troubles.filter(
     (each): each is Trouble & { readonly what: What } =>
-      each.what === what && each.at <= toMs && fromMs <= each.at + ('lastsMs' in each ? each.lastsMs : NEVER),
+      each.what === what && each.at <= toMs && fromMs <= played.truth.endOf(each),
   );
 
 const spellsOf = (node: Node): Node['spells'] => [...node.spells, [node.badSinceMs ?? NEVER, NEVER]];

@@ -5,6 +5,8 @@
 import { FAULTS, processFault, threadFault } from '../stories/faults.ts';
 import type { Story } from '../stories/story.ts';
 import { PARTITIONS } from '../world/data.ts';
+import { canEndEarly } from '../world/fault-ends.ts';
+import type { Trouble } from '../world/faults.ts';
 import type { Node } from '../world/node.ts';
 import { EQUAL_WITHIN_MS, goneShareOf, type World } from '../world/twin.ts';
 import type { Judged } from './findings.ts';
@@ -24,14 +26,18 @@ export interface TradeOff {
 /** The least time for a booted replacement to pass the load balancer's health check, and to get its data. */
 const WARM_UP_MS = 60_000;
 
+/** Whether the fault ends when this member is removed, and so is the reason for the removal. */
+const isOwnFault = ({ played }: Judged, fault: Trouble, member: Node): boolean =>
+  canEndEarly(fault) && played.truth.struckBy(fault).some(({ instanceId }) => instanceId === member.instanceId);
+
 /**
  * Whether another member was unhealthy, leaving or cut off at some time between the two. A blocking call that has moved
  * to another member counts.
  */
 const hasSecondFault = (judged: Judged, member: Node, fromMs: number, toMs: number): boolean =>
   judged.played.truth.nodes.some((node) => node.instanceId !== member.instanceId && wasUnhealthy(node, fromMs, toMs)) ||
-  (['refresh', 'application', 'link', 'terminating', 'ended', 'spot'] as const).some(
-    (what) => faultsDuring(judged, what, fromMs, toMs).length > 0,
+  (['refresh', 'application', 'link', 'terminating', 'ended', 'spot'] as const).some((what) =>
+    faultsDuring(judged, what, fromMs, toMs).some((fault) => !isOwnFault(judged, fault, member)),
   );
 
 /** Whether backups were still being rebuilt when the member failed, and have been held up by it ever since. */
