@@ -34,11 +34,15 @@ const isOwnFault = ({ played }: Judged, fault: Trouble, member: Node): boolean =
  * Whether another member was unhealthy, leaving or cut off at some time between the two. A blocking call that has moved
  * to another member counts.
  */
-const hasSecondFault = (judged: Judged, member: Node, fromMs: number, toMs: number): boolean =>
+const hasFailingPeer = (judged: Judged, member: Node, fromMs: number, toMs: number): boolean =>
   judged.played.truth.nodes.some((node) => node.instanceId !== member.instanceId && wasUnhealthy(node, fromMs, toMs)) ||
-  (['refresh', 'application', 'link', 'terminating', 'ended', 'spot'] as const).some((what) =>
+  (['refresh', 'link', 'terminating', 'ended', 'spot'] as const).some((what) =>
     faultsDuring(judged, what, fromMs, toMs).some((fault) => !isOwnFault(judged, fault, member)),
   );
+
+const hasSecondFault = (judged: Judged, member: Node, fromMs: number, toMs: number): boolean =>
+  hasFailingPeer(judged, member, fromMs, toMs) ||
+  faultsDuring(judged, 'application', fromMs, toMs).some((fault) => !isOwnFault(judged, fault, member));
 
 /** Whether backups were still being rebuilt when the member failed, and have been held up by it ever since. */
 const failedDuringResync = ({ played }: Judged, { side, badSinceMs }: Node): boolean => {
@@ -46,13 +50,21 @@ const failedDuringResync = ({ played }: Judged, { side, badSinceMs }: Node): boo
   return !data.isInSync && data.unsyncedSinceMs < (badSinceMs ?? -Infinity);
 };
 
-/** Quorate neither evicted a running or exited member nor let Auto Scaling replace it, and no session is gone because of that. */
+/** Whether the other copies were in doubt, because a peer was unhealthy, leaving or cut off, or backups were being rebuilt. */
+const wasDataAtRisk = (judged: Judged, member: Node, atMs: number): boolean => {
+  const sinceMs = member.badSinceMs ?? atMs;
+  return hasFailingPeer(judged, member, sinceMs, atMs) || failedDuringResync(judged, member);
+};
+
+/**
+ * Quorate neither evicted a running or exited member nor let Auto Scaling replace it while data was at risk, and no
+ * session is gone because of that.
+ */
 const isReplacementBlocked = (judged: Judged): boolean =>
   goneShareOf(judged.played) <= goneShareOf(judged.comparison!.twin) &&
   blockedReplacements(judged).some(({ member, atMs }) => {
-    if (member.waves !== null) return member.waves.pauseMs < judged.played.truth.policy.silenceToleranceMs;
-    if ((member.process === 'dead' && !member.hasExited) || member.badSinceMs === null) return false;
-    return hasSecondFault(judged, member, member.badSinceMs, atMs) || failedDuringResync(judged, member);
+    const isFailing = member.badSinceMs !== null || member.waves !== null;
+    return isFailing && (member.process !== 'dead' || member.hasExited) && wasDataAtRisk(judged, member, atMs);
   });
 
 /** Only the requests are worse, and only while a second fault met the fleet with a replacement or restart under way. */
