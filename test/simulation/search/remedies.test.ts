@@ -25,7 +25,7 @@ const pauses = (pauseMs: number, everyMs: number) => processFault({ kind: 'waves
 
 it.each([
   ['repeated pauses', 50, undefined, [FAULTS.waves(3)]],
-  ['repeated pauses', 25, 'tolerance', [FAULTS.waves(3)]],
+  ['repeated pauses', 15, 'tolerance', [FAULTS.waves(3)]],
   ['rare pauses', 1_810, 'tolerance', [pauses(8_000, 300_000)]],
   ['short pauses', 300, 'tolerance', [pauses(900, 3_000)]],
   ['pauses on two members', 60, 'shared-fault', [FAULTS.waves(2), FAULTS.waves(3)]],

@@ -5,7 +5,6 @@ import type { Truth } from './world.ts';
 export type Symptom = 'network' | 'process' | 'application';
 
 const SYMPTOMS: readonly Symptom[] = ['network', 'process', 'application'];
-const BUDGET_MS = 20_000;
 /** Probes round every failure up to whole ticks, so a budget can look spent when this share of it is. */
 const MEASURED_SHARE = 0.7;
 /** Good time repays failing time at this rate, so that a pause of 8 s every five minutes never adds up. */
@@ -41,7 +40,7 @@ export class Degradation {
   }
 
   get #budgetMs(): number {
-    return BUDGET_MS * (this.#truth.fleet.profile === 'careful' ? 3 : 1);
+    return this.#truth.policy.failureBudgetMs;
   }
 
   /** Call this whenever time has passed. */

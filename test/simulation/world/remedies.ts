@@ -11,6 +11,7 @@ import type { Truth } from './world.ts';
 
 /** The least time that a stop gets before the member is killed or fenced. */
 const STOP_WAIT_MS = 8_000;
+const LONGEST_DRAIN_MS = 20_000;
 const TRIAL_AFTER_MS = 120_000;
 /** A peer that has spent its budget shares a fault if it still failed this shortly before the member last did. */
 const SHARED_WITHIN_MS = 15_000;
@@ -34,6 +35,10 @@ export const isAutomaticStop = (act: Action, record: State | null): boolean => {
   );
 };
 
+/** The time of the probes on which the decision to stop the member rests. Its drain lies in between. */
+const decidedAtMs = ({ deregisteredAtMs }: Node, nowMs: number): number =>
+  Math.max(nowMs - LONGEST_DRAIN_MS, Math.min(nowMs, deregisteredAtMs)) - UNSEEN_MS;
+
 export class Remedies {
   readonly #truth: Truth;
   readonly #stops: Stop[] = [];
@@ -49,10 +54,11 @@ export class Remedies {
   }
 
   #isShared(node: Node, symptom: Symptom): boolean {
-    const { degradation, groups } = this.#truth;
+    const { degradation, groups, nowMs } = this.#truth;
     return groups[node.side].data.members.some(
       (peer) =>
         peer !== node &&
+(symptom !== 'application' || degradation.accountOf(peer, symptom).beganAtMs < decidedAtMs(node, nowMs)) &&
         degradation.symptomOf(peer) === symptom &&
         degradation.accountOf(peer, symptom).lastAtMs >=
           degradation.accountOf(node, symptom).lastAtMs - SHARED_WITHIN_MS,
@@ -80,7 +86,7 @@ export class Remedies {
     const { data } = groups[node.side];
     const failures = data.members.map((each) => degradation.accountOf(each, 'application'));
     // The applications may have recovered while the member was drained.
-    const recent = failures.filter(({ lastAtMs }) => nowMs - lastAtMs <= policy.drainMs + UNSEEN_MS);
+    const recent = failures.filter(({ lastAtMs }) => lastAtMs >= decidedAtMs(node, nowMs));
     const sinceMs = Math.min(nowMs, ...recent.map(({ beganAtMs }) => beganAtMs));
     const previous = this.#stops.findLast(({ reason, atMs }) => reason === 'trial' && atMs >= sinceMs);
     if (!policy.restart || data.members.length < MIN_MEMBERS_FOR_QUORUM || aws.isRefreshing)
@@ -99,7 +105,7 @@ export class Remedies {
     const { nowMs, policy } = this.#truth;
     const stop = this.#pendingStopOf(node);
     if (stop === undefined || (node.process !== 'dead' && nowMs < stop.atMs + STOP_WAIT_MS)) return false;
-    if (kind === 'kill' || kind === 'fence') return true;
+    if (kind === 'deregister' || kind === 'kill' || kind === 'fence') return true;
     const { reason, hasReturned } = stop;
     const isReplaced = reason === 'network' || hasReturned || (reason === 'process' && !policy.restart);
     return kind === 'replace' && reason !== 'trial' && isReplaced;
