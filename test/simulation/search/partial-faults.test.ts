@@ -101,18 +101,19 @@ describe('a stop that arrives after 2 s', () => {
       truth.advance(at(second));
       if (second === 0) truth.perform({ ...command, kind: 'stop', stopMs: 30_000 });
       if (second === killAtS) truth.perform({ ...command, kind: 'kill', startedBeforeMs: at() });
-      if (command.target.process === 'dead') return second;
+      if (command.target.spawnedAtMs === Infinity) return second;
     }
     return Infinity;
   };
 
   it.each([
-    ['a full pool', 2, 2, poolFills(3)],
+    ['application errors', 2, 2, databaseFailover()],
+    ['a full pool', 92, 92, poolFills(3)],
     ['a pause of 6 s', 7, 7, FAULTS.waves(3)],
     ['packet loss', 2, 25, packetLoss(3, 0.3)],
     ['a cut link', 2, 92, cutLink(2, 3)],
     ['a hang', 92, 92, FAULTS.hang(3)],
-  ])('ends a member with %s at %d s, or at %d s with the graceful hook', (_, byDefault, gracefully, fault) => {
+  ])('ends a JVM with %s at %d s, or at %d s with the graceful hook', (_, byDefault, gracefully, fault) => {
     expect([exitSecondOf(fault, false), exitSecondOf(fault, true)]).toEqual([byDefault, gracefully]);
   });
 

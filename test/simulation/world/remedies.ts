@@ -58,7 +58,7 @@ export class Remedies {
     return groups[node.side].data.members.some(
       (peer) =>
         peer !== node &&
-(symptom !== 'application' || degradation.accountOf(peer, symptom).beganAtMs < decidedAtMs(node, nowMs)) &&
+        (symptom !== 'application' || degradation.accountOf(peer, symptom).beganAtMs < decidedAtMs(node, nowMs)) &&
         degradation.symptomOf(peer) === symptom &&
         degradation.accountOf(peer, symptom).lastAtMs >=
           degradation.accountOf(node, symptom).lastAtMs - SHARED_WITHIN_MS,
