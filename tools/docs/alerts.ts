@@ -46,6 +46,7 @@ const timesOf = (): Readonly<Record<Section, Times>> => {
     'dropped-members': quorum,
     'majority-is-restarted': quorum,
     'unhealthy-member': outage,
+    'degraded-member': ['', `${after(constant('problems', 'HELD_MS'))}, if its remedy is blocked`, true],
     'requests-are-failing': outage,
     'targets-unreachable': outage,
     'network-cut': outage,

@@ -3,6 +3,7 @@
  * is load or a hot key, so they lead only to a notification, unless they outlast a request (symptoms.ts).
  */
 
+import { PATIENCE_MS } from '../facts/probes.ts';
 import type { Diagnosis } from '../model/diagnosis.ts';
 import type { Observation } from '../model/observation.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
@@ -28,9 +29,15 @@ export const lateAfter = (
   if (replies.length === 0) return known;
   // The better of the probers' results counts: a prober may be slow itself.
   const tookMs = Math.round(Math.min(...replies.map(({ slowestMs }) => slowestMs)));
-  return tookMs < LATE_MS
-    ? known
-    : { sinceMs: known?.sinceMs ?? nowMs, seenAtMs: nowMs, tookMs, crawlingSinceMs: null };
+  if (tookMs < LATE_MS) return known;
+  const isTooSlow = replies.every(({ fastestMs }) => fastestMs > PATIENCE_MS);
+  return {
+    sinceMs: known?.sinceMs ?? nowMs,
+    seenAtMs: nowMs,
+    tookMs,
+    crawlingSinceMs: null,
+    ...(isTooSlow && { isTooSlow }),
+  };
 };
 
 /** Whether every canary read of this round got a prompt reply from the member. */

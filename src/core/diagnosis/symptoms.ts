@@ -3,7 +3,6 @@
  * of Quorate's own counts against nobody. failure-budget.ts adds up their time.
  */
 
-import { PATIENCE_MS } from '../facts/probes.ts';
 import { certainlyFailsUsers } from '../facts/serving.ts';
 import { isUnhealthyTarget } from '../facts/targets.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
@@ -37,8 +36,7 @@ export const isBusy = ({ memory: { late } }: ProbedNode): boolean => late !== un
 /** Reads take longer than users wait, or long enough to fail the application check. */
 export const isTooSlow = (node: ProbedNode): boolean => {
   const { answer, probers } = node.facts.probes;
-  // `late.tookMs` is the better of the probers' results.
-  const isLate = answer === 'late' && probers >= PROBERS && (node.memory.late?.tookMs ?? 0) > PATIENCE_MS;
+  const isLate = answer === 'late' && probers >= PROBERS && node.memory.late?.isTooSlow === true;
   return isLate || (isBusy(node) && failsApplication(node));
 };
 

@@ -127,7 +127,7 @@ export const blocksRemedy = (tick: PlanContext, choice: Choice): readonly Safety
   ];
 };
 
-/** How long after its process has started a member may take to serve, before a message says that it does not. */
+/** How long a restarted member may take to join, and then to serve, before a message says that it has not. */
 const WARM_UP_MS = 60_000;
 
 /** Says what was tried, once the restarted member has had its time and other applications still fail. */
@@ -145,7 +145,9 @@ export const blocksAfterFailedTrial = (tick: PlanContext): readonly SafetyBlock[
       next.instanceId,
     ),
   ];
-  if (listedSinceMs === null) return restartOf(state, instanceId)?.retry ? stopped('it does not start') : [];
+  const { retry, phase, phaseSinceMs = Infinity } = restartOf(state, instanceId) ?? {};
+  const isOverdue = retry !== undefined || (phase === 'join' && observation.nowMs - phaseSinceMs >= WARM_UP_MS);
+  if (listedSinceMs === null) return isOverdue ? stopped('it has not started yet') : [];
   const hasHadTime = listedSinceMs > atMs && observation.nowMs - listedSinceMs >= WARM_UP_MS;
   return hasHadTime && possiblyFailsUsers(facts.members.get(instanceId)) ? stopped('its application still fails') : [];
 };

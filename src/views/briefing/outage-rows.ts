@@ -181,7 +181,7 @@ export const OUTAGES = {
     step: memberStepOf(situation, victims[0] ?? ''),
   }),
   'degraded-member': (situation) => {
-    const [{ instanceId = '', symptom = '', because = '' } = {}] = situation.summary.degraded ?? [];
+    const { instanceId = '', symptom = '', because = '' } = situation.summary.degraded?.[0] ?? {};
     const block = mainBlock(lastingBlocksOf(situation), situation.state);
     const hasOwnStep = (block?.code ?? block?.override) !== undefined;
     return {

@@ -1,5 +1,6 @@
 /** The operator's next step. */
 
+import { repeatedSilencesOf } from '../../core/alerting/repeated-silences.ts';
 import { isFailingAgain } from '../../core/alerting/outage.ts';
 import type { Problem, Situation } from '../../core/alerting/problem.ts';
 import { quorateCommand } from '../../core/shell.ts';
@@ -52,7 +53,9 @@ const neededStepOf = (
     impacts.some(({ seenAtMs }) => seenAtMs === outage.seenAtMs) &&
     (outage.seenAtMs - Math.min(outage.sinceMs, episodeSinceMs) >= UNHANDLED_MS || outage.isRecurring === true);
   const isPaged = problem?.level === 'page' || problem?.level === 'loss';
-  const isUnhandled = kind !== 'acting' && (isLong || (isFailingAgain(situation.summary) && evicts === undefined));
+  const isRepeated =
+    isFailingAgain(situation.summary) || repeatedSilencesOf(situation.state, situation.nowMs).length > 0;
+  const isUnhandled = kind !== 'acting' && (isLong || (isRepeated && evicts === undefined));
   if (!isPaged && wording?.isManual !== true && !isUnhandled) return null;
   const step = wording?.step ?? check('find out which members fail, and why');
   if (situation.summary.mode === 'shadow' && ACTING.test(step.command)) return BY_HAND;

@@ -4,7 +4,18 @@ import { beforeAll, describe, expect, inject, it } from 'vitest';
 import { runLoop } from '../../../src/controller/loop.ts';
 import { activeGroupState, type State } from '../../../src/core/model/state.ts';
 import { hasFirstVersion, loopOfLastRelease } from '../failover/first-version.ts';
-import { event, FAULTS, inZone, once, processFault, serviceFault } from '../stories/faults.ts';
+import {
+  cutLink,
+  databaseFailover,
+  event,
+  failingAction,
+  poolFills,
+  FAULTS,
+  inZone,
+  once,
+  processFault,
+  serviceFault,
+} from '../stories/faults.ts';
 import { actionsOf, endingOf } from '../stories/play.ts';
 import { story } from '../stories/story.ts';
 import { drive, type Script } from '../world/drive.ts';
@@ -71,6 +82,34 @@ describe.skipIf(!hasFirstVersion)('version 0.5.0', () => {
     const rolledBack = await playWith(fleet, ...faults, rollback);
     expect(rolledBack.users.lostShare).toBeLessThanOrEqual(alone.users.lostShare);
     expect([rolledBack.wrongs, endingOf(rolledBack).left, rolledBack.state?.aside]).toEqual([[], [], []]);
+  });
+
+  const inPhase = (phase: string) => (state: State) => state.restarts?.[0]?.phase === phase;
+  it.each<readonly [string, readonly Trouble[], (state: State) => boolean]>([
+    ...['drain', 'stop', 'start', 'join'].flatMap((phase) => [
+      [`a restart in its phase ${phase}`, [poolFills(2)], inPhase(phase)] as const,
+      [`a trial in its phase ${phase}`, [databaseFailover()], inPhase(phase)] as const,
+    ]),
+    ['the stop of a pausing member', [FAULTS.waves(2)], inPhase('stop')],
+    [
+      'a kill after a stop',
+      [FAULTS.waves(2), failingAction('stop', 'useless')],
+      ({ evictions }) => evictions.length > 0,
+    ],
+    ['a replacement after a stop', [cutLink(2, 3)], ({ evictions }) => evictions.length > 0],
+  ])('finishes %s', async (_, faults, isDue) => {
+    const played = await playWith(
+      SET_UP,
+      ...faults,
+      once(({ state }) => state !== null && isDue(state), deploys(0)),
+    );
+    expect(actionsOf(played, 'start', 'replace')).toHaveLength(1);
+    expect([played.users.lostShare, played.wrongs, endingOf(played).left, played.state?.aside]).toEqual([
+      0,
+      [],
+      [],
+      [],
+    ]);
   });
 
   it('kills a majority although a map lacks copies, and an upgrade does not trust its record', async () => {

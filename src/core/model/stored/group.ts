@@ -327,6 +327,8 @@ const MemberState = v.looseObject({
       sinceMs: Ms,
       seenAtMs: Ms,
       tookMs: v.number(),
+      /** Even the fastest of the last replies took longer than users wait, so the cause is not a single hot key. */
+      isTooSlow: OptionalTrue,
       /** Always `null`. Versions up to 0.5 require the field. */
       crawlingSinceMs: MsOrNull,
     }),

@@ -67,8 +67,10 @@ describe('late replies', () => {
     ['in each round', { 3: takes(2_500) }],
     ['now and then', crawls(0)],
     ['to one prober after the other', crawls(1)],
-  ])('of over 2 s on all partitions of one member alone, %s, evict it after 60 s', (_, course) => {
-    expect(decide({ nodes: { 3: course }, untilS: 70 }).kill).toMatch(/^6[23] kill i-3$/);
+  ])('of over 2 s on all partitions of one member alone, %s, stop it after 30 s and a drain', (_, course) => {
+    expect(decide({ nodes: { 3: course }, untilS: 70 }).acts).toContainEqual(
+      expect.stringMatching(/^3[6-9] stop i-3$/),
+    );
   });
 
   it.each<[string, Omit<Timeline, 'untilS'>]>([
@@ -77,6 +79,6 @@ describe('late replies', () => {
     ['a peer is late too', { nodes: { 3: { 1: takes(2_500) }, 2: { 1: takes(900) } } }],
     ['the gate spares the member', { nodes: { 3: { 1: takes(2_500) } }, backups: () => false }],
   ])('evict nothing when %s', (_, timeline) => {
-    expect(decide({ ...timeline, untilS: 90 }).kill).toBeNull();
+    expect(decide({ ...timeline, untilS: 90 }).acts.filter((act) => /stop|kill/.test(act))).toEqual([]);
   });
 });

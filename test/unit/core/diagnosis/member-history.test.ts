@@ -184,19 +184,17 @@ it.each([
 describe('slow responses', () => {
   const LATE = { sinceMs: T0 - 30_000, seenAtMs: T0, tookMs: 900, crawlingSinceMs: T0 };
   const observedAt = (nowMs: number) => ({ ...situation.observation, nowMs });
-  const lateWith = (tookMs: number, peerMs: number, nowMs = T0) => {
-    const [own, peer] = [tookMs, peerMs].map((ms) => ({ ...w.works(1, 2, 3), canary: takes(ms) }));
-    const observation = judged(QUORATE, w.observationAt(nowMs, { sights: { 1: peer!, 3: own! } }));
-    return lateAfter(POLICY, { instanceId: 'i-3', late: LATE }, () => ['i-1'], observation);
+  const lateWith = (tookMs: number, fastestMs: number, nowMs = T0) => {
+    const sights = { 3: { ...w.works(1, 2, 3), canary: takes(tookMs, fastestMs) } };
+    return lateAfter(POLICY, { instanceId: 'i-3', late: LATE }, judged(QUORATE, w.observationAt(nowMs, { sights })));
   };
 
   it.each([
-    [2_500, 2, T0],
-    [900, 2, null],
-    [2, 2, null],
-    [2_500, 900, null],
-  ])('of %i ms, beside a peer that takes %i ms, are severe since %s', (tookMs, peerMs, sinceMs) => {
-    expect(lateWith(tookMs, peerMs)?.crawlingSinceMs).toBe(sinceMs);
+    [2_500, 2_500, true],
+    [900, 900, undefined],
+    [2_500, 2, undefined],
+  ])('of %i ms, and %i ms at best, are too slow for requests: %s', (tookMs, fastestMs, isTooSlow) => {
+    expect(lateWith(tookMs, fastestMs)?.isTooSlow).toBe(isTooSlow);
   });
 
   it('are timed anew after 10 s without any', () => {

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { reportsOf } from '../../../../src/core/diagnosis/backup-answers.ts';
 import { answersLate, rechecksAfter } from '../../../../src/core/diagnosis/late-responses.ts';
-import { answersInTime, isReplyDue, lateAfter } from '../../../../src/core/diagnosis/latency.ts';
+import { answersInTime, isReplyDue } from '../../../../src/core/diagnosis/latency.ts';
 import { majorityPartitionOf, withEc2Addresses } from '../../../../src/core/diagnosis/membership.ts';
 import { peerVerdict } from '../../../../src/core/diagnosis/peers.ts';
 import { knownOf, processIn } from '../../../../src/core/diagnosis/process.ts';
@@ -86,18 +86,6 @@ describe('slow responses', () => {
     const rechecks = rechecksAfter(POLICY, undefined, 'i-1', { ...OBSERVATION, rechecks: roundsOf([finding]) });
 
     expect(rechecks !== undefined && answersLate({ rechecks })).toBe(isSlow);
-  });
-
-  it.each<[string, boolean, Finding, Finding]>([
-    ['both peers reply in time', true, takes(2), takes(2)],
-    ['one peer replies in time, and the other hangs', true, takes(2), fails('silence')],
-    ['one peer replies in time, and the other is stalled', false, takes(2), fails('stuck')],
-    ['no peer has served a read', false, {}, {}],
-  ])('a member that takes seconds for every read is the cause if %s: %s', (_, isCause, second, third) => {
-    const rounds = [roundOf({ 1: takes(2_500), 2: second, 3: third })];
-    const late = lateAfter(POLICY, { instanceId: 'i-1' }, () => ['i-2', 'i-3'], { ...OBSERVATION, rounds });
-
-    expect(late?.crawlingSinceMs).toBe(isCause ? T0 : null);
   });
 
   it('a member has caught up only once it has served a read promptly', () => {

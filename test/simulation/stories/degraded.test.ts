@@ -1,0 +1,196 @@
+/** Members that answer, and still fail their users. */
+import { describe, expect, it } from 'vitest';
+import type { Played, Script } from '../world/drive.ts';
+import { at, type Trouble } from '../world/faults.ts';
+import { FASTEST_CHECK, PRODUCTION, SET_UP } from '../world/fleet.ts';
+import {
+  afterAction,
+  cutLink,
+  databaseFailover,
+  databaseOutage,
+  FAULTS,
+  failingAction,
+  packetLoss,
+  paused,
+  poolFills,
+  proberPacketLoss,
+  processFault,
+  threadFault,
+} from './faults.ts';
+import { actionsOf, endingOf, lastBlocksOf, play, secondOf } from './play.ts';
+
+const { waves, hang, slow } = FAULTS;
+const BALANCED = { ...PRODUCTION, healthCheck: FASTEST_CHECK, policy: { restart: true } } as const;
+const ELB = { ...BALANCED, hasElbChecks: true } as const;
+const withPolicy = (policy: NonNullable<Script['policy']>) => ({
+  ...BALANCED,
+  policy: { ...BALANCED.policy, ...policy },
+});
+
+/** Plays for the whole time, because these faults are quiet in between. No story may lose a session. */
+const watch = async (minutes: number, fleet: Partial<Script>, ...troubles: readonly Trouble[]) => {
+  const played = await play(minutes, { failover: 'tell', quietFromMs: at(60 * minutes), ...fleet }, troubles);
+  expect(played.users.lostShare).toBe(0);
+  return played;
+};
+const remediesOf = (played: Played) =>
+  actionsOf(played, 'stop', 'start', 'replace', 'enterStandby', 'terminate').join(', ');
+const textOf = ({ messages }: Played) =>
+  messages
+    .map(({ subject, text }) => `${subject}\n${text}`)
+    .join('\n')
+    .replace(/\s+/g, ' ');
+const WHOLE = { active: 'blue', serving: 3, left: [] };
+
+describe('one degraded member', () => {
+  it.each<[string, Partial<Script>, Trouble, string, number]>([
+    ['pauses', SET_UP, waves(2), 'stop i-2, start i-2', 60],
+    ['pauses, with ELB health checks', ELB, waves(1), 'stop i-1, start i-1', 60],
+    ['pauses, without policy.restart', PRODUCTION, waves(2), 'stop i-2, replace i-2', 60],
+    ['is slow', SET_UP, slow(2), 'stop i-2, start i-2', 60],
+    ['loses 15 % of its packets', SET_UP, packetLoss(2, 0.15), 'stop i-2, replace i-2', 150],
+    ['is the younger end of a cut link', SET_UP, cutLink(2, 3), 'stop i-3, replace i-3', 60],
+    ['has a full request pool', SET_UP, poolFills(2), 'stop i-2, start i-2', 60],
+  ])('that %s gets its remedy', async (_, fleet, fault, remedies, withinS) => {
+    const played = await watch(5, fleet, fault);
+    expect([remediesOf(played), endingOf(played).serving]).toEqual([remedies, 3]);
+    expect(secondOf(played, 'stop')).toBeLessThan(withinS);
+  });
+
+  it.each([1, 2, 3])('is never started again on a host that loses 30 %% of its packets (seed %i)', async (seed) => {
+    const played = await watch(1.5, { ...SET_UP, seed }, packetLoss(2, 0.3));
+    expect(actionsOf(played, 'start', 'replace')).toEqual(['replace i-2']);
+  });
+
+  it('waits for a spare if only its application fails', async () => {
+    expect(remediesOf(await watch(4, PRODUCTION, poolFills(2)))).toBe('enterStandby i-2, stop i-2');
+  });
+
+  it('is killed if its stop hangs', async () => {
+    const played = await watch(3, BALANCED, waves(2), failingAction('stop', 'useless'));
+    expect(actionsOf(played, 'stop', 'kill', 'start', 'replace')).toEqual(['stop i-2', 'kill i-2', 'start i-2']);
+  });
+
+  it('is replaced if the symptom returns, and its successor is left to an operator', async () => {
+    const played = await watch(9, BALANCED, waves(3), waves(3, 120), waves(3, 400));
+    expect([remediesOf(played), lastBlocksOf(played)]).toEqual([
+      'stop i-3, start i-3, stop i-3, replace i-3',
+      ['I14 i-4'],
+    ]);
+    expect(textOf(played)).toContain('replacing i-3 did not help');
+  });
+
+  it('costs one restart if the symptom follows the data', async () => {
+    const played = await watch(8, SET_UP, threadFault({ on: 'partition', delayMs: 3_000 })(2));
+    expect(remediesOf(played)).toBe('stop i-2, start i-2');
+    expect(textOf(played)).toContain('restarting i-2 did not help');
+  });
+
+  it('is drained and paged if its backups are not confirmed', async () => {
+    const played = await watch(3, { ...BALANCED, reportsBackups: false }, waves(2));
+    expect([actionsOf(played), textOf(played)]).toEqual([
+      ['deregister i-2'],
+      expect.stringMatching(/needs you.*last copy/),
+    ]);
+  });
+
+  it('is registered again when a peer fails too', async () => {
+    const played = await watch(4, { ...BALANCED, reportsBackups: false }, waves(2), waves(3, 97));
+    expect(actionsOf(played)).toEqual(['deregister i-2', 'register i-2']);
+  });
+
+  it('is not stopped if a pause begins during its drain', async () => {
+    const played = await watch(2, BALANCED, poolFills(2), afterAction('deregister', paused(1, 600)));
+    expect(remediesOf(played)).toBe('');
+  });
+
+  it('has a rate limit of its own', async () => {
+    const played = await watch(8, withPolicy({ fleetKillsMax: 1 }), cutLink(2, 3), hang(1, 240), waves(2, 360));
+    expect([remediesOf(played), lastBlocksOf(played)]).toEqual(['stop i-3, replace i-3, start i-1', ['I9 i-2']]);
+  });
+
+  it('gets three times as long with the profile careful', async () => {
+    expect(secondOf(await watch(3, { ...BALANCED, profile: 'careful' }, poolFills(2)), 'deregister')).toBeGreaterThan(
+      90,
+    );
+  });
+
+  it.each([
+    [{ leavesDegraded: true }, 'policy.failureBudget is off'],
+    [{ mode: 'shadow' }, 'would restart i-2'],
+  ] as const)('is only reported with %o', async (policy, text) => {
+    const played = await watch(2, withPolicy(policy), poolFills(2));
+    expect([actionsOf(played), textOf(played)]).toEqual([[], expect.stringContaining(text)]);
+  });
+});
+
+describe('nobody is restarted for', () => {
+  it.each<[string, number, readonly Trouble[]]>([
+    ['a pause of 8 s every five minutes', 21, [processFault({ kind: 'waves', pauseMs: 8_000, everyMs: 300_000 })(2)]],
+    ['two pauses of 8 s in a row', 2, [FAULTS.gc(2), FAULTS.gc(2, 15)]],
+    ['frequent pauses under 1 s', 5, [processFault({ kind: 'waves', pauseMs: 950, everyMs: 2_300 })(2)]],
+    ['3 % packet loss', 10, [packetLoss(2, 0.03)]],
+    ["one prober's lossy path", 5, [proberPacketLoss(2, 0.3)]],
+    ['pauses on all members', 4, [waves(1), waves(2, 5), waves(3, 10)]],
+    ['slowness on all members', 4, [threadFault({ on: 'all', delayMs: 3_000 })(1)]],
+    ['one slow partition', 3, [threadFault({ on: 'partition', delayMs: 1_500, isPartial: true })(2)]],
+    ['a rolling deployment', 4, [{ at: at(), what: 'rolling', bootMs: 15_000 }]],
+    ['a database that returns during the drain', 4, [databaseOutage(0, 130)]],
+  ])('%s', async (_, minutes, faults) => {
+    const played = await watch(minutes, SET_UP, ...faults);
+    expect(remediesOf(played)).toBe('');
+  });
+});
+
+describe('when several applications fail', () => {
+  it.each([60, 240])('pools that fill %i s apart are restarted in turn', async (gapS) => {
+    const played = await watch(2 + gapS / 30, SET_UP, poolFills(1), poolFills(2, gapS), poolFills(3, 2 * gapS));
+    expect(remediesOf(played)).toBe('stop i-1, start i-1, stop i-2, start i-2, stop i-3, start i-3');
+    expect(played.users.failedMs).toBeLessThan(60_000);
+  });
+
+  it('a restart that helps is followed by the others, and all count once', async () => {
+    const played = await watch(6, { ...withPolicy({ fleetKillsMax: 1 }), hasElbChecks: true }, databaseFailover());
+    expect(remediesOf(played)).toBe('stop i-3, start i-3, stop i-2, start i-2, stop i-1, start i-1');
+    expect(secondOf(played, 'deregister')).toBeGreaterThanOrEqual(120);
+    expect(endingOf(played)).toEqual(WHOLE);
+  });
+
+  it.each<[string, Partial<Script>, Trouble, string]>([
+    ['systemd keeps starting it', SET_UP, databaseOutage(0, 600), 'it has not started'],
+    ['its service fails', ELB, databaseOutage(0, 600), 'it has not started'],
+    [
+      'it starts',
+      ELB,
+      { at: at(), what: 'application', seenBy: 'everyone', lastsMs: 600_000 },
+      'its application still fails',
+    ],
+  ])('a database that is down for ten minutes costs one restart if %s', async (_, fleet, fault, result) => {
+    const played = await watch(14, fleet, fault);
+    expect(actionsOf(played, 'stop', 'kill', 'replace', 'enterStandby')).toEqual(['stop i-3']);
+    expect([endingOf(played), played.truth.nodes.length]).toEqual([WHOLE, 3]);
+    expect(textOf(played)).toContain(`restarted i-3, but ${result}`);
+  });
+
+  it.each<[string, Partial<Script>]>([
+    ['without policy.restart', PRODUCTION],
+    ['with two members', { ...BALANCED, nodes: 2 }],
+    ['without backups', { ...BALANCED, backupCount: 0 }],
+    ['without counted copies', { ...BALANCED, hidesEntryCounts: true }],
+    ['with the budget off', withPolicy({ leavesDegraded: true })],
+  ])('there is no trial %s, and the page offers a restart', async (_, fleet) => {
+    const played = await watch(4, fleet, databaseFailover());
+    expect([actionsOf(played), textOf(played)]).toEqual([[], expect.stringMatching(/needs you.*quorate restart /)]);
+  });
+
+  it('there is no trial on a check that has never passed', async () => {
+    expect(
+      actionsOf(await watch(9, BALANCED, { at: at(-60), what: 'application', seenBy: 'probers', lastsMs: Infinity })),
+    ).toEqual([]);
+  });
+
+  it('there is no trial during an instance refresh', async () => {
+    const played = await watch(6, SET_UP, { at: at(), what: 'refresh', everyMs: 900_000 }, databaseFailover(150));
+    expect(actionsOf(played, 'stop')).toEqual([]);
+  });
+});
