@@ -180,7 +180,7 @@ const doubtedIfAll = (owners: readonly Member[], findings: readonly Finding[]): 
 const atOwner = (situation: Assessment, node: Member): Finding | null => {
   const { state, observation } = situation;
   const { instanceId, address, condition, suspicion } = node;
-  const { port, answer, isUnreadable } = node.facts.probes;
+  const { port, answer, isUnreadable, failedFor } = node.facts.probes;
   const { nodes, core } = activeGroupState(state);
   const { late, failingSinceMs, listedSinceMs, hasWorked, streaks = {} } = nodes[instanceId] ?? {};
   // A new member fails its probes while it boots, but no request waits for it until it has joined.
@@ -213,7 +213,11 @@ const atOwner = (situation: Assessment, node: Member): Finding | null => {
   );
   if (wasPartlyStalled && late?.seenAtMs === observation.nowMs && late.tookMs > PATIENCE_MS)
     return { ...about, kind: 'partlyStalled' };
-  if (answer === 'stalled' || answer === 'partlyStalled') return { ...about, kind: answer };
+  if (answer === 'stalled' || answer === 'partlyStalled') {
+    // A read also waits while TCP retransmits on one prober's lossy path.
+    const onlyBy = passesForAnyProber(node.facts.probes) && node.facts.servesReads ? failedFor[0] : undefined;
+    return { ...about, kind: answer, ...(onlyBy !== undefined && { onlyBy }) };
+  }
   return answer === 'silent' ? witnessed(situation, node, { ...about, kind: 'silent' }) : null;
 };
 

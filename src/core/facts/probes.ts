@@ -46,7 +46,9 @@ const answerIn = (findings: readonly ProbeResult[], late: MemberState['late']): 
   const stalls = failures.filter(({ evidence }) => evidence === 'stuck');
   // A slow member looks stalled until each late reply arrives, so it is judged by how long its last reply took.
   const lastReplyMs = stalls.length > 0 ? (late?.tookMs ?? 0) : 0;
-  if (Math.max(lastReplyMs, ...findings.map(({ latency }) => latency?.fastestMs ?? 0)) > PATIENCE_MS) return 'late';
+  // The better of the probers' results counts, because one of their paths may be losing packets.
+  const repliesMs = findings.flatMap(({ latency }) => latency?.fastestMs ?? []);
+  if (Math.max(lastReplyMs, repliesMs.length > 0 ? Math.min(...repliesMs) : 0) > PATIENCE_MS) return 'late';
   if (stalls.length > 0 && (late === undefined || stalls.some(({ isPartial }) => isPartial)))
     return stalls.every(({ isPartial }) => isPartial) ? 'partlyStalled' : 'stalled';
   return findings.some(isSilent) ? 'silent' : 'good';

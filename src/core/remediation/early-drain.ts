@@ -97,7 +97,7 @@ const canTakeOver = (other: Instance, drained: Instance, { isZonal }: Inventory)
  * to members that are failing or slow would make an overload worse.
  */
 export const areOthersHealthy = (
-  { state, nodes, observation }: PlanContext,
+  { policy, state, nodes, observation }: PlanContext,
   { instanceId }: Pick<Member, 'instanceId'>,
 ): boolean =>
   nodes
@@ -109,24 +109,24 @@ export const areOthersHealthy = (
         observation.nowMs >= (each.facts.countsForQuorumAtMs ?? Infinity) &&
         memory !== undefined &&
         memory.late === undefined &&
-        !hasRecentFailures(memory)
+        !hasRecentFailures(memory) &&
+        !isUnsteady(policy, memory, observation.nowMs)
       );
     });
 
 /**
  * Whether a member that was drained early has been healthy for long enough to be registered again. One that keeps failing
- * must be steady first, unless its peers fail too. Any other has no wait if its process has been restarted since
+ * must be steady first, unless no other target is healthy. Any other has no wait if its process has been restarted since
  * the failure began, or if it is only `Unreachable`.
  */
 export const isStableAgain = (tick: PlanContext, node: Member, failingSinceMs: number): boolean => {
   const { policy, state, nodes, observation } = tick;
   const memory = activeGroupState(state).nodes[node.instanceId];
   const { worksSinceMs = null, refusedAtMs = 0 } = memory ?? {};
-  const isRecurring = (id: string): boolean =>
-    isUnsteady(policy, activeGroupState(state).nodes[id] ?? {}, observation.nowMs);
-  const peers = nodes.filter((each) => !isSame(node)(each)).map(({ instanceId }) => instanceId);
-  const isNeeded = peers.some(isRecurring) || !peers.some((id) => isHealthyTarget(instanceIn(observation, id)));
-  if (!isNeeded && isRecurring(node.instanceId)) return false;
+  const isServed = nodes.some(
+    (each) => !isSame(node)(each) && isHealthyTarget(instanceIn(observation, each.instanceId)),
+  );
+  if (isServed && isUnsteady(policy, memory ?? {}, observation.nowMs)) return false;
   return (
     refusedAtMs >= failingSinceMs ||
     node.condition === 'Unreachable' ||

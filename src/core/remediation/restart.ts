@@ -83,6 +83,11 @@ const isOvertaken = ({ evictions }: State, restart: Restart): boolean =>
  * hang (docs/adr/0031).
  */
 const STALLING_STOP_MS = 12_000;
+/**
+ * How long a stop may take once the member has left the cluster. Spring Boot waits 30 s for open requests, and a Tomcat
+ * with a full pool does not exit at all (docs/adr/0031).
+ */
+const LINGERING_STOP_MS = 35_000;
 /** The exit code of a host whose process still runs at the stop's deadline (infra/host/stop-member.sh). */
 const STILL_RUNNING = 20;
 
@@ -97,8 +102,11 @@ export const evictionAfterStop = (tick: PlanContext, restart: Restart): 'kill' |
   if (result?.status === 'succeeded' && isReplaced) return 'replace';
   if (result?.status === 'failed')
     return stallsPeers(remedy.symptom) || result.exitCode === STILL_RUNNING ? 'kill' : null;
-  const isAwaited = stallsPeers(remedy.symptom) && (isReplaced || ['member', 'listed'].includes(member.membership));
-  return isAwaited && tick.observation.nowMs >= phaseSinceMs + STALLING_STOP_MS ? 'kill' : null;
+  const isInCluster = member.membership !== 'omitted' && member.membership !== 'unlisted';
+  const tookMs = tick.observation.nowMs - phaseSinceMs;
+  if (stallsPeers(remedy.symptom) && (isReplaced || isInCluster)) return tookMs >= STALLING_STOP_MS ? 'kill' : null;
+  // A member that is still in the cluster may be handing its data over, so it gets the whole deadline of a stop.
+  return !isInCluster && result?.status !== 'succeeded' && tookMs >= LINGERING_STOP_MS ? 'kill' : null;
 };
 
 const advance = (tick: PlanContext, restart: Restart): Progress => {

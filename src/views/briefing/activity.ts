@@ -1,5 +1,6 @@
 /** What Quorate is doing about a fleet, or why it does nothing. */
 
+import { stallsPeers } from '../../core/model/symptoms.ts';
 import { mainBlock } from '../../core/alerting/blocks.ts';
 import { impactOf } from '../../core/alerting/impact.ts';
 import type { Situation } from '../../core/alerting/problem.ts';
@@ -109,9 +110,9 @@ const removing = ({ state, summary, nowMs }: Situation): Activity | null => {
   );
   if (restarts.length === 0 || !isOnlyWaiting) return null;
   const record = unfinishedRestarts(state).find(({ remedy }) => remedy !== undefined);
-  return waiting(
-    record ? describeOperation({ kind: 'restart', record }) : `restarting ${listMembers(restarts)} in place`,
-  );
+  if (record?.remedy === undefined) return waiting(`restarting ${listMembers(restarts)} in place`);
+  const endsFault = stallsPeers(record.remedy.symptom) && ['drain', 'stop'].includes(record.phase);
+  return (endsFault ? acting : waiting)(describeOperation({ kind: 'restart', record }));
 };
 
 type Block = NonNullable<Situation['summary']['holds']>[number];

@@ -8,7 +8,6 @@ import {
   cutLink,
   databaseFailover,
   event,
-  failingAction,
   poolFills,
   FAULTS,
   inZone,
@@ -91,11 +90,7 @@ describe.skipIf(!hasFirstVersion)('version 0.5.0', () => {
       [`a trial in its phase ${phase}`, [databaseFailover()], inPhase(phase)] as const,
     ]),
     ['the stop of a pausing member', [FAULTS.waves(2)], inPhase('stop')],
-    [
-      'a kill after a stop',
-      [FAULTS.waves(2), failingAction('stop', 'useless')],
-      ({ evictions }) => evictions.length > 0,
-    ],
+    ['a kill after a stop', [poolFills(2)], ({ evictions }) => evictions.length > 0],
     ['a replacement after a stop', [cutLink(2, 3)], ({ evictions }) => evictions.length > 0],
   ])('finishes %s', async (_, faults, isDue) => {
     const played = await playWith(

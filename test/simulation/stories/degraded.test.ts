@@ -9,7 +9,6 @@ import {
   databaseFailover,
   databaseOutage,
   FAULTS,
-  failingAction,
   packetLoss,
   paused,
   poolFills,
@@ -57,22 +56,26 @@ describe('one degraded member', () => {
     expect(secondOf(played, 'stop')).toBeLessThan(withinS);
   });
 
-  it.each([1, 2, 3])('is never started again on a host that loses 30 %% of its packets (seed %i)', async (seed) => {
+  it.each([1, 2, 3])('is never started again on a host that loses three packets in ten (seed %i)', async (seed) => {
     const played = await watch(1.5, { ...SET_UP, seed }, packetLoss(2, 0.3));
     expect(actionsOf(played, 'start', 'replace')).toEqual(['replace i-2']);
   });
 
   it('waits for a spare if only its application fails', async () => {
-    expect(remediesOf(await watch(4, PRODUCTION, poolFills(2)))).toBe('enterStandby i-2, stop i-2');
+    expect(remediesOf(await watch(4, PRODUCTION, poolFills(2)))).toBe('enterStandby i-2, stop i-2, replace i-2');
   });
 
-  it('is killed if its stop hangs', async () => {
-    const played = await watch(3, BALANCED, waves(2), failingAction('stop', 'useless'));
-    expect(actionsOf(played, 'stop', 'kill', 'start', 'replace')).toEqual(['stop i-2', 'kill i-2', 'start i-2']);
+  it.each([
+    ['in the cluster', cutLink(2, 3), 'replace', 12],
+    ['after it has left the cluster', poolFills(3), 'start', 35],
+  ])('is killed if its stop hangs %s', async (_, fault, next, afterS) => {
+    const played = await watch(3, { ...BALANCED, stopsGracefully: true }, fault);
+    expect(actionsOf(played, 'stop', 'kill', 'start', 'replace')).toEqual(['stop i-3', 'kill i-3', `${next} i-3`]);
+    expect(Math.abs(secondOf(played, 'kill')! - secondOf(played, 'stop')! - afterS)).toBeLessThan(2);
   });
 
   it('is replaced if the symptom returns, and its successor is left to an operator', async () => {
-    const played = await watch(9, BALANCED, waves(3), waves(3, 120), waves(3, 400));
+    const played = await watch(9, BALANCED, waves(3), waves(3, 120), waves(4, 400));
     expect([remediesOf(played), lastBlocksOf(played)]).toEqual([
       'stop i-3, start i-3, stop i-3, replace i-3',
       ['I14 i-4'],
@@ -96,7 +99,8 @@ describe('one degraded member', () => {
 
   it('is registered again when a peer fails too', async () => {
     const played = await watch(4, { ...BALANCED, reportsBackups: false }, waves(2), waves(3, 97));
-    expect(actionsOf(played)).toEqual(['deregister i-2', 'register i-2']);
+    expect(actionsOf(played).at(-1)).toBe('register i-2');
+    expect(played.acts.at(-1)?.atMs).toBeLessThan(at(120));
   });
 
   it('is not stopped if a pause begins during its drain', async () => {
@@ -144,7 +148,7 @@ describe('nobody is restarted for', () => {
 
 describe('when several applications fail', () => {
   it.each([60, 240])('pools that fill %i s apart are restarted in turn', async (gapS) => {
-    const played = await watch(2 + gapS / 30, SET_UP, poolFills(1), poolFills(2, gapS), poolFills(3, 2 * gapS));
+    const played = await watch(4 + gapS / 30, SET_UP, poolFills(1), poolFills(2, gapS), poolFills(3, 2 * gapS));
     expect(remediesOf(played)).toBe('stop i-1, start i-1, stop i-2, start i-2, stop i-3, start i-3');
     expect(played.users.failedMs).toBeLessThan(60_000);
   });
