@@ -24,7 +24,8 @@ export const statusVerdict = (status: FleetStatus): ReportVerdict => {
   const { state, nowMs } = status;
   const verdict = isOnlyDraining(state) ? 'fine' : verdictOfCluster(activeGroupState(state).cluster);
   const isBusy = remediationsOf(state).some((each) => !(awaitsTermination(each) && isOnlyDraining(state)));
-  return hasImpact(state, nowMs) || (verdict === 'fine' && isBusy) ? 'unhealthy' : verdict;
+  const isOutgrown = state.summary?.fullHeaps?.tried?.successorLevel !== undefined;
+  return hasImpact(state, nowMs) || (verdict === 'fine' && (isBusy || isOutgrown)) ? 'unhealthy' : verdict;
 };
 
 /** Whether the controller knows of something that hurts users or endangers their data. */

@@ -105,11 +105,13 @@ const idle = ({ state, summary, told, nowMs }: Situation): Problem | null => {
     : { ...about, level: told.atMs === null ? 'quiet' : 'notice', keys: ['idle'] };
 };
 
-/** If memory fills on most members, the cause is taken to be the application's release, which only people can fix. */
-const filling = ({ summary: { fills = [] } }: Situation, isBusy: boolean): Problem | null => {
-  const victims = fills.map(({ instanceId }) => instanceId);
+/** If memory fills on most members, the cause is taken to be the release or the data, which only people can fix. */
+const filling = ({ summary: { fills = [], fullHeaps } }: Situation, isBusy: boolean): Problem | null => {
+  const victims = [...new Set([...fills.map(({ instanceId }) => instanceId), ...(fullHeaps?.instanceIds ?? [])])];
   const about = { section: 'running-out-of-memory', victims } as const;
-  if (fills.some(({ isShared }) => isShared)) return { ...about, topic: 'release', level: 'page', keys: ['release'] };
+  const keys = fullHeaps?.tried?.successorLevel === undefined ? ['release'] : ['data grows', 'release'];
+  if (fullHeaps !== undefined || fills.some(({ isShared }) => isShared))
+    return { ...about, topic: 'release', level: 'page', keys };
   return victims.length === 0 || isBusy
     ? null
     : { ...about, topic: 'memory', level: 'notice', keys: [`memory ${victims[0]}`] };

@@ -2,6 +2,7 @@
 
 import { acceptedCommands } from '../commands.ts';
 import { departuresOf } from '../data/departures.ts';
+import { fullHeapsAfter } from '../diagnosis/forecast/full-heaps.ts';
 import { graceOf } from '../facts/grace.ts';
 import { membersWhere, possiblyFailsUsers } from '../facts/serving.ts';
 import { type Assessment, blocksOf, type Plan, type PlanAndState } from '../model/actions.ts';
@@ -46,6 +47,7 @@ export const summaryOf = (situation: Assessment, plan: Plan, unheld: PlanAndStat
           ],
     )
     .toSorted((a, b) => a.atMs - b.atMs);
+  const fullHeaps = fullHeapsAfter(situation);
   const restarting = state.evictions
     .filter((each) => endsInRestart(situation, each))
     .map(({ instanceId }) => instanceId);
@@ -84,6 +86,7 @@ export const summaryOf = (situation: Assessment, plan: Plan, unheld: PlanAndStat
     ...(mayNeedOperator && { accepted: acceptedCommands(tickOf(situation)) }),
     ...(kept.length > 0 && { kept }),
     ...(fills.length > 0 && { fills }),
+    ...(fullHeaps && { fullHeaps }),
     suspects: suspectsOf(situation),
   };
 };

@@ -78,8 +78,10 @@ const nextToReplace = ({ state, nodes, observation }: PlanContext): Diagnosis | 
   };
   const mayBeUnderLoad = ({ instanceId, shortage }: Diagnosis): boolean => {
     const member = activeGroupState(state).nodes[instanceId];
-    const isSharedHeap = shortage?.of === 'heap' && shortage.isShared === true;
-    return isSharedHeap && member !== undefined && mayBeLoad(member, observation.nowMs);
+    if (shortage?.of !== 'heap') return false;
+    // Only a successor with a lower heap shows that the cause is a leak, and not the data.
+    if (state.summary?.fullHeaps?.tried !== undefined) return true;
+    return shortage.isShared === true && member !== undefined && mayBeLoad(member, observation.nowMs);
   };
   const [first] = nodes
     .filter(

@@ -34,6 +34,8 @@ const IDLE_STEPS: Readonly<Record<string, string>> = {
   unregistered: 'register the instance in the target group, unless it was taken out on purpose',
 };
 
+const percentOf = (basisPoints: number): string => `${Math.round(basisPoints / 100)} %`;
+
 export const MEMBERS = {
   'missing-members': (situation, { topic, victims = [], level }) => {
     const step = {
@@ -127,8 +129,11 @@ export const MEMBERS = {
     step: check("look for failed migrations in the members' logs. Do not deploy, restart or scale in"),
   }),
   'running-out-of-memory': (situation, { topic, victims = [] }) => {
-    const { mode, fills = [] } = situation.summary;
-    const why = diagnosesOf(situation, victims);
+    const { mode, fills = [], fullHeaps } = situation.summary;
+    const why = diagnosesOf(
+      situation,
+      fills.map(({ instanceId }) => instanceId),
+    );
     if (topic === 'memory') {
       const step = {
         text: 'replace it before it runs out',
@@ -138,11 +143,25 @@ export const MEMBERS = {
         mode === 'act' ? 'will replace it gracefully before it runs out of memory' : 'only monitoring (shadow mode)';
       return { title: `${listMembers(victims)} is running out of memory`, why, idle, step, isManual: mode !== 'act' };
     }
+    const { instanceId, level = 0, successorLevel } = fullHeaps?.tried ?? {};
+    if (successorLevel !== undefined) {
+      return {
+        title: 'members are running out of heap: a replacement has not helped',
+        why: [
+          `${instanceId} was replaced at ${percentOf(level)} of its heap, and its successor is at ${percentOf(successorLevel)}`,
+        ],
+        idle: 'replaces no further member for its heap, because a new one gets the same data',
+        step: check('add members or heap, or remove data. Look for a map whose entries never expire'),
+      };
+    }
     // Heap growth on all members may also be data that users have stored in the cluster.
-    const isHeap = fills.some(({ of }) => of === 'heap');
+    const isHeap = fullHeaps !== undefined || fills.some(({ of }) => of === 'heap');
     return {
       title: isHeap ? 'members are running out of heap' : 'members are running out of memory since the last release',
-      why,
+      why:
+        fullHeaps && why.length === 0
+          ? [`the heaps reached ${percentOf(fullHeaps.level)}, and not all have been seen lower since`]
+          : why,
       ...(mode === 'act' && { idle: 'replaces them gracefully, one at a time, which only gains time' }),
       step: check('roll the last release back, or add members if the cluster holds more data than before'),
     };

@@ -206,6 +206,20 @@ const Progress = v.looseObject({
 });
 export type Progress = DataOf<typeof Progress>;
 
+/** Most heaps were forecast to run out, and are not lower yet (diagnosis/forecast/full-heaps.ts). Levels are basis points. */
+const FullHeaps = v.looseObject({
+  /** The level at that forecast, and the members that are still as full. */
+  level: v.number(),
+  instanceIds: v.array(InstanceId),
+  /** When a spare last held a share of the data. */
+  spareAtMs: Ms,
+  /** The last replacement, until it has helped. `successorLevel` is set if it has not. */
+  tried: v.exactOptional(
+    v.looseObject({ instanceId: InstanceId, level: v.number(), atMs: Ms, successorLevel: v.exactOptional(v.number()) }),
+  ),
+});
+export type FullHeaps = DataOf<typeof FullHeaps>;
+
 /** The result of the last tick, so that status is available without probing the cluster. */
 export const Summary = v.looseObject({
   /** The time of the tick. If it differs from `lastTickMs`, a version that writes no summary has run since. */
@@ -233,6 +247,7 @@ export const Summary = v.looseObject({
   ),
   /** Applications fail, and the fleet meets the conditions for a trial restart. */
   mayTryRestart: OptionalTrue,
+  fullHeaps: v.exactOptional(FullHeaps),
   /** The commands that would be accepted now. Present only while something is blocked, slow or without quorum. */
   accepted: v.exactOptional(
     v.looseObject({
