@@ -1,6 +1,7 @@
 /** The conditions as text shows them. State, JSON, events and metrics keep the stored names. */
 
 import { confirmedImpacts, isOutage } from '../core/alerting/impact.ts';
+import { isFailureAhead } from '../core/alerting/member-problems.ts';
 import { isFlapping } from '../core/alerting/outage.ts';
 import { activeGroupState, type State } from '../core/model/state.ts';
 import type { ClusterCondition, NodeCondition } from '../core/model/stored/group.ts';
@@ -26,6 +27,7 @@ export const clusterLabelOf = (state: State, tick?: TickDiagnosis): ClusterLabel
   const { suspects = [], impacts = [], atMs = 0, outage } = summary ?? {};
   const hasFault =
     suspects.length > 0 ||
+    isFailureAhead(state) ||
     (tick?.symptoms.length ?? 0) > 0 ||
     Object.values(nodes).some((member) => !SOUND.includes(member.condition) || member.unservedSinceMs != null) ||
     outage?.seenAtMs === atMs ||

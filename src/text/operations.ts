@@ -40,7 +40,7 @@ export const describeOperation = ({ kind, record }: DescribableOperation): strin
     case 'handover':
       return `${record.leavers.length} members are leaving${handoverProgress(record)}`;
     case 'refreshHold':
-      return 'holding the instance refresh until its new member joins';
+      return 'holding the instance refresh until its new member serves';
   }
 };
 
@@ -120,7 +120,10 @@ const handoverProgress = (handover: Handover): string => {
 };
 
 /** The commands that cancel a halted refresh, and that let it go on. Quorate runs neither automatically. */
-export const refreshCommands = ({ group, region }: RefreshHold): readonly [string, string] => {
+export const refreshCommands = ({
+  group,
+  region,
+}: Pick<RefreshHold, 'group' | 'region'>): readonly [string, string] => {
   const where = shell`--auto-scaling-group-name ${group} --region ${region}`;
   return [
     awsCommand('autoscaling cancel-instance-refresh', where),

@@ -60,12 +60,13 @@ export const writeMessage = (
   const { briefing, titles, also } = newsOf(message);
   const subjects = titles.map(subjectOf);
   const subject = subjects.find(({ length }) => length <= SUBJECT_MAX) ?? subjects.at(-1) ?? '';
-  const { problem, step } = briefing;
+  const { problem, step, refresh } = briefing;
   const link = `${runbookUrl ?? RUNBOOK}#${problem?.section}`;
   const lines = [
     ...proseOf(briefing, also).map((line) => printable(line, LINE_MAX)),
     ...(message.topic === 'suspended' ? [] : suspensionLines(state)),
     ...stepLines(step, flags),
+    ...(refresh === undefined ? [] : [`Refresh: ${refresh.text}.`, commandOf(refresh, flags)]),
     `Next: ${describeNextMessage(message)}.`,
     ...(step === null ? moreLines('status', flags) : [`Runbook: ${link}`]),
   ];

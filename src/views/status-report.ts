@@ -1,6 +1,7 @@
 /** The machine-readable form of `status`, and its verdict. */
 
 import { confirmedImpacts, impactOf, isOutage } from '../core/alerting/impact.ts';
+import { isFailureAhead } from '../core/alerting/member-problems.ts';
 import { knownBackupCountOf } from '../core/model/backup-count.ts';
 import { clusterHasQuorum } from '../core/model/diagnosis.ts';
 import { oppositeGroup } from '../core/model/observed/identity.ts';
@@ -24,8 +25,7 @@ export const statusVerdict = (status: FleetStatus): ReportVerdict => {
   const { state, nowMs } = status;
   const verdict = isOnlyDraining(state) ? 'fine' : verdictOfCluster(activeGroupState(state).cluster);
   const isBusy = remediationsOf(state).some((each) => !(awaitsTermination(each) && isOnlyDraining(state)));
-  const isOutgrown = state.summary?.fullHeaps?.tried?.successorLevel !== undefined;
-  return hasImpact(state, nowMs) || (verdict === 'fine' && (isBusy || isOutgrown)) ? 'unhealthy' : verdict;
+  return hasImpact(state, nowMs) || (verdict === 'fine' && (isBusy || isFailureAhead(state))) ? 'unhealthy' : verdict;
 };
 
 /** Whether the controller knows of something that hurts users or endangers their data. */

@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import { DOUBT_MS } from '../../src/core/alerting/outage.ts';
 import type { Section } from '../../src/core/alerting/problem.ts';
 import { EXITS_WINDOW_MS } from '../../src/core/diagnosis/exits.ts';
-import { TRAFFIC_DUE_MS } from '../../src/core/diagnosis/no-traffic.ts';
 import { UNREAD_PAGE_MS } from '../../src/core/diagnosis/optional-reads.ts';
+import { TRAFFIC_DUE_MS } from '../../src/core/facts/serving.ts';
 import { SOON_MS } from '../../src/core/safety/names.ts';
 import { page, table } from './markdown.ts';
 

@@ -2,12 +2,14 @@
 
 import { EXITS_WINDOW_MS } from '../diagnosis/exits.ts';
 import { isStopUnclear } from '../diagnosis/host-reports.ts';
-import { awaitedIdleMembers, expectedIdleMembers, TRAFFIC_DUE_MS } from '../diagnosis/no-traffic.ts';
+import { awaitedIdleMembers, expectedIdleMembers } from '../diagnosis/no-traffic.ts';
 import { type OptionalRead, UNREAD_PAGE_MS, unreadForMs } from '../diagnosis/optional-reads.ts';
+import { TRAFFIC_DUE_MS } from '../facts/serving.ts';
 import { UNCERTAIN_CONDITIONS } from '../model/diagnosis.ts';
 import { isSame } from '../model/observed/identity.ts';
-import { hostOf } from '../model/state.ts';
+import { hostOf, type State } from '../model/state.ts';
 import { remediationsOf } from '../operations.ts';
+import { failingIn, isHolding, overdueIn } from '../remediation/refresh-hold.ts';
 import { impactOf } from './impact.ts';
 import { hasLoneMemberServed } from './incident.ts';
 import type { Problem, Situation } from './problem.ts';
@@ -23,11 +25,16 @@ export const memberProblemsOf = (situation: Situation, isBusy: boolean): readonl
   crashLoop(situation),
   leftDown(situation),
   slowStarts(situation),
+  failingRefresh(situation),
   failingReads(situation),
   idle(situation),
   filling(situation, isBusy),
   isBusy ? null : missing(situation),
 ];
+
+/** A refresh brings members that do not serve, or the data outgrows the heaps. Every member may still be healthy. */
+export const isFailureAhead = ({ summary }: State): boolean =>
+  failingIn(summary?.refresh).length > 0 || summary?.fullHeaps?.tried?.successorLevel !== undefined;
 
 /** A new member has missed the cluster. That pages if it has served users, who were logged out. */
 const runningAlone = ({ state, summary: { alone } }: Situation): Problem | null => {
@@ -66,6 +73,14 @@ const slowStarts = ({ state, summary }: Situation): Problem | null =>
   summary.isShort && (state.failedLaunches?.slowStarts ?? 0) >= 2
     ? { section: 'slow-starts', topic: 'grace', level: 'page', keys: ['grace', 'launch', 'short'] }
     : null;
+
+/** New members of an instance refresh do not serve. Once that has halted the refresh, problems.ts has the page. */
+const failingRefresh = ({ state: { refreshHold }, summary: { refresh } }: Situation): Problem | null => {
+  const victims = failingIn(refresh);
+  if (victims.length === 0 || (isHolding(refreshHold) && refreshHold.failed.length > 0)) return null;
+  const level = overdueIn(refresh).length > 0 ? 'page' : 'quiet';
+  return { section: 'instance-refresh-halted', topic: 'refresh', level, keys: ['refresh'], victims, isRepeated: true };
+};
 
 /** The failing reads that the incident or a suspension waits for, each with the time for which it has failed. */
 export const awaitedReads = ({

@@ -14,6 +14,7 @@ import { describeDegradation } from '../model/symptoms.ts';
 import { tickOf } from '../plan.ts';
 import { crashLoopsOf } from '../remediation/crash-loop.ts';
 import { mayTry } from '../remediation/degraded-choice.ts';
+import { watchedRefreshOf } from '../remediation/refresh-hold.ts';
 import { endsInRestart } from '../remediation/restart-begin.ts';
 import { blocksKept } from '../safety/operator-intent.ts';
 import { membersLeftDown } from './left-down.ts';
@@ -48,6 +49,7 @@ export const summaryOf = (situation: Assessment, plan: Plan, unheld: PlanAndStat
     )
     .toSorted((a, b) => a.atMs - b.atMs);
   const fullHeaps = fullHeapsAfter(situation);
+  const refresh = watchedRefreshOf(situation);
   const restarting = state.evictions
     .filter((each) => endsInRestart(situation, each))
     .map(({ instanceId }) => instanceId);
@@ -87,6 +89,7 @@ export const summaryOf = (situation: Assessment, plan: Plan, unheld: PlanAndStat
     ...(kept.length > 0 && { kept }),
     ...(fills.length > 0 && { fills }),
     ...(fullHeaps && { fullHeaps }),
+    ...(refresh && { refresh }),
     suspects: suspectsOf(situation),
   };
 };

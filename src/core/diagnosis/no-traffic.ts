@@ -47,6 +47,3 @@ export const expectedIdleMembers = (state: State): readonly IdleMember[] => {
   const awaited = awaitedIdleMembers(state);
   return idleMembers(state).filter((each) => each.cause.startsWith('Pending') || awaited.some(isSame(each)));
 };
-
-/** How long a healthy member may need to get traffic: by default five health checks 30 s apart, plus one slow check. */
-export const TRAFFIC_DUE_MS = 180_000;

@@ -83,3 +83,6 @@ export const hasStoppedServing = (facts: Served, { usersFail }: Pick<GroupState,
 
 export const membersWhere = ({ members }: GroupFacts, holds: (facts: BasicFacts) => boolean): readonly InstanceId[] =>
   [...members].filter(([, facts]) => holds(facts)).map(([instanceId]) => instanceId);
+
+/** How long a healthy member may need to get traffic: by default five health checks 30 s apart, plus one slow check. */
+export const TRAFFIC_DUE_MS = 180_000;

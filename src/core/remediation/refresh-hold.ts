@@ -1,12 +1,14 @@
 /**
  * Decides when an instance refresh must wait. Auto Scaling takes the next instance once a new one has passed its health
- * check and its warm-up, whether or not its member has joined the cluster. It does the same in a rollback, and when it
+ * check and its warm-up, whether or not its member has joined and serves. It does the same in a rollback, and when it
  * replaces root volumes instead of instances. reversible/suspensions.ts suspends the refresh meanwhile.
  */
 
 import { isLeaving, isReplacingRootVolume } from '../facts/instance.ts';
 import { hasServiceFailed } from '../facts/process.ts';
-import type { PlanContext } from '../model/actions.ts';
+import { certainlyFailsUsers, hasStoppedServing, TRAFFIC_DUE_MS } from '../facts/serving.ts';
+import type { Assessment, PlanContext } from '../model/actions.ts';
+import { type InstanceId, isSame } from '../model/observed/identity.ts';
 import {
   type ActiveRefresh,
   INVENTORY_MAX_AGE_MS,
@@ -14,7 +16,8 @@ import {
   type Inventory,
 } from '../model/observed/inventory.ts';
 import { activeGroupState, type State } from '../model/state.ts';
-import type { RefreshHold } from '../model/stored/departures.ts';
+import type { RefreshHold, WatchedRefresh } from '../model/stored/departures.ts';
+import { isPaused } from '../safety/operator-intent.ts';
 
 export const REFRESH_PROCESS = 'InstanceRefresh';
 
@@ -28,10 +31,8 @@ export const isHolding = (hold: RefreshHold | undefined): hold is RefreshHold =>
 export const withRefreshHold = (tick: PlanContext): State => {
   const { refreshHold: known, ...state } = tick.state;
   const { inventory } = tick.observation;
-  if (!inventory.ok || tick.holds.length > 0) return tick.state;
-  const { refresh, otherActors } = inventory.value;
-  const isUnread = refresh === undefined && otherActors.some(({ kind }) => kind === 'instanceRefresh');
-  if (isUnread) return tick.state;
+  if (!inventory.ok || tick.holds.length > 0 || isRefreshUnread(inventory.value)) return tick.state;
+  const { refresh } = inventory.value;
   const isSameRefresh = known?.refreshId === refresh?.id && known?.side === state.active;
   const hold =
     refresh === undefined || (known !== undefined && !isSameRefresh)
@@ -40,6 +41,9 @@ export const withRefreshHold = (tick: PlanContext): State => {
   const isDone = hold === undefined || (hold.status === 'over' && hold.processes.length === 0);
   return isDone ? state : { ...state, refreshHold: hold };
 };
+
+const isRefreshUnread = ({ refresh, otherActors }: Inventory): boolean =>
+  refresh === undefined && otherActors.some(({ kind }) => kind === 'instanceRefresh');
 
 const holdOf = (
   tick: PlanContext,
@@ -59,7 +63,13 @@ const holdOf = (
   const discarded = unjoined.filter(
     (each) => deployedAtMs(tick, refresh, each) < (rollbackAtMs ?? -Infinity) && hasFailed(tick, each.instanceId),
   );
-  const waiting = unjoined.filter((each) => !discarded.includes(each));
+  const watched = watchedRefreshOf(tick);
+  // A member that will have served steadily by the end of its warm-up needs no hold.
+  const isUnsteady = (each: Instance): boolean => {
+    const atMs = watched?.awaited.find(isSame(each))?.atMs;
+    return atMs !== undefined && (isHolding(known) || atMs + STEADY_MS > each.launchedAtMs + refresh.warmupMs);
+  };
+  const waiting = [...unjoined.filter((each) => !discarded.includes(each)), ...joined.filter(isUnsteady)];
   // Once suspended, the refresh also waits while fewer members have joined than the group should have. That covers a
   // failed new instance that Auto Scaling is still replacing. Members that only the refresh itself can bring back are
   // not expected.
@@ -73,7 +83,9 @@ const holdOf = (
     (rollbackAtMs === undefined ? staying : joined).some((each) => mayBeTaken(refresh, each)) &&
     (isHolding(known) || facts.cluster.majority.length > 0);
   if (!isAdvancing || !isNeeded || !isUseful) return known && { ...known, status: 'over' };
-  const failed = waiting.map(({ instanceId }) => instanceId).filter((each) => hasFailed(tick, each));
+  const failed = waiting
+    .map(({ instanceId }) => instanceId)
+    .filter((each) => hasFailed(tick, each) || overdueIn(watched).includes(each));
   const isOurs = isSuspended && (known?.processes.length ?? 0) > 0 && (known?.untilMs ?? 0) > readAtMs;
   return {
     ...(known ?? { refreshId: id, group, region, side: state.active, processes: [], untilMs: 0 }),
@@ -82,11 +94,75 @@ const holdOf = (
   };
 };
 
+/** A new member must serve for this long, because a resumed refresh takes the next instance at once. */
+const STEADY_MS = 30_000;
+/** How long a fault must last before it pages. Members do not all recover from a shared outage at the same moment. */
+const OVERDUE_MS = { application: 60_000, traffic: TRAFFIC_DUE_MS } as const;
+
+/** Updates the previous summary's record of the refresh. Alerts read it too, so it does not depend on a hold. */
+export const watchedRefreshOf = (tick: Assessment): WatchedRefresh | undefined => {
+  const { policy, state, facts, observation } = tick;
+  const { inventory, nowMs } = observation;
+  const known = state.summary?.refresh;
+  if (!inventory.ok || isRefreshUnread(inventory.value)) return known;
+  const { refresh, instances } = inventory.value;
+  if (refresh === undefined) return undefined;
+  const staying = instances.filter((each) => !isLeaving(each));
+  // If the old members fail too, as without their database, the refresh waits but is not blamed.
+  const doOldServe = staying.some((each) => mayBeTaken(refresh, each) && obstacleOf(tick, each) === null);
+  const mayHold = policy.mode === 'act' && !isPaused(observation);
+  const awaited = staying
+    .filter((each) => deployedAtMs(tick, refresh, each) >= (refresh.rollbackAtMs ?? refresh.startedAtMs))
+    .flatMap((each) => {
+      const { instanceId } = each;
+      const before = known?.awaited.find(isSame(each));
+      const cause = obstacleOf(tick, each);
+      if (cause === null) return before !== undefined && nowMs - before.atMs < STEADY_MS ? before : [];
+      if (cause === 'unknown' || before?.fault?.isOverdue) return { ...before, instanceId, atMs: nowMs };
+      if (!doOldServe) return { instanceId, atMs: nowMs };
+      const sinceMs = before?.fault?.sinceMs ?? nowMs;
+      // Without a hold, a page that waited for the startup grace would come after the harm.
+      const isStarting =
+        !mayTakeNextSoon(refresh, each, nowMs) || (mayHold && facts.members.get(instanceId)?.grace !== 'none');
+      const isOverdue = !isStarting && nowMs - sinceMs >= OVERDUE_MS[cause];
+      return { instanceId, atMs: nowMs, fault: { cause, sinceMs, isOverdue } };
+    });
+  return { group: refresh.group, region: refresh.region, awaited };
+};
+
 /**
- * When an instance whose member has not joined got its release. AWS does not report when it replaced a root volume, so
+ * Why a member does not serve; `null`: it does. An application check that has never passed in the group proves nothing,
+ * and neither does a load balancer that sends requests to no member.
+ */
+const obstacleOf = (
+  { state, facts }: Assessment,
+  { instanceId }: Instance,
+): 'application' | 'traffic' | 'unknown' | null => {
+  const member = facts.members.get(instanceId);
+  if (member?.membership !== 'member' || member.serving.application === 'unknown') return 'unknown';
+  if (certainlyFailsUsers(member) && hasStoppedServing(member, activeGroupState(state))) return 'application';
+  const { traffic } = member.serving;
+  if (traffic === 'unread') return 'unknown';
+  return traffic === 'no' && [...facts.members.values()].some(({ serving }) => serving.traffic === 'yes')
+    ? 'traffic'
+    : null;
+};
+
+/** The new members that have joined, and have had their time to serve. */
+export const overdueIn = (refresh: WatchedRefresh | undefined): readonly InstanceId[] =>
+  (refresh?.awaited ?? []).flatMap(({ instanceId, fault }) => (fault?.isOverdue ? instanceId : []));
+
+/** The overdue members, and those whose application fails but may still be starting. */
+export const failingIn = (refresh: WatchedRefresh | undefined): readonly InstanceId[] =>
+  (refresh?.awaited ?? []).flatMap(({ instanceId, fault }) =>
+    fault?.isOverdue || fault?.cause === 'application' ? instanceId : [],
+  );
+
+/**
+ * When an instance got its release. AWS does not report when it replaced a root volume, so
  * the time at which the member's last process ended, or its new one began, stands in for that.
  */
-const deployedAtMs = ({ state }: PlanContext, { replacesRootVolume }: ActiveRefresh, instance: Instance): number => {
+const deployedAtMs = ({ state }: Assessment, { replacesRootVolume }: ActiveRefresh, instance: Instance): number => {
   const member = replacesRootVolume ? activeGroupState(state).nodes[instance.instanceId] : undefined;
   return Math.max(instance.launchedAtMs, member?.failingSinceMs ?? member?.uuidSinceMs ?? 0);
 };

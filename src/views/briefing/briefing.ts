@@ -18,9 +18,10 @@ import {
   usersClaimOf,
   withRepeatedSilences,
 } from '../../text/claims.ts';
+import { refreshCommands } from '../../text/operations.ts';
 import { type FleetStatus, isStale, tickAgeOf } from '../status.ts';
 import { type Activity, activityOf } from './activity.ts';
-import type { Step } from './row.ts';
+import { check, type Step } from './row.ts';
 import { SECTIONS } from './sections.ts';
 import { stepOf } from './steps.ts';
 
@@ -33,6 +34,8 @@ export interface Briefing {
   readonly activity: Activity;
   /** `null`: nothing to do. */
   readonly step: Step | null;
+  /** How to cancel an instance refresh that runs during the problem, unless `step` says so. */
+  readonly refresh?: Step;
 }
 
 export interface DescribedProblem extends Pick<Problem, 'section' | 'topic' | 'level'> {
@@ -56,6 +59,7 @@ export const briefingOf = (state: State, pause: Pause | null, about?: Problem): 
   const gone = (situation.summary.holders ?? []).filter(isGone).length;
   const because = `${gone} members have left, and backups are not confirmed since`;
   const unchecked = gone > 1 ? ({ state: 'unchecked', because } as const) : null;
+  const step = stepOf(situation, problem, wording, activity);
   return {
     problem: problem === undefined ? null : describeProblem(situation, problem),
     users: withRepeatedSilences(usersClaimOf(situation.summary), situation),
@@ -66,8 +70,15 @@ export const briefingOf = (state: State, pause: Pause | null, about?: Problem): 
           : unchecked
         : dataClaimOf(state.incident ?? {}),
     activity,
-    step: stepOf(situation, problem, wording, activity),
+    step,
+    ...(problem && problem.level !== 'advice' && refreshStepOf(situation, step)),
   };
+};
+
+const refreshStepOf = ({ summary: { refresh } }: Situation, step: Step | null): Pick<Briefing, 'refresh'> => {
+  const [aws] = refresh ? refreshCommands(refresh) : [];
+  if (aws === undefined || aws === step?.aws) return {};
+  return { refresh: { ...check('an instance refresh is running. If it is the cause, cancel it'), aws } };
 };
 
 export const describeProblem = (situation: Situation, problem: Problem): DescribedProblem => {

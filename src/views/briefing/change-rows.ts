@@ -5,6 +5,8 @@ import type { Situation } from '../../core/alerting/problem.ts';
 import { progressOf } from '../../core/alerting/progress.ts';
 import { dataAccountOf } from '../../core/data/account.ts';
 import { lostPercent } from '../../core/data/loss.ts';
+import { isSame } from '../../core/model/observed/identity.ts';
+import { isHolding } from '../../core/remediation/refresh-hold.ts';
 import { seconds } from '../../core/seconds.ts';
 import { awsCommand, shell } from '../../core/shell.ts';
 import { listMembers } from '../../text/affected-members.ts';
@@ -103,17 +105,32 @@ export const CHANGES = {
       },
     };
   },
-  'instance-refresh-halted': (situation, { victims = [] }) => {
+  'instance-refresh-halted': (situation, { victims = [], level }) => {
     const { refreshHold } = situation.state;
-    const [cancel, resume] = refreshHold ? refreshCommands(refreshHold) : [];
+    const { refresh } = situation.summary;
+    const where = refresh ?? refreshHold;
+    const [cancel, resume] = where ? refreshCommands(where) : [];
+    const isHalted = isHolding(refreshHold) && level === 'page';
     return {
-      title: 'the instance refresh is halted: its new members do not join',
-      why: diagnosesOf(situation, victims),
+      title: isHalted
+        ? 'the instance refresh is halted: its new members do not serve'
+        : `new members of the instance refresh do not serve${level === 'page' ? '' : ' yet'}`,
+      why: victims.flatMap((instanceId) => {
+        const cause = refresh?.awaited.find(isSame({ instanceId }))?.fault?.cause;
+        if (cause === undefined) return diagnosesOf(situation, [instanceId]);
+        return `${instanceId} has joined, but ${cause === 'traffic' ? 'the load balancer sends it no requests' : 'its application check fails'}`;
+      }),
       step: {
-        ...check("read the new instance's boot log, then cancel the refresh, which keeps the old members"),
-        ...(cancel &&
-          resume && { aws: cancel, option: { ...check('to let it go on, at the risk of the sessions'), aws: resume } }),
+        ...check(
+          `read the logs of ${listMembers(victims)}. If the release is broken, cancel the refresh, which keeps the old members`,
+        ),
+        ...(cancel && { aws: cancel }),
+        ...(isHalted &&
+          resume && {
+            option: { ...check('to let it go on, at the risk of an outage and of the sessions'), aws: resume },
+          }),
       },
+      isManual: true,
     };
   },
   'failover-failed': ({ state: { failover }, summary }) => ({

@@ -21,6 +21,7 @@ const play = async (minutes: number, heapAt: (moment: Moment) => number | null) 
     const round = truth.probes.round.bind(truth.probes);
     truth.probes.round = (...asked) => {
       const found = round(...asked);
+      if (!('sights' in found)) return found;
       const sights = Object.entries(found.sights).map(([id, seen]) => {
         const heap = heapAt({
           minute: (truth.nowMs - T0) / 60_000,

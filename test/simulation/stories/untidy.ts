@@ -272,7 +272,7 @@ const REFRESHES: readonly Story[] = [
     ROLLING,
     { at: at(120), what: 'refreshRollback' },
   ]),
-  story('a refresh replaces root volumes', 10, REFRESHING, [IN_PLACE]),
+  story('a refresh replaces root volumes', 12, REFRESHING, [IN_PLACE]),
   story('a refresh of root volumes fails, and rolls back', 9, REFRESHING, [
     { at: at(), what: 'badRelease' },
     IN_PLACE,

@@ -51,7 +51,24 @@ export const RefreshHold = v.looseObject({
    * ended it. `over`: it is no longer needed.
    */
   status: v.string(),
-  /** The new instances that have failed to join. */
+  /** The new instances that have failed to join or to serve. */
   failed: v.array(InstanceId),
 });
 export type RefreshHold = DataOf<typeof RefreshHold>;
+
+/** The instance refresh that is running, whether or not Quorate holds it. */
+export const WatchedRefresh = v.looseObject({
+  group: v.string(),
+  region: v.string(),
+  /** Its new members that have not served steadily yet. */
+  awaited: v.array(
+    v.looseObject({
+      instanceId: InstanceId,
+      /** When the member last did not serve. */
+      atMs: Ms,
+      /** Set once it has joined and does not serve, while an old member does. `cause` is `application` or `traffic`. */
+      fault: v.exactOptional(v.looseObject({ cause: v.string(), sinceMs: Ms, isOverdue: v.boolean() })),
+    }),
+  ),
+});
+export type WatchedRefresh = DataOf<typeof WatchedRefresh>;

@@ -4,6 +4,7 @@
  */
 import * as v from 'valibot';
 import { InstanceId } from '../observed/identity.ts';
+import { WatchedRefresh } from './departures.ts';
 import { type DataOf, OptionalTrue } from './fields.ts';
 import { MapSize } from './group.ts';
 
@@ -248,6 +249,7 @@ export const Summary = v.looseObject({
   /** Applications fail, and the fleet meets the conditions for a trial restart. */
   mayTryRestart: OptionalTrue,
   fullHeaps: v.exactOptional(FullHeaps),
+  refresh: v.exactOptional(WatchedRefresh),
   /** The commands that would be accepted now. Present only while something is blocked, slow or without quorum. */
   accepted: v.exactOptional(
     v.looseObject({

@@ -86,7 +86,7 @@ const claimsOf = (tick: PlanContext, protection: Protection, ledger: readonly Su
       side: refreshHold?.side ?? active,
       processes: isHolding(refreshHold) ? [REFRESH_PROCESS] : [],
       retryAfterMs: RETRY_AFTER_MS,
-      reason: 'the instance refresh must wait until its new member has joined',
+      reason: 'the instance refresh must wait until its new member serves',
     },
   ];
 };

@@ -45,12 +45,15 @@ const rollingBack = (launchedAtMs = T0 - 300_000): Change =>
 const BOOTING = refreshing()(decide({ nodes: { 4: { 0: 'down' } }, untilS: 2 }).situation);
 const RESTARTING = decide({ nodes: { 3: { 1: 'down' }, 4: { 0: 'down' } }, untilS: 8 }).situation;
 const JOINED = memory(4, { listedSinceMs: T0 });
+const SERVING = decide({ size: 4, nodes: {}, untilS: 2 }).situation;
 const DEAD = node(4, { condition: 'Dead' });
 const holdAfter = (change: Change) => withRefreshHold(tickOf(withFacts(change(BOOTING)))).refreshHold;
 
 it.each<[string, boolean, Change]>([
   ['the new member has not joined', true, all()],
-  ['the new member has joined', false, JOINED],
+  ['the new member is listed, but does not answer', true, JOINED],
+  ['the new member serves', false, () => refreshing()(SERVING)],
+  ['the new member gets no traffic yet', true, () => refreshing({}, { 4: { target: 'initial' } })(SERVING)],
   ['the missing member is older than the refresh', false, refreshing({}, { 4: { launchedAtMs: T0 - 900_000 } })],
   ['the warm-up has just begun', false, refreshing({ warmupMs: 300_000 })],
   ['the warm-up follows a root volume replacement', true, refreshing({ warmupMs: 300_000, replacesRootVolume: true })],
@@ -69,7 +72,9 @@ it.each<[string, string, Change]>([
   ['the new member has not joined', 'held', all()],
   ['its warm-up has just begun', 'held', suspended({ warmupMs: 300_000 })],
   ['no member is healthy any more', 'held', core()],
-  ['the new member has joined', 'over', JOINED],
+  ['the new member is listed, but does not answer', 'held', JOINED],
+  ['the new member serves', 'over', () => suspended()(SERVING)],
+  ['its target health is unread', 'held', () => suspended({}, { 4: { target: 'unread' } })(SERVING)],
   ['the new instance is being replaced', 'held', suspended({}, { 4: { lifecycle: 'Terminating' } }, { desired: 4 })],
   ['an operator has resumed it', 'resumed', refreshing()],
   ['AWS does not show the suspension yet', 'asked', all(refreshing(), recorded({ status: 'asked' }))],
