@@ -245,7 +245,7 @@ const departureProblemsOf = ({ state, summary }: Situation): readonly (Problem |
           section: 'instance-refresh-halted',
           topic: 'refresh',
           level: 'page',
-          keys: ['refresh', 'launch', 'short'],
+          keys: ['refresh', 'launch', 'short', 'partly served'],
           victims: failed,
           isRepeated: true,
         },

@@ -7,6 +7,7 @@
 import { isLeaving } from '../facts/instance.ts';
 import { isPossiblyListed } from '../facts/membership.ts';
 import { isBeingStopped } from '../facts/operation.ts';
+import { passesForAnyProber } from '../facts/probes.ts';
 import { possiblyServes } from '../facts/serving.ts';
 import type { FailingTime } from '../model/stored/degraded.ts';
 import type { MemberState } from '../model/stored/group.ts';
@@ -60,7 +61,7 @@ export const withFailingTime = (given: readonly ProbedNode[], context: Context):
   };
   return nodes.map((node) => {
     if (isAfterGap(context) || !isAccountable(node, context)) return node;
-    const silentMs = silenceSpentMs(node.memory, context);
+    const silentMs = missesRound(node) ? silenceSpentMs(node.memory, context) : null;
     if (silentMs !== null) return spend(node, 'silence', silentMs, context);
     const symptom = symptomOf(node);
     const ms = Math.min(UNBROKEN_RATE * (nowMs - lastTickMs), ROUND_SHARE_MAX * policy.failureBudgetMs);
@@ -82,6 +83,10 @@ const isAccountable = ({ facts, memory, instance }: ProbedNode, context: Context
 const carriedOver = (node: ProbedNode, context: Context): MemberState => {
   const { nowMs, startedAtMs } = context.observation;
   const { failingTime = {}, silentSinceMs = startedAtMs, isWarmingUp, ...memory } = node.memory;
+  // Only a good answer ends a silence. Otherwise a gap in the evidence would make two of one.
+  const goesOn =
+    node.memory.silentSinceMs !== undefined && node.facts.process !== 'ended' && !passesForAnyProber(node.facts.probes);
+  const isSilent = missesRound(node) || goesOn;
   const kept = Object.entries(failingTime).filter(
     ([symptom, time]) =>
       spentAt(time, nowMs) > 0 &&
@@ -91,7 +96,7 @@ const carriedOver = (node: ProbedNode, context: Context): MemberState => {
   return {
     ...memory,
     ...(kept.length > 0 && { failingTime: Object.fromEntries(kept) }),
-    ...(missesRound(node) && { silentSinceMs: isAfterGap(context) ? startedAtMs : silentSinceMs }),
+    ...(isSilent && { silentSinceMs: isAfterGap(context) ? startedAtMs : silentSinceMs }),
     ...((isWarmingUp ?? memory.uuidSinceMs === nowMs) && !possiblyServes(node.facts) && { isWarmingUp: true }),
   };
 };

@@ -28,7 +28,7 @@ export const planDegraded = (tick: PlanContext, otherwise: (tick: PlanContext) =
   const choice = chooseRemedy(tick);
   const isDue = choice !== null && !operationsOf(tick.state).some((each) => comesFirst(tick, each, choice));
   const blocks = isDue ? blocksRemedy(tick, choice) : blocksAfterFailedTrial(tick);
-  if (isDue && blocks.length === 0) return begin(tick, choice);
+  if (isDue && blocks.length === 0 && failsNow(tick, choice)) return begin(tick, choice);
   const planned = otherwise(tick);
   return { ...planned, plan: withBlocks(planned.plan, blocks) };
 };
@@ -101,7 +101,7 @@ export const reviewDrain = (given: PlanContext): PlanContext => {
   if (choice === null || !isSame(restart)(choice.node) || awaitsSpare(choice)) return tick;
   if (operationsOf(tick.state).some((each) => comesFirst(tick, each, choice))) return tick;
   if (blocksRemedy(tick, choice).length > 0) return tick;
-  if (!isStopDue(tick, restart, choice)) return given;
+  if (!isDrainOver(tick, restart, choice) || !failsNow(tick, choice)) return given;
   const { node } = choice;
   // This restart's record has taken the place of the earlier one that called for a replacement.
   const kind = restart.remedy.kind === 'replacement' ? 'replacement' : choice.kind;
@@ -112,17 +112,15 @@ export const reviewDrain = (given: PlanContext): PlanContext => {
   return { ...tick, state: withRestart({ ...recorded(tick, { node, kind }), fence }, stopping) };
 };
 
-/** The member is drained, and fails in this very round unless its symptom comes and goes. */
-const isStopDue = (
-  { policy, state, observation: { nowMs } }: PlanContext,
-  restart: Restart,
-  { node }: Choice,
-): boolean => {
-  const { symptom, seenAtMs } = node.degraded;
+const isDrainOver = ({ policy, state, observation }: PlanContext, restart: Restart, { node }: Choice): boolean => {
   const outAtMs = state.aside.find(isSame(node))?.outAtMs ?? restart.phaseSinceMs;
-  const drainMs = stallsPeers(symptom) ? Math.min(SHORT_DRAIN_MS, policy.drainMs) : policy.drainMs;
-  return nowMs >= outAtMs + drainMs && (symptom === 'silence' || seenAtMs === nowMs);
+  const drainMs = stallsPeers(node.degraded.symptom) ? Math.min(SHORT_DRAIN_MS, policy.drainMs) : policy.drainMs;
+  return observation.nowMs >= outAtMs + drainMs;
 };
+
+/** The final check: this very round shows the symptom, unless that comes and goes. */
+const failsNow = ({ observation }: PlanContext, { node: { degraded } }: Choice): boolean =>
+  degraded.symptom === 'silence' || degraded.seenAtMs === observation.nowMs;
 
 /** Hands a degraded member over to an eviction, which kills it if its stop hangs, and replaces its instance if that is due. */
 export const planAfterStop = (given: PlanContext): PlanAndState | null => {

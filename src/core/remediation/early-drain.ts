@@ -48,7 +48,8 @@ const isDrainedAsDegraded = (tick: PlanContext, node: Member): boolean =>
   tick.policy.leavesDegraded !== true &&
   node.degraded !== undefined &&
   stallsPeers(node.degraded.symptom) &&
-  isDegradedAlone(tick, node);
+  isDegradedAlone(tick, node) &&
+  areOthersHealthy(tick, node);
 
 /** Whether the member is degraded, and its peers are healthy apart from what its symptom does to them. */
 export const isDegradedAlone = (tick: PlanContext, node: Member): boolean => {

@@ -1,6 +1,5 @@
 /** What Quorate is doing about a fleet, or why it does nothing. */
 
-import { stallsPeers } from '../../core/model/symptoms.ts';
 import { mainBlock } from '../../core/alerting/blocks.ts';
 import { impactOf } from '../../core/alerting/impact.ts';
 import type { Situation } from '../../core/alerting/problem.ts';
@@ -11,6 +10,7 @@ import { isSame } from '../../core/model/observed/identity.ts';
 import { unfinishedRestarts } from '../../core/model/restarts.ts';
 import { evictionsOf } from '../../core/model/state.ts';
 import type { Progress } from '../../core/model/stored/history.ts';
+import { stallsPeers } from '../../core/model/symptoms.ts';
 import { operationsOf } from '../../core/operations.ts';
 import { ruleName, ruleOf, willPass } from '../../core/safety/names.ts';
 import { seconds } from '../../core/seconds.ts';

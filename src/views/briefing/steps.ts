@@ -1,8 +1,8 @@
 /** The operator's next step. */
 
-import { repeatedSilencesOf } from '../../core/alerting/repeated-silences.ts';
 import { isFailingAgain } from '../../core/alerting/outage.ts';
 import type { Problem, Situation } from '../../core/alerting/problem.ts';
+import { repeatedSilencesOf } from '../../core/alerting/repeated-silences.ts';
 import { quorateCommand } from '../../core/shell.ts';
 import type { Activity } from './activity.ts';
 import { check, type Step, type Wording } from './row.ts';

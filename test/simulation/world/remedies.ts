@@ -12,6 +12,8 @@ import type { Truth } from './world.ts';
 /** The least time that a stop gets before the member is killed or fenced. */
 const STOP_WAIT_MS = 8_000;
 const LONGEST_DRAIN_MS = 20_000;
+/** The quiet time that ends an incident, and the time that a restart may take before it. */
+const SAME_EPISODE_MS = 420_000;
 const TRIAL_AFTER_MS = 120_000;
 /** A peer that has spent its budget shares a fault if it still failed this shortly before the member last did. */
 const SHARED_WITHIN_MS = 15_000;
@@ -88,7 +90,10 @@ export class Remedies {
     // The applications may have recovered while the member was drained.
     const recent = failures.filter(({ lastAtMs }) => lastAtMs >= decidedAtMs(node, nowMs));
     const sinceMs = Math.min(nowMs, ...recent.map(({ beganAtMs }) => beganAtMs));
-    const previous = this.#stops.findLast(({ reason, atMs }) => reason === 'trial' && atMs >= sinceMs);
+    // The restart of a member whose application failed first shows as much as a trial.
+    const previous = this.#stops.findLast(
+      ({ reason, atMs }) => (reason === 'trial' || reason === 'application') && atMs >= sinceMs - SAME_EPISODE_MS,
+    );
     if (!policy.restart || data.members.length < MIN_MEMBERS_FOR_QUORUM || aws.isRefreshing)
       return violation('shared-fault', 'the fleet allows no trial restart');
     if (previous === undefined && nowMs - sinceMs < TRIAL_AFTER_MS - UNSEEN_MS)
