@@ -28,6 +28,7 @@ import { describeOversize, OVERSIZE_REMEDY } from './model/size-limits.ts';
 import { activeGroupState, evictionsOf, type OperatorCommandRecord, type State } from './model/state.ts';
 import type { Eviction } from './model/stored/eviction.ts';
 import type { Summary } from './model/stored/history.ts';
+import { restartsToAwait } from './model/trials.ts';
 import { beginEviction } from './remediation/eviction.ts';
 import { beginGracefulReplacement, blocksGracefulReplacement } from './remediation/replacement.ts';
 import { isHostFit, newRestart } from './remediation/restart-begin.ts';
@@ -88,10 +89,7 @@ const blocksRestartCommand = (
 ): readonly SafetyBlock[] => {
   const { state } = tick;
   const busy =
-    inFlightOf(state) ??
-    state.retirement ??
-    restartsInProgress(state)[0] ??
-    state.evictions.find(isSame({ instanceId }));
+    inFlightOf(state) ?? state.retirement ?? restartsToAwait(state)[0] ?? state.evictions.find(isSame({ instanceId }));
   if (state.failover !== null) return [BUSY_FAILOVER];
   if (busy !== undefined)
     return [
@@ -225,7 +223,7 @@ const blocksMemberCommand = (
   const { instanceId } = order;
   const kill = { kind: 'kill', instanceId, isCommanded: true } as const;
   const leaving = state.evictions.find((each) => each.instanceId === instanceId);
-  const restart = order.kind === 'replace' ? restartsInProgress(state)[0] : undefined;
+  const restart = order.kind === 'replace' ? restartsToAwait(state)[0] : undefined;
   const busy = inFlightOf(state) ?? state.retirement ?? leaving ?? restart ?? null;
   if (state.failover !== null) return [BUSY_FAILOVER];
   if (instanceId === RETAINED_GROUP) return blocksRetiringGroup(tick);

@@ -39,10 +39,11 @@ import {
 } from './model/actions.ts';
 import { type Diagnosis, isEvictable } from './model/diagnosis.ts';
 import { inFlightOf } from './model/evictions.ts';
-import { unfinishedRestarts } from './model/restarts.ts';
+import { isUnfinished } from './model/restarts.ts';
 import { activeGroupState, evictionsOf } from './model/state.ts';
 import { type Failover, PHASES_ALLOWING_EVICTION } from './model/stored/failover.ts';
 import { hasRecentFailures } from './model/stored/group.ts';
+import { restartsToAwait } from './model/trials.ts';
 import { operationsOf } from './operations.ts';
 import { planAfterStop, planDegraded, reviewDrain } from './remediation/degraded.ts';
 import { isInStartupGrace, trackRestarts } from './remediation/deregistered.ts';
@@ -279,7 +280,7 @@ const planNewEviction = (tick: PlanContext): PlanAndState | null => {
  */
 const planGracefulReplacement = (tick: PlanContext): PlanAndState => {
   const { state } = tick;
-  const isStopping = state.handover !== undefined || unfinishedRestarts(state).length > 0;
+  const isStopping = state.handover !== undefined || restartsToAwait(state).some(isUnfinished);
   return isStopping && !['stop', 'undo'].includes(state.retirement?.phase ?? '')
     ? idlePlan(tick, state)
     : planReplacement(tick);

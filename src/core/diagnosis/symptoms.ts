@@ -5,6 +5,7 @@
 
 import { certainlyFailsUsers } from '../facts/serving.ts';
 import { isUnhealthyTarget } from '../facts/targets.ts';
+import { MIN_MEMBERS_FOR_QUORUM } from '../model/diagnosis.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
 import type { MemberState } from '../model/stored/group.ts';
 import type { ClusterContext, ProbedNode } from './member.ts';
@@ -12,10 +13,11 @@ import { observersOf } from './round.ts';
 
 const PROBERS = 2;
 
-/** The process runs, and gives no prober a good answer in time. A partial stall is left out: it follows the data. */
+/** The process runs, and gives no prober a good answer in time. A stall follows the data, unless lost packets cause it. */
 export const missesRound = ({ facts: { probes }, memory }: ProbedNode): boolean => {
   const { probers, failedFor, port, answer, peers } = probes;
-  if (port === 'closed' || failedFor.length < probers || !['silent', 'stalled', 'wrong'].includes(answer)) return false;
+  if (port === 'closed' || failedFor.length < probers || probers === 0) return false;
+  if (answer !== 'silent' && answer !== 'wrong' && !losesPackets(memory)) return false;
   return peers === 'unreached' || (probers >= PROBERS && (port === 'open' || losesPackets(memory)));
 };
 
@@ -47,7 +49,7 @@ export const failsApplication = ({ facts, memory, instance }: ProbedNode): boole
   memory.unservedSinceMs !== undefined &&
   (memory.isWarmingUp !== true || facts.grace === 'none');
 
-/** The younger end of the cluster's only cut link, which is never the master; `null`: no link is cut, or several are. */
+/** The younger end of the cluster's only cut link, which is never the master; `null`: none is cut, several are, or it is the only link. */
 export const youngerEndOfCut = (
   nodes: readonly ProbedNode[],
   { cuts, core, policy, observation: { nowMs } }: Pick<ClusterContext, 'cuts' | 'core' | 'policy' | 'observation'>,
@@ -58,7 +60,7 @@ export const youngerEndOfCut = (
     ({ sinceMs, seenAtMs, stalledUntilMs = 0 }) =>
       seenAtMs === nowMs && nowMs >= Math.max(sinceMs + policy.faultToleranceMs, stalledUntilMs),
   );
-  if (ids.size !== 2 || !isLasting) return null;
+  if (ids.size !== 2 || core.length < MIN_MEMBERS_FOR_QUORUM || !isLasting) return null;
   const rankOf = ({ memory }: ProbedNode): number => memory.view?.indexOf(memory.address) ?? 0;
   const ends = nodes.filter(({ instance }) => ids.has(instance.instanceId));
   return ends.toSorted((a, b) => rankOf(b) - rankOf(a))[0]?.instance.instanceId ?? null;

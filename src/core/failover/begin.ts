@@ -22,7 +22,7 @@ import { inFlightOf, interrupted } from '../model/evictions.ts';
 import { inventoryOf, type Observation } from '../model/observation.ts';
 import { isSame, oppositeGroup } from '../model/observed/identity.ts';
 import { type Instance, isInOwnStandby } from '../model/observed/inventory.ts';
-import { isRestarting, unfinishedRestarts } from '../model/restarts.ts';
+import { isRestarting, isUnfinished } from '../model/restarts.ts';
 import {
   activeGroupState,
   evictionsOf,
@@ -32,6 +32,7 @@ import {
   withGroupState,
 } from '../model/state.ts';
 import type { Failover, FailoverChange } from '../model/stored/failover.ts';
+import { restartsToAwait } from '../model/trials.ts';
 import { mayFormOwnCluster } from '../remediation/restart-begin.ts';
 import { ruleOf } from '../safety/names.ts';
 import { blocksFrozenGroup } from '../safety/operator-intent.ts';
@@ -57,7 +58,7 @@ export const planQuorumLoss = (tick: PlanContext): PlanAndState | null => {
   const fromMs = way.path === 'repair' ? lostAtMs : Math.max(lostAtMs, servedAtMs + policy.silenceToleranceMs);
   const confirmedAtMs = fromMs + policy.confirmMs;
   // While Quorate's own restarts can restore quorum, it neither announces nor suggests another path.
-  const restarts = unfinishedRestarts(state).length > 0 ? blocksWhileRestarting(tick) : [];
+  const restarts = restartsToAwait(state).some(isUnfinished) ? blocksWhileRestarting(tick) : [];
   const wait = (block: SafetyBlock): PlanAndState => blockedPlan(tick, state, restarts.length > 0 ? restarts : [block]);
   if (observation.nowMs < confirmedAtMs) return wait(awaitingConfirmationBlock(tick, way, confirmedAtMs));
   // EC2 or the load balancer must confirm the loss, unless the cluster is stalled. A deadlocked member may pass the

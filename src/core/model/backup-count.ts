@@ -1,4 +1,4 @@
-/** How many backups the sessions have. Only messages use this count; actions use safety/remaining-copy.ts. */
+/** How many backups the sessions have. This count permits no action; safety/remaining-copy.ts does. */
 
 import * as v from 'valibot';
 import { backupConfigOf } from './backup-config.ts';

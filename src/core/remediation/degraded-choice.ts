@@ -12,13 +12,16 @@ import { possiblyFailsUsers } from '../facts/serving.ts';
 import { type Assessment, blockedBy, type Member, type PlanContext, type SafetyBlock } from '../model/actions.ts';
 import { currentCountsOf } from '../model/copies.ts';
 import { MIN_MEMBERS_FOR_QUORUM } from '../model/diagnosis.ts';
+import type { InstanceId } from '../model/observed/identity.ts';
 import { restartOf } from '../model/restarts.ts';
-import { activeGroupState } from '../model/state.ts';
+import { activeGroupState, type State } from '../model/state.ts';
 import type { TriedRemedy } from '../model/stored/degraded.ts';
 import { type Degradation, isTrial, type RemedyKind, stallsPeers } from '../model/symptoms.ts';
+import { lastRemedyOn } from '../model/trials.ts';
+import { blocksWithoutBackups } from '../safety/last-copy.ts';
 import { blocksKept, isDeploying } from '../safety/operator-intent.ts';
 import { blocksFor } from '../safety/permit.ts';
-import { blocksMovedSymptom, blocksTooManyRemedies, lastRemedyOn, openRemedyFor } from '../safety/tried-remedies.ts';
+import { blocksMovedSymptom, blocksTooManyRemedies, openRemedyFor } from '../safety/tried-remedies.ts';
 import { isDegradedAlone } from './early-drain.ts';
 import { blocksGracefulReplacement } from './replacement.ts';
 import { isHostFit, wasRestarted } from './restart-begin.ts';
@@ -73,24 +76,32 @@ const mayRestartHelp = (tick: PlanContext, { instanceId, degraded }: DegradedMem
 const chooseTrial = (tick: PlanContext, candidates: readonly DegradedMember[]): Choice | null => {
   const { policy, state, observation } = tick;
   const { nowMs, inventory } = observation;
-  const last = lastRestartOf(tick);
-  const node = candidates.find(
+  const fit = candidates.filter(
     ({ instanceId }) =>
-      (activeGroupState(state).nodes[instanceId]?.uuidSinceMs ?? 0) < (last?.atMs ?? Infinity) &&
       isHostFit(tick, instanceId) &&
-      blocksKept(inventory, instanceId).length === 0,
+      blocksKept(inventory, instanceId).length === 0 &&
+      restartOf(state, instanceId)?.phase !== 'failed',
   );
-  if (node === undefined || !mayTry(tick)) return null;
+  const [first] = fit;
+  if (first === undefined || !mayTry(tick)) return null;
+  const last = lastRestartOf(tick);
+  const next = last && fit.find(({ instanceId }) => processSinceMs(state, instanceId) < last.atMs);
   // When a dependency returns, the other members get a budget's time to recover by themselves.
-  if (last !== undefined)
-    return nowMs - (last.servesSinceMs ?? nowMs) >= policy.failureBudgetMs ? { node, kind: 'followUp' } : null;
-  const isDue = nowMs - node.degraded.sinceMs >= TRIAL_AFTER_BUDGETS * policy.failureBudgetMs;
-  return isDue && !isDegradedAlone(tick, node) ? { node, kind: 'trial' } : null;
+  const hasHelped = nowMs - (last?.servesSinceMs ?? nowMs) >= policy.failureBudgetMs;
+  if (next !== undefined && hasHelped) return { node: next, kind: 'followUp' };
+  if (last !== undefined && last.isResolved !== true) return null;
+  const isDue = nowMs - first.degraded.sinceMs >= TRIAL_AFTER_BUDGETS * policy.failureBudgetMs;
+  return isDue && !isDegradedAlone(tick, first) ? { node: first, kind: 'trial' } : null;
 };
 
+const processSinceMs = (state: State, instanceId: InstanceId): number =>
+  activeGroupState(state).nodes[instanceId]?.uuidSinceMs ?? 0;
+
+/** The last restart for a failing application. One whose stop has never run, or whose instance has gone, shows nothing. */
 const lastRestartOf = (tick: PlanContext): TriedRemedy | undefined => {
   const last = openRemedyFor(tick, 'application');
-  return last?.kind === 'replacement' ? undefined : last;
+  if (last === undefined || last.kind === 'replacement') return undefined;
+  return processSinceMs(tick.state, last.instanceId) > last.atMs ? last : undefined;
 };
 
 /** A trial rests on a guess, so it needs a healthy cluster and a counted copy of every map. */
@@ -122,7 +133,7 @@ export const blocksRemedy = (tick: PlanContext, choice: Choice): readonly Safety
     ...(isTrial(choice.kind) ? [] : blocksMovedSymptom(tick, instanceId, degraded.symptom)),
     ...(choice.kind === 'followUp' ? [] : blocksTooManyRemedies(tick, instanceId)),
     ...(awaitsSpare(choice)
-      ? blocksGracefulReplacement(tick, instanceId)
+      ? [...blocksGracefulReplacement(tick, instanceId), ...blocksWithoutBackups(tick, choice.node.facts)]
       : blocksFor(tick, { kind: 'stop', purpose: 'degraded', instanceId })),
   ];
 };
@@ -135,7 +146,7 @@ export const blocksAfterFailedTrial = (tick: PlanContext): readonly SafetyBlock[
   const { state, facts, observation } = tick;
   const last = lastRestartOf(tick);
   const next = last && candidatesOf(tick).find(({ instanceId }) => instanceId !== last.instanceId);
-  if (last === undefined || next?.degraded.symptom !== 'application') return [];
+  if (last === undefined || last.isResolved === true || next?.degraded.symptom !== 'application') return [];
   const { instanceId, atMs } = last;
   const { listedSinceMs = null } = activeGroupState(state).nodes[instanceId] ?? {};
   const stopped = (result: string): readonly SafetyBlock[] => [

@@ -9,10 +9,11 @@
 
 import { blockedBy, blockedPlan, idlePlan, type PlanAndState, type PlanContext, withBlocks } from '../model/actions.ts';
 import { isSame } from '../model/observed/identity.ts';
-import { unfinishedRestarts, withoutRestart, withRestart } from '../model/restarts.ts';
+import { isUnfinished, unfinishedRestarts, withoutRestart, withRestart } from '../model/restarts.ts';
 import type { State } from '../model/state.ts';
 import type { Restart } from '../model/stored/restart.ts';
 import { describeDegradation, stallsPeers } from '../model/symptoms.ts';
+import { restartsToAwait } from '../model/trials.ts';
 import { awaitsTermination, type Operation, operationsOf } from '../operations.ts';
 import { blocksFor } from '../safety/permit.ts';
 import { withTriedRemedy } from '../safety/tried-remedies.ts';
@@ -41,7 +42,10 @@ const comesFirst = (tick: PlanContext, operation: Operation, choice: Choice): bo
     case 'refreshHold':
       return false;
     case 'restart':
-      return operation.record.phase !== 'rejoined' || !stallsPeers(node.degraded.symptom);
+      return (
+        !stallsPeers(node.degraded.symptom) ||
+        (isUnfinished(operation.record) && restartsToAwait(tick.state).includes(operation.record))
+      );
     case 'replacement':
       // A member that stalls its peers does not wait for its own spare.
       return isSame(node)(operation.record)

@@ -24,6 +24,7 @@ import { activeGroupState, type State, withCommandResult, withNode } from '../mo
 import { asUnconfirmed, commandInFlight, type Eviction, evictionStepOf, type Fence } from '../model/stored/eviction.ts';
 import type { WitnessedKill } from '../model/stored/restart.ts';
 import { isConfirmedOut } from '../model/stored/reversible-changes.ts';
+import { isTrial } from '../model/symptoms.ts';
 import { withAttemptsOf, withBackOff, withoutAttempts } from '../safety/back-off.ts';
 import { destructionOf } from '../safety/destruction.ts';
 import { blocksDestruction } from '../safety/gate.ts';
@@ -42,7 +43,7 @@ import {
 } from './eviction-steps.ts';
 import { hasUnrecordedFence, isPartialMasterFence, peerIds, peersOf } from './fence.ts';
 import { killSignOf } from './kill-effect.ts';
-import { endsInRestart, newRestart } from './restart-begin.ts';
+import { endsInRestart, isHostFit, newRestart } from './restart-begin.ts';
 import { isDeregisteredByOthers, withSparedMember } from './reversible/registrations.ts';
 
 type Origin = Pick<Eviction, 'begunBy' | 'orderId' | 'isRestart'>;
@@ -210,8 +211,7 @@ export const planEviction = (tick: PlanContext, eviction: Eviction): PlanAndStat
     return tick.holds.length > 0 ? blockedPlan(tick, state, tick.holds) : resume(tick, eviction);
   }
   const node = nodes.find(isSame(eviction));
-  if (node !== undefined && context.endsInRestart && isKilledAndOut(context) && mayLiftFence(context))
-    return idlePlan(tick, asRestart(tick, eviction, node));
+  if (node !== undefined && isStartDue(tick, eviction, context)) return idlePlan(tick, asRestart(tick, eviction, node));
   const step = nextEvictionStep(confirmed(eviction, tick), context);
   const [destruction] = step.acts.flatMap((act) => destructionOf(tick, withEviction(state, step.eviction), act) ?? []);
   const holds =
@@ -259,6 +259,14 @@ const planIfDetached = (
   return evictedAtMs !== null && kill === 'done'
     ? end(`out of the cluster; ${DETACHED_REASON}`)
     : blockedPlan(tick, state, [{ ...blockedBy('I11', DETACHED_REASON, instanceId), code: 'detached' }]);
+};
+
+/** A trial terminates nothing, so its member is also started if it has left by itself and the kill is not confirmed. */
+const isStartDue = (tick: PlanContext, eviction: Eviction, context: EvictionContext): boolean => {
+  if (isKilledAndOut(context)) return context.endsInRestart && mayLiftFence(context);
+  const hasLeft = context.listed === false && context.fence === null && context.kill !== 'pending';
+  const isOfTrial = eviction.isRestart === true && isTrial(remedyBehind(tick.state, eviction)?.kind);
+  return hasLeft && isOfTrial && isHostFit(tick, eviction.instanceId);
 };
 
 const isKilledAndOut = ({ listed, kill }: EvictionContext): boolean => listed === false && kill === 'done';

@@ -84,10 +84,9 @@ const nextToReplace = ({ state, nodes, observation }: PlanContext): Diagnosis | 
     return shortage.isShared === true && member !== undefined && mayBeLoad(member, observation.nowMs);
   };
   const [first] = nodes
-    .filter(
-      ({ condition, suspicion, impairment }) =>
-        condition === 'Impaired' && impairment !== undefined && suspicion === null,
-    )
+    .filter(({ condition, suspicion }) => condition === 'Impaired' && suspicion === null)
+    // degraded.ts has the remedy for a member that is only degraded.
+    .filter(({ degraded, impairment }) => degraded === undefined || impairment !== undefined)
     // A member with an event that AWS has announced can be replaced at once, because the event is certain however far
     // off it is. A member whose memory is filling waits until it is due, because its memory use may still level off.
     .filter((node) => node.shortage === undefined || dueAtMs(node) <= observation.nowMs)

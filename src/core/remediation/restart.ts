@@ -19,7 +19,8 @@ import { isSame, targetOf } from '../model/observed/identity.ts';
 import { isUnfinished, withRestarts } from '../model/restarts.ts';
 import { activeGroupState, hostOf, type State, withCommandResult } from '../model/state.ts';
 import type { Restart } from '../model/stored/restart.ts';
-import { isTrial, stallsPeers } from '../model/symptoms.ts';
+import { stallsPeers } from '../model/symptoms.ts';
+import { isOnTrial } from '../model/trials.ts';
 import { blocksKept } from '../safety/operator-intent.ts';
 import { blocksFor } from '../safety/permit.ts';
 import { COMMAND_EXPIRY_MS, commandResult, stopAction } from './host-commands.ts';
@@ -106,7 +107,7 @@ export const evictionAfterStop = (tick: PlanContext, restart: Restart): 'kill' |
   const tookMs = tick.observation.nowMs - phaseSinceMs;
   if (stallsPeers(remedy.symptom) && (isReplaced || isInCluster)) return tookMs >= STALLING_STOP_MS ? 'kill' : null;
   // A member that is still in the cluster may be handing its data over, so it gets the whole deadline of a stop.
-  return !isInCluster && result?.status !== 'succeeded' && tookMs >= LINGERING_STOP_MS ? 'kill' : null;
+  return !isInCluster && result?.status === 'pending' && tookMs >= LINGERING_STOP_MS ? 'kill' : null;
 };
 
 const advance = (tick: PlanContext, restart: Restart): Progress => {
@@ -128,7 +129,7 @@ const advance = (tick: PlanContext, restart: Restart): Progress => {
   const isReplaced = restart.remedy?.kind === 'replacement' && phase === 'stop' && member?.isLeaving === false;
   if (!isReplaced && !isHostFit(tick, instanceId)) return fail(tick, restart, 'its instance is impaired or leaving');
   const result = commandResult(tick, restart.commandId);
-  if (result?.status === 'failed') return (phase === 'start' ? failStart : fail)(tick, restart, result.detail);
+  if (result?.status === 'failed') return (member?.isListed === true ? fail : failStart)(tick, restart, result.detail);
   if (phase === 'join') return awaitJoin(tick, restart);
   if (phase === 'start' && result?.status === 'succeeded') return enter(tick, restart, 'join');
   // While all actions are blocked, as by `quorate pause`, the phase's timer is reset so that its deadline does not
@@ -163,7 +164,7 @@ const RETRY_MAX_MS = 120_000;
 
 /** The member of a trial may be unable to start while a dependency is down, and a new instance could not either. */
 const failStart = (tick: PlanContext, restart: Restart, detail: string): Progress => {
-  if (!isTrial(restart.remedy?.kind) || isStoppedByOthers(hostOf(tick.state, restart.instanceId)?.report))
+  if (!isOnTrial(tick.state, restart.instanceId) || isStoppedByOthers(hostOf(tick.state, restart.instanceId)?.report))
     return fail(tick, restart, detail);
   const { count = 0 } = restart.retry ?? {};
   const atMs = tick.observation.nowMs + Math.min(RETRY_MS * 2 ** count, RETRY_MAX_MS);
@@ -178,10 +179,10 @@ const drain = (tick: PlanContext, restart: Restart): Progress =>
 const stop = (tick: PlanContext, restart: Restart): Progress => {
   const { policy, observation } = tick;
   const { instanceId, fence, commandId, phaseSinceMs } = restart;
-  if (observation.nowMs >= phaseSinceMs + policy.stopDeadlineMs + COMMAND_EXPIRY_MS)
-    return fail(tick, restart, 'the member did not stop in time');
-  if (commandId !== null) return { restart };
   const isRunning = tick.facts.members.get(instanceId)?.isResponsive === true;
+  if (observation.nowMs >= phaseSinceMs + policy.stopDeadlineMs + COMMAND_EXPIRY_MS)
+    return (isRunning ? fail : failStart)(tick, restart, 'the member did not stop in time');
+  if (commandId !== null) return { restart };
   const purpose = restart.remedy === undefined ? 'restart' : 'degraded';
   const [refusal] = blocksFor(tick, { kind: 'stop', purpose, instanceId });
   if (refusal !== undefined)
@@ -227,7 +228,7 @@ const awaitServing = (tick: PlanContext, restart: Restart): Progress => {
   if (servingDueAtMs === undefined || !observation.inventory.ok) return { restart };
   // An application may join the cluster first, and exit when it finds its dependency down.
   const hasLeft = tick.facts.members.get(restart.instanceId)?.isListed !== true;
-  if (isTrial(restart.remedy?.kind) && hasLeft && !state.evictions.some(isSame(restart)))
+  if (isOnTrial(tick.state, restart.instanceId) && hasLeft && !state.evictions.some(isSame(restart)))
     return failStart(tick, ended, 'it has left the cluster again');
   // A member that fails again is diagnosed like any other, and a failover takes the traffic elsewhere.
   const isSuperseded =

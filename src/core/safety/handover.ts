@@ -6,7 +6,8 @@
 import type { MemberFacts } from '../facts/derived/derived.ts';
 import { departureOf } from '../facts/instance.ts';
 import { type Assessment, blockedBy, type SafetyBlock } from '../model/actions.ts';
-import { unfinishedRestarts } from '../model/restarts.ts';
+import { isUnfinished } from '../model/restarts.ts';
+import { restartsToAwait } from '../model/trials.ts';
 
 export const blocksHandover = (
   { state, facts, observation: { inventory, nowMs } }: Assessment,
@@ -19,7 +20,7 @@ export const blocksHandover = (
     : [];
   const isRemoving =
     state.evictions.some(({ evictedAtMs }) => evictedAtMs === null) ||
-    unfinishedRestarts(state).length > 0 ||
+    restartsToAwait(state).some(isUnfinished) ||
     state.retirement?.phase === 'stop';
   const stays = facts.cluster.majority.some(
     (id) => !announced.includes(id) && facts.members.get(id)?.isHealthy === true,

@@ -5,7 +5,8 @@
 
 import { ASSUMED_IN_SYNC_MS, areBackupsInSync } from '../diagnosis/backups.ts';
 import type { BackupCover, MemberFacts } from '../facts/derived/derived.ts';
-import type { Assessment } from '../model/actions.ts';
+import { type Assessment, blockedUnlessEvicted, type SafetyBlock } from '../model/actions.ts';
+import { knownBackupCountOf } from '../model/backup-count.ts';
 import { activeGroupState } from '../model/state.ts';
 import { remainingCopy } from './remaining-copy.ts';
 
@@ -24,6 +25,15 @@ export const lastCopyRisk = (situation: Assessment, member: MemberFacts): string
   const isCopied = answer === 'yes' && failingPeerOf(situation, member) === undefined;
   return (isCopied ? null : otherLoss) ?? unstablePeer(situation, member);
 };
+
+/** A degraded member still serves its sessions most of the time, so it is kept if they are known to have no backup. */
+export const blocksWithoutBackups = (
+  { state, observation }: Assessment,
+  { instanceId }: MemberFacts,
+): readonly SafetyBlock[] =>
+  knownBackupCountOf(state, observation.nowMs)?.count === 0
+    ? [blockedUnlessEvicted('I13', `${instanceId} responds, and its sessions have no backup`, instanceId)]
+    : [];
 
 /** Whether the risk ends by itself: every member is healthy, and the last change is too recent for backups to be confirmed. */
 export const isSyncing = (situation: Assessment, member: MemberFacts): boolean => {

@@ -29,6 +29,7 @@ import { blocksByGate, isOverridden } from './gate.ts';
 import { blocksUnfenceableGhost } from './ghost.ts';
 import { blocksForeignOrKept, blocksGroupWithTraffic } from './group.ts';
 import { blocksHandover } from './handover.ts';
+import { blocksWithoutBackups } from './last-copy.ts';
 import { blocksLastTarget } from './last-target.ts';
 import { blocksKept, blocksReplacement, blocksSharedInstance } from './operator-intent.ts';
 import { blocksForeignTarget } from './ownership.ts';
@@ -135,6 +136,7 @@ const DEGRADED: readonly Rule[] = [
   notKept,
   (situation, { instanceId }) => blocksLastTarget(situation, instanceId),
   ({ state }, { instanceId }) => blocksSharedInstance(state, instanceId),
+  blocksWithoutBackups,
   gate,
 ];
 /** A process that has closed its port during Quorate's own stop is not restarting, so it gets no restart grace (I15). */

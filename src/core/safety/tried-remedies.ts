@@ -5,14 +5,15 @@
 
 import { spentShareOf } from '../diagnosis/failure-budget.ts';
 import { operationOn } from '../facts/operation.ts';
-import { certainlyServes } from '../facts/serving.ts';
+import { certainlyServes, membersWhere, possiblyFailsUsers } from '../facts/serving.ts';
 import { type Assessment, blockedBy, type Diagnosed, type SafetyBlock } from '../model/actions.ts';
-import { type InstanceId, isSame } from '../model/observed/identity.ts';
+import type { InstanceId } from '../model/observed/identity.ts';
 import { isRestarting } from '../model/restarts.ts';
 import { activeGroupState, type State } from '../model/state.ts';
 import type { TriedRemedy } from '../model/stored/degraded.ts';
 import type { Eviction } from '../model/stored/eviction.ts';
-import { isTrial, type RemedyKind, type Symptom, stallsPeers } from '../model/symptoms.ts';
+import { type RemedyKind, type Symptom, stallsPeers } from '../model/symptoms.ts';
+import { lastRemedyOn } from '../model/trials.ts';
 import { seconds } from '../seconds.ts';
 import { GONE_AFTER_MS } from './remedy.ts';
 
@@ -24,9 +25,6 @@ const isOpen = ({ seenAtMs }: TriedRemedy, nowMs: number): boolean => nowMs - se
 
 export const openRemedyFor = ({ state, observation }: Assessment, symptom: Symptom): TriedRemedy | undefined =>
   state.triedRemedies?.findLast((each) => each.symptom === symptom && isOpen(each, observation.nowMs));
-
-export const lastRemedyOn = ({ triedRemedies }: State, instanceId: InstanceId): TriedRemedy | undefined =>
-  triedRemedies?.findLast(isSame({ instanceId }));
 
 /** The remedy whose stop this eviction completes, if any. */
 export const remedyBehind = (state: State, { instanceId, begunBy, orderId }: Eviction): TriedRemedy | undefined =>
@@ -69,9 +67,14 @@ const withResult = ({ policy, state, facts, observation: { nowMs } }: Diagnosed,
   const movedTo = successor ?? affected.find((id) => stallsPeers(symptom) && id !== instanceId);
   const member = facts.members.get(instanceId);
   const isServing = member?.membership === 'member' && certainlyServes(member) && !isRestarting(state, instanceId);
+  const isInProgress = operationOn(state, instanceId) === 'restart';
+  // A dependency's outage may reach one member first. Its restart then needs a trial's protection.
+  const isShared = symptom === 'application' && membersWhere(facts, possiblyFailsUsers).some((id) => id !== instanceId);
   return {
     ...remedy,
-    ...((affected.length > 0 || operationOn(state, instanceId) === 'restart') && { seenAtMs: nowMs }),
+    ...(kind === 'restart' && isShared && isRestarting(state, instanceId) && { kind: 'trial' }),
+    ...(isServing && !isShared && nowMs - servesSinceMs >= policy.failureBudgetMs && { isResolved: true }),
+    ...((affected.length > 0 || isInProgress) && { seenAtMs: nowMs }),
     ...(movedTo !== undefined && { movedTo }),
     ...(isServing && { servesSinceMs }),
   };
@@ -84,8 +87,8 @@ export const blocksMovedSymptom = (
 ): readonly SafetyBlock[] => {
   const remedy = openRemedyFor(situation, symptom);
   if (remedy?.movedTo === undefined) return [];
-  const tried = `${remedy.kind === 'replacement' ? 'replacing' : 'restarting'} ${remedy.instanceId}`;
-  return [blockedBy('I14', `${tried} did not help: the same symptom then appeared on ${remedy.movedTo}`, instanceId)];
+  const tried = `${remedy.instanceId} was ${remedy.kind === 'replacement' ? 'replaced' : 'restarted'}`;
+  return [blockedBy('I14', `after ${tried}, the same symptom appeared on ${remedy.movedTo}`, instanceId)];
 };
 
 export const blocksTooManyRemedies = (
@@ -101,7 +104,3 @@ export const blocksTooManyRemedies = (
   const reason = `the limit for restarts of degraded members is reached (${fleetKillsMax} in ${seconds(fleetBudgetWindowMs)})`;
   return [blockedBy('I9', reason, instanceId, endsMs[fleetKillsMax - 1])];
 };
-
-/** Whether the member is down or starting because of a trial, so that its failures are to be expected. */
-export const isOnTrial = (state: State, instanceId: InstanceId): boolean =>
-  isTrial(state.restarts?.find(isSame({ instanceId }))?.remedy?.kind) && operationOn(state, instanceId) === 'restart';

@@ -261,7 +261,7 @@ export const OUTAGES = {
   'network-cut': (situation) => ({
     title: 'the network between members is cut',
     why: diagnosesOf(situation),
-    idle: 'can end only a single cut link that lasts, by replacing its younger end',
+    idle: 'acts only on a single cut link that lasts, among three or more members',
     step: NETWORK_STEP,
     isManual: true,
   }),

@@ -33,12 +33,21 @@ const withLine = (line: string): string => `fleets:
 describe('a valid fleets file', () => {
   it('may name any profile that the policy has', () => {
     const tolerances = Object.keys(PROFILES).map((profile) => {
-      const { silenceToleranceMs, faultToleranceMs, partialStallToleranceMs } =
+      const { silenceToleranceMs, faultToleranceMs, partialStallToleranceMs, failureBudgetMs } =
         readFleets(withLine(`profile: ${profile}`), 'fleets.yml')[0]?.policy ?? DEFAULT_POLICY;
-      return [profile, { silenceToleranceMs, faultToleranceMs, partialStallToleranceMs }];
+      return [profile, { silenceToleranceMs, faultToleranceMs, partialStallToleranceMs, failureBudgetMs }];
     });
 
     expect(Object.fromEntries(tolerances)).toEqual(PROFILES);
+  });
+
+  it('sets the failure budget, or turns its remedies off', () => {
+    const policyWith = (value: string) =>
+      readFleets(withLine(`policy: { failureBudget: ${value} }`), 'fleets.yml')[0]?.policy;
+
+    expect(policyWith('1m')?.failureBudgetMs).toBe(60_000);
+    expect([policyWith('1m')?.leavesDegraded, policyWith('off')?.leavesDegraded]).toEqual([undefined, true]);
+    expect(() => policyWith('0s')).toThrow(/at least 5s, or off/);
   });
 
   it('yields a fleet in shadow mode with every default filled in', () => {

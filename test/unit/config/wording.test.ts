@@ -44,7 +44,8 @@ describe('the nearest word', () => {
 
 describe('policy names', () => {
   it('are the numbers of the policy without their unit, all of them', () => {
-    expect(POLICY_FIELDS.map(({ key }) => key).toSorted()).toEqual(
+    // The budget can be `off`, so it is one of the remedies' fields.
+    expect([...POLICY_FIELDS.map(({ key }) => key), 'failureBudgetMs'].toSorted()).toEqual(
       Object.entries(DEFAULT_POLICY)
         .filter(([, value]) => typeof value === 'number')
         .map(([key]) => key)

@@ -1,7 +1,7 @@
 /** The stored records of members that answer, and still fail their users. Earlier versions ignore them. */
 import * as v from 'valibot';
 import { InstanceId } from '../observed/identity.ts';
-import { type DataOf, Ms } from './fields.ts';
+import { type DataOf, Ms, OptionalTrue } from './fields.ts';
 
 /** How much of its budget a member has spent on one symptom (diagnosis/failure-budget.ts). */
 export const FailingTime = v.looseObject({
@@ -31,5 +31,7 @@ export const TriedRemedy = v.looseObject({
   movedTo: v.exactOptional(InstanceId),
   /** Since when the restarted member's application has passed its check without a break. */
   servesSinceMs: v.exactOptional(Ms),
+  /** All applications have served since, so a later failure of this member is a new one. */
+  isResolved: OptionalTrue,
 });
 export type TriedRemedy = DataOf<typeof TriedRemedy>;

@@ -8,6 +8,7 @@ import {
   hung,
   instance,
   killed,
+  POLICY,
   play,
   quorate,
   type Scene,
@@ -24,7 +25,10 @@ const ONE: Scene = { sights: { ...HEALTHY_THREE.sights, 3: unserved } };
 
 /** @returns the seconds from the fault until Quorate reports failing requests; `null` if it reports none by `untilS` */
 const reportedAfterS = (scene: Scene, state = quorate(), untilS = 300): number | null => {
-  const steps = play([{ fromMs: T0 + 1_000, scene }], T0 + untilS * 1_000, { state });
+  const steps = play([{ fromMs: T0 + 1_000, scene }], T0 + untilS * 1_000, {
+    state,
+    policy: { ...POLICY, leavesDegraded: true },
+  });
   expect(steps.filter(({ plan }) => plan.kind === 'act')).toEqual([]);
   const first = steps.find((each) => requestsFailingSince(activeGroupAfter(each)!) !== null);
   return first === undefined ? null : (first.nowMs - T0 - 1_000) / 1_000;

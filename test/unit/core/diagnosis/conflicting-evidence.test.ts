@@ -148,14 +148,13 @@ it('a silent member that is out of memory is not assumed to hold its data', () =
 });
 
 it.each([
-  ['has just begun', false, T0 + 12_000, T0 - 400_000],
-  ['has lasted five minutes', true, T0 - 400_000, T0 - 400_000],
-])('a member whose application failure %s is impaired: %s', (_, isImpaired, unservedSinceMs, worksSinceMs) => {
+  ['has just begun', false, 1_000],
+  ['has spent the budget', true, 15_000],
+])('a member whose application failure %s is impaired: %s', (_, isImpaired, spentMs) => {
   const scene = w.withVictim({ ...w.works(1, 2, 3), application: w.CLOSED });
+  const failingTime = { application: { spentMs, atMs: SETTLED.sides.blue.lastTickMs } };
 
-  expect(thirdIn(withNode(SETTLED, 'i-3', { unservedSinceMs, worksSinceMs }), scene)?.condition === 'Impaired').toBe(
-    isImpaired,
-  );
+  expect(thirdIn(withNode(SETTLED, 'i-3', { failingTime }), scene)?.condition === 'Impaired').toBe(isImpaired);
 });
 
 it('a member that has been healthy for long is not impaired', () => {

@@ -19,7 +19,7 @@ it('a very slow member that stops answering gets the tolerance for a GC pause', 
     decide({ nodes: { 3: { 1: takes(2_500), 65: 'hung' } }, policy: { fleetKillsMax: 0 }, untilS }).last.nodes[2]
       ?.suspicion;
 
-  expect(suspicionAt(64)).toMatchObject({ evidence: 'stuck', ripeAtMs: T0 + 61_000 });
+  expect(suspicionAt(64)).toBeNull();
   expect(suspicionAt(66)).toMatchObject({ evidence: 'silence', ripeAtMs: T0 + 65_000 + w.POLICY.silenceToleranceMs });
 });
 

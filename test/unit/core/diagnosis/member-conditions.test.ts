@@ -187,11 +187,13 @@ describe('a member that passes its probes', () => {
     expect(diagnosisIn(state, impaired)?.impairment).toContain('system status');
   });
 
-  it('is replaced for a failing application, unless AWS already reports it as impaired', () => {
-    const state = withNode(SETTLED, 'i-3', { unservedSinceMs: T0 - 400_000, worksSinceMs: T0 - 400_000 });
+  it('is degraded for a failing application, unless AWS already reports it as impaired', () => {
+    const state = withNode(SETTLED, 'i-3', {
+      failingTime: { application: { spentMs: 15_000, atMs: SETTLED.sides.blue.lastTickMs, exhaustedAtMs: T0 } },
+    });
     const scene = w.withVictim(failingApplication(1, 2, 3));
 
-    expect(diagnosisIn(state, scene)?.impairment).toContain('application');
+    expect(diagnosisIn(state, scene)?.because).toContain('application');
     expect(diagnosisIn(state, withInstances(scene, { 3: { impairments } }))?.impairment).toContain('system status');
   });
 

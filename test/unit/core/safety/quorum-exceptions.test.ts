@@ -8,7 +8,7 @@ import type { Backups, GroupState } from '../../../../src/core/model/stored/grou
 import { blocksFor, blocksRemoval } from '../../../../src/core/safety/permit.ts';
 import { all, type Change, core, host, memory, observed, thirdInstance } from '../../../support/core/changes.ts';
 import { addressOf, idOf, instance, inventoryOf, T0, withActiveGroup } from '../../../support/core/observations.ts';
-import { decide, STALLED, type Timeline } from '../../../support/core/timeline.ts';
+import { decide, STALLED, type Timeline, takes } from '../../../support/core/timeline.ts';
 
 /** The assessment after 12 s. Kills are disabled until then, so that the faulty members are still present. */
 const assess = (nodes: Timeline['nodes'], more: Partial<Timeline> = {}): Assessment => {
@@ -138,7 +138,7 @@ describe('a fleet of three that has lost a member is treated as a fleet of two',
 describe('a fleet of two may lose', () => {
   const two = assess({}, { size: 2 });
   const dropped = withCluster({ condition: 'Forming' })(assess({ 2: { 1: 'hung', 10: 'dropped' } }, { size: 2 }));
-  const slow = memory(2, { late: { ...LATE, crawlingSinceMs: T0 - 600_000 } })(two);
+  const slow = assess({ 2: { 1: takes(2_500) } }, { size: 2, untilS: 40 });
 
   it.each<[string, boolean, Assessment]>([
     ['a hung member that its peer has dropped, while a new one starts', true, dropped],
@@ -147,7 +147,7 @@ describe('a fleet of two may lose', () => {
     [
       'a very slow member that only one prober sees',
       false,
-      observed({ rounds: two.observation.rounds.slice(1) })(slow),
+      assess({ 2: (_, prober) => (prober === 'probe-a' ? takes(2_500) : takes(2)) }, { size: 2, untilS: 40 }),
     ],
   ])('%s: %s', (_, isPermitted, situation) => {
     expect(evictionBlocks(situation, 2).includes('I3')).toBe(!isPermitted);

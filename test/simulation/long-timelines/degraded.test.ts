@@ -1,22 +1,23 @@
 /** Members that answer, and still fail their users. */
 import { describe, expect, it } from 'vitest';
-import type { Played, Script } from '../world/drive.ts';
-import { at, type Trouble } from '../world/faults.ts';
-import { FASTEST_CHECK, PRODUCTION, SET_UP } from '../world/fleet.ts';
 import {
   afterAction,
   cutLink,
   databaseFailover,
   databaseOutage,
   FAULTS,
+  failingAction,
   packetLoss,
   paused,
   poolFills,
   proberPacketLoss,
   processFault,
   threadFault,
-} from './faults.ts';
-import { actionsOf, endingOf, lastBlocksOf, play, secondOf } from './play.ts';
+} from '../stories/faults.ts';
+import { actionsOf, endingOf, lastBlocksOf, play, secondOf } from '../stories/play.ts';
+import type { Played, Script } from '../world/drive.ts';
+import { at, type Trouble } from '../world/faults.ts';
+import { FASTEST_CHECK, PRODUCTION, SET_UP } from '../world/fleet.ts';
 
 const { waves, hang, slow } = FAULTS;
 const BALANCED = { ...PRODUCTION, healthCheck: FASTEST_CHECK, policy: { restart: true } } as const;
@@ -42,18 +43,18 @@ const textOf = ({ messages }: Played) =>
 const WHOLE = { active: 'blue', serving: 3, left: [] };
 
 describe('one degraded member', () => {
-  it.each<[string, Partial<Script>, Trouble, string, number]>([
-    ['pauses', SET_UP, waves(2), 'stop i-2, start i-2', 60],
-    ['pauses, with ELB health checks', ELB, waves(1), 'stop i-1, start i-1', 60],
-    ['pauses, without policy.restart', PRODUCTION, waves(2), 'stop i-2, replace i-2', 60],
-    ['is slow', SET_UP, slow(2), 'stop i-2, start i-2', 60],
-    ['loses 15 % of its packets', SET_UP, packetLoss(2, 0.15), 'stop i-2, replace i-2', 150],
-    ['is the younger end of a cut link', SET_UP, cutLink(2, 3), 'stop i-3, replace i-3', 60],
-    ['has a full request pool', SET_UP, poolFills(2), 'stop i-2, start i-2', 60],
-  ])('that %s gets its remedy', async (_, fleet, fault, remedies, withinS) => {
+  it.each<[string, Partial<Script>, Trouble, string]>([
+    ['pauses', SET_UP, waves(2), 'stop i-2, start i-2'],
+    ['pauses, with ELB health checks', ELB, waves(1), 'stop i-1, start i-1'],
+    ['pauses, without policy.restart', PRODUCTION, waves(2), 'stop i-2, replace i-2'],
+    ['is slow', SET_UP, slow(2), 'stop i-2, start i-2'],
+    ['loses 15 % of its packets', SET_UP, packetLoss(2, 0.15), 'stop i-2, replace i-2'],
+    ['is the younger end of a cut link', SET_UP, cutLink(2, 3), 'stop i-3, replace i-3'],
+    ['has a full request pool', SET_UP, poolFills(2), 'stop i-2, start i-2'],
+  ])('that %s gets its remedy', async (_, fleet, fault, remedies) => {
     const played = await watch(5, fleet, fault);
     expect([remediesOf(played), endingOf(played).serving]).toEqual([remedies, 3]);
-    expect(secondOf(played, 'stop')).toBeLessThan(withinS);
+    expect(secondOf(played, 'stop')).toBeLessThan(fault.what === 'packetLoss' ? 150 : 60);
   });
 
   it.each([1, 2, 3])('is never started again on a host that loses three packets in ten (seed %i)', async (seed) => {
@@ -80,13 +81,13 @@ describe('one degraded member', () => {
       'stop i-3, start i-3, stop i-3, replace i-3',
       ['I14 i-4'],
     ]);
-    expect(textOf(played)).toContain('replacing i-3 did not help');
+    expect(textOf(played)).toContain('after i-3 was replaced, the same symptom appeared on i-4');
   });
 
   it('costs one restart if the symptom follows the data', async () => {
     const played = await watch(8, SET_UP, threadFault({ on: 'partition', delayMs: 3_000 })(2));
     expect(remediesOf(played)).toBe('stop i-2, start i-2');
-    expect(textOf(played)).toContain('restarting i-2 did not help');
+    expect(textOf(played)).toContain('after i-2 was restarted, the same symptom appeared on');
   });
 
   it('is drained and paged if its backups are not confirmed', async () => {
@@ -95,6 +96,11 @@ describe('one degraded member', () => {
       ['deregister i-2'],
       expect.stringMatching(/needs you.*last copy/),
     ]);
+  });
+
+  it.each([BALANCED, PRODUCTION])('is kept if its sessions have no backup (%#)', async (fleet) => {
+    const played = await watch(2, { ...fleet, backupCount: 0 }, poolFills(2));
+    expect([actionsOf(played), lastBlocksOf(played)]).toEqual([[], ['I13 i-2']]);
   });
 
   it('is registered again when a peer fails too', async () => {
@@ -185,6 +191,41 @@ describe('when several applications fail', () => {
   ])('there is no trial %s, and the page offers a restart', async (_, fleet) => {
     const played = await watch(4, fleet, databaseFailover());
     expect([actionsOf(played), textOf(played)]).toEqual([[], expect.stringMatching(/needs you.*quorate restart /)]);
+  });
+
+  it.each<[string, readonly Trouble[]]>([
+    [
+      'the outage reaches one member first',
+      [{ ...databaseOutage(0, 400), nodes: [1] } as Trouble, databaseOutage(60, 340)],
+    ],
+    [
+      'the results of commands cannot be read',
+      [
+        databaseOutage(0, 400),
+        { at: at(130), what: 'unread', read: 'commandResults', as: 'throttled', lastsMs: 200_000 },
+      ],
+    ],
+    ['the kill of a lingering process fails', [poolFills(1), poolFills(2), poolFills(3), failingAction('kill')]],
+  ])('a trial terminates nothing if %s', async (_, faults) => {
+    const played = await watch(12, BALANCED, ...faults);
+    expect([actionsOf(played, 'replace', 'enterStandby'), endingOf(played)]).toEqual([[], WHOLE]);
+  });
+
+  it.each<[string, readonly Trouble[]]>([
+    ['an earlier restart has helped', [poolFills(2), databaseFailover(200)]],
+    [
+      'the first stop has never run',
+      [databaseFailover(), { at: at(100), what: 'agentDown', nodes: [2], lastsMs: 200_000 }],
+    ],
+  ])('a trial also ends the outage if %s', async (_, faults) => {
+    const { users } = await watch(8, BALANCED, ...faults);
+    expect(users.requests.at(-1)?.failed).toBe(0);
+  });
+
+  it('a trial that cannot start holds up no handover', async () => {
+    const spot: Trouble = { at: at(220), what: 'spot', nodes: [0, 1] };
+    const played = await watch(7, { ...BALANCED, nodes: 4 }, databaseOutage(0, 600), spot);
+    expect(actionsOf(played, 'stop').length).toBeGreaterThan(1);
   });
 
   it('there is no trial on a check that has never passed', async () => {
