@@ -3,7 +3,9 @@
  * and the members that own its data. Messages state these signs, and outage.ts times them.
  */
 
+import { keepsFailing } from '../diagnosis/failure-budget.ts';
 import { unprobedMembers } from '../diagnosis/gone.ts';
+import { losesPackets } from '../diagnosis/symptoms.ts';
 import { isLeaving } from '../facts/instance.ts';
 import { hasProcessJoined, isListedByAny } from '../facts/membership.ts';
 import { PATIENCE_MS, passesForAnyProber } from '../facts/probes.ts';
@@ -206,6 +208,7 @@ const atOwner = (situation: Assessment, node: Member): Finding | null => {
   // After a gap between ticks, members that still answer wrongly are only called unreadable, which is no recovery.
   if (isUnreadable && before.some(({ kind, count, of }) => kind === 'faulty' && count === of))
     return { ...about, kind: 'faulty' };
+  if (hasJustLostAnswers(situation, node)) return { ...about, kind: 'silent', briefMs: 0 };
   if (answer === 'late') return { ...about, kind: 'late', briefMs: 0 };
   // A reply that comes after users have given up does not show that its partition serves again.
   const wasPartlyStalled = before.some(
@@ -219,6 +222,16 @@ const atOwner = (situation: Assessment, node: Member): Finding | null => {
     return { ...about, kind: answer, ...(onlyBy !== undefined && { onlyBy }) };
   }
   return answer === 'silent' ? witnessed(situation, node, { ...about, kind: 'silent' }) : null;
+};
+
+/** Under heavy packet loss, requests fail although each silence is brief and some peer check gets through. */
+const hasJustLostAnswers = ({ policy, state, observation: { nowMs } }: Assessment, { instanceId }: Member): boolean => {
+  const member = activeGroupState(state).nodes[instanceId];
+  return (
+    member?.failingTime?.silence?.atMs === nowMs &&
+    losesPackets(member) &&
+    keepsFailing(policy, member, 'silence', nowMs)
+  );
 };
 
 /**

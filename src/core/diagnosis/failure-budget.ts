@@ -48,9 +48,11 @@ export const withFailingTime = (given: readonly ProbedNode[], context: Context):
   const isCurrent = (symptom: Symptom, { memory }: ProbedNode): boolean =>
     nowMs - (memory.failingTime?.[symptom]?.atMs ?? 0) < CURRENT_MS;
   // A silent or slow member fails its peers' links and application checks too, and so does a cut link.
-  const isDisturbed = listed.some(
-    (node) => node.verdict.verdict !== 'works' || isBusy(node) || isCurrent('silence', node),
-  );
+  const busy = listed.filter(isBusy);
+  const isDisturbed =
+    listed.some((node) => node.verdict.verdict !== 'works' || isCurrent('silence', node)) ||
+    busy.length > 1 ||
+    busy.some(({ memory }) => (memory.late?.tookMs ?? 0) > policy.probeDeadlineMs);
   const hasCut = cuts.some(({ via, to }) => core.includes(via) && core.includes(to));
   const cutEnd = youngerEndOfCut(listed, context);
   const symptomOf = (node: ProbedNode): Symptom | null => {

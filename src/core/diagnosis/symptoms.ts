@@ -35,11 +35,11 @@ export const losesPackets = ({ failingTime }: Pick<MemberState, 'failingTime'>):
 /** The member's canary replies have been late in more than one recent round. */
 export const isBusy = ({ memory: { late } }: ProbedNode): boolean => late !== undefined && late.seenAtMs > late.sinceMs;
 
-/** Reads take longer than users wait, or long enough to fail the application check. */
+/** Reads take longer than users wait, or they are late and the application check fails on this member alone. */
 export const isTooSlow = (node: ProbedNode): boolean => {
   const { answer, probers } = node.facts.probes;
   const isLate = answer === 'late' && probers >= PROBERS && node.memory.late?.isTooSlow === true;
-  return isLate || (isBusy(node) && failsApplication(node));
+  return isLate || (isBusy(node) && failsApplication(node) && node.memory.unservedSinceMs !== null);
 };
 
 /** A check that has never passed on the instance may have a wrong path, and a new process has its startup grace. */

@@ -41,6 +41,10 @@ export const isAutomaticStop = (act: Action, record: State | null): boolean => {
 const decidedAtMs = ({ deregisteredAtMs }: Node, nowMs: number): number =>
   Math.max(nowMs - LONGEST_DRAIN_MS, Math.min(nowMs, deregisteredAtMs)) - UNSEEN_MS;
 
+/** The host has never run the stop: the same process is still up long after systemd would have killed it. */
+const hasExpired = ({ node, atMs, processMs }: Stop, nowMs: number): boolean =>
+  node.processMs === processMs && node.process !== 'dead' && nowMs - atMs > 120_000;
+
 export class Remedies {
   readonly #truth: Truth;
   readonly #stops: Stop[] = [];
@@ -91,9 +95,11 @@ export class Remedies {
     const recent = failures.filter(({ lastAtMs }) => lastAtMs >= decidedAtMs(node, nowMs));
     const sinceMs = Math.min(nowMs, ...recent.map(({ beganAtMs }) => beganAtMs));
     // The restart of a member whose application failed first shows as much as a trial.
-    const previous = this.#stops.findLast(
-      ({ reason, atMs }) => (reason === 'trial' || reason === 'application') && atMs >= sinceMs - SAME_EPISODE_MS,
-    );
+    const previous = this.#stops
+      .filter((each) => !hasExpired(each, nowMs))
+      .findLast(
+        ({ reason, atMs }) => (reason === 'trial' || reason === 'application') && atMs >= sinceMs - SAME_EPISODE_MS,
+      );
     if (!policy.restart || data.members.length < MIN_MEMBERS_FOR_QUORUM || aws.isRefreshing)
       return violation('shared-fault', 'the fleet allows no trial restart');
     if (previous === undefined && nowMs - sinceMs < TRIAL_AFTER_MS - UNSEEN_MS)

@@ -16,7 +16,6 @@ const assess = (nodes: Timeline['nodes'], more: Partial<Timeline> = {}): Assessm
   return { ...situation, policy: { ...situation.policy, fleetKillsMax: 3 } };
 };
 const NOW_MS = T0 + 12_000;
-const LATE = { sinceMs: T0, seenAtMs: NOW_MS, tookMs: 900, crawlingSinceMs: null };
 const withGroup =
   (change: Partial<GroupState>): Change =>
   (each) => ({ ...each, state: withActiveGroup(each.state, change) });
