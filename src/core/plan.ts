@@ -16,6 +16,7 @@
  */
 
 import { decideOperatorCommand } from './commands.ts';
+import { losesPackets } from './diagnosis/packet-loss.ts';
 import { isBeingStopped } from './facts/operation.ts';
 import { planQuorumLoss, withServing } from './failover/begin.ts';
 import { withForecast } from './failover/forecast.ts';
@@ -320,8 +321,10 @@ const nextCheck = (situation: Assessment): number => {
   const { policy, nodes, state, observation } = situation;
   const { startedAtMs, nowMs } = observation;
   const suspicions = nodes.flatMap(({ suspicion }) => suspicion ?? []);
-  // A member that has just recovered may be flapping, so it is probed at the higher rate too.
-  const isDoubtful = Object.values(activeGroupState(state).nodes).some(hasRecentFailures);
+  // A member that has just recovered may be flapping, and packet loss shows only in many samples, so both get the higher rate too.
+  const isDoubtful = Object.values(activeGroupState(state).nodes).some(
+    (each) => hasRecentFailures(each) || losesPackets(each),
+  );
   const isBusy =
     activeGroupState(state).loss !== null ||
     isDoubtful ||

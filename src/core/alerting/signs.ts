@@ -3,9 +3,9 @@
  * and the members that own its data. Messages state these signs, and outage.ts times them.
  */
 
-import { keepsFailing } from '../diagnosis/failure-budget.ts';
+import { spentShareOf } from '../diagnosis/failure-budget.ts';
 import { unprobedMembers } from '../diagnosis/gone.ts';
-import { losesPackets } from '../diagnosis/symptoms.ts';
+import { losesPackets } from '../diagnosis/packet-loss.ts';
 import { isLeaving } from '../facts/instance.ts';
 import { hasProcessJoined, isListedByAny } from '../facts/membership.ts';
 import { PATIENCE_MS, passesForAnyProber } from '../facts/probes.ts';
@@ -224,13 +224,16 @@ const atOwner = (situation: Assessment, node: Member): Finding | null => {
   return answer === 'silent' ? witnessed(situation, node, { ...about, kind: 'silent' }) : null;
 };
 
+/** The share of its budget that a member does not reach at a harmless rate of packet loss. */
+const HEAVY_LOSS_SHARE = 0.3;
+
 /** Under heavy packet loss, requests fail although each silence is brief and some peer check gets through. */
 const hasJustLostAnswers = ({ policy, state, observation: { nowMs } }: Assessment, { instanceId }: Member): boolean => {
   const member = activeGroupState(state).nodes[instanceId];
   return (
     member?.failingTime?.silence?.atMs === nowMs &&
     losesPackets(member) &&
-    keepsFailing(policy, member, 'silence', nowMs)
+    spentShareOf(policy, member, 'silence', nowMs) > HEAVY_LOSS_SHARE
   );
 };
 

@@ -14,15 +14,8 @@ import type { MemberState } from '../model/stored/group.ts';
 import { type Degradation, SYMPTOMS, type Symptom } from '../model/symptoms.ts';
 import type { Policy } from '../policy.ts';
 import type { ClusterContext, ProbedNode } from './member.ts';
-import {
-  failsApplication,
-  isBusy,
-  isTooSlow,
-  losesPackets,
-  missesRound,
-  probersWithLostPacket,
-  youngerEndOfCut,
-} from './symptoms.ts';
+import { hasLostAnswers, losesPackets, lossesAfter } from './packet-loss.ts';
+import { failsApplication, isBusy, isTooSlow, missesRound, youngerEndOfCut } from './symptoms.ts';
 
 /** A member may fail for this share of the time for good. It is the share of failed requests that gets a message. */
 const REFILL_RATE = 0.05;
@@ -38,7 +31,7 @@ export const CURRENT_MS = 10_000;
 const STEADY_MS = 60_000;
 
 type Context = Omit<ClusterContext, 'troubled'> & { readonly lastTickMs: number };
-type Budget = Pick<MemberState, 'failingTime'>;
+type Budget = Pick<MemberState, 'failingTime' | 'handshakeLostAtMs'>;
 
 export const withFailingTime = (given: readonly ProbedNode[], context: Context): readonly ProbedNode[] => {
   const { policy, observation, lastTickMs, cuts, core } = context;
@@ -63,7 +56,7 @@ export const withFailingTime = (given: readonly ProbedNode[], context: Context):
   };
   return nodes.map((node) => {
     if (isAfterGap(context) || !isAccountable(node, context)) return node;
-    const silentMs = missesRound(node) ? silenceSpentMs(node.memory, context) : null;
+    const silentMs = silenceSpentMs(node, context);
     if (silentMs !== null) return spend(node, 'silence', silentMs, context);
     const symptom = symptomOf(node);
     const ms = Math.min(UNBROKEN_RATE * (nowMs - lastTickMs), ROUND_SHARE_MAX * policy.failureBudgetMs);
@@ -84,19 +77,17 @@ const isAccountable = ({ facts, memory, instance }: ProbedNode, context: Context
 /** Follows the current silence and the warm-up, and forgets time that is refilled or was an earlier process's. */
 const carriedOver = (node: ProbedNode, context: Context): MemberState => {
   const { nowMs, startedAtMs } = context.observation;
-  const { failingTime = {}, silentSinceMs = startedAtMs, isWarmingUp, ...memory } = node.memory;
+  const { failingTime = {}, silentSinceMs = startedAtMs, isWarmingUp, handshakeLostAtMs: _, ...memory } = node.memory;
   // Only a good answer ends a silence. Otherwise a gap in the evidence would make two of one.
   const goesOn =
     node.memory.silentSinceMs !== undefined && node.facts.process !== 'ended' && !passesForAnyProber(node.facts.probes);
-  const isSilent = missesRound(node) || goesOn;
+  const isSilent = missesRound(node) || hasLostAnswers(node, nowMs) || goesOn;
   const kept = Object.entries(failingTime).filter(
-    ([symptom, time]) =>
-      spentAt(time, nowMs) > 0 &&
-      // Packet loss is the host's fault, so it outlasts the process.
-      (time.atMs > memory.uuidSinceMs || (symptom === 'silence' && losesPackets(node.memory))),
+    ([, time]) => spentAt(time, context.lastTickMs) > 0 && time.atMs > memory.uuidSinceMs,
   );
   return {
     ...memory,
+    ...lossesAfter(node, nowMs),
     ...(kept.length > 0 && { failingTime: Object.fromEntries(kept) }),
     ...(isSilent && { silentSinceMs: isAfterGap(context) ? startedAtMs : silentSinceMs }),
     ...((isWarmingUp ?? memory.uuidSinceMs === nowMs) && !possiblyServes(node.facts) && { isWarmingUp: true }),
@@ -106,15 +97,17 @@ const carriedOver = (node: ProbedNode, context: Context): MemberState => {
 /** A silence counts once it has lasted this long. That takes two rounds, so a pause of under a second never does. */
 const SILENCE_MIN_MS = 1_200;
 
-/** What this round adds for the current silence; `null`: there is none that counts. Every lost answer counts. */
-const silenceSpentMs = (memory: MemberState, { policy, observation, lastTickMs }: Context): number | null => {
+/** What this round adds for the current silence; `null`: there is none that counts. Lost answers count at once. */
+const silenceSpentMs = (node: ProbedNode, { policy, observation, lastTickMs }: Context): number | null => {
+  const { memory } = node;
   const { silentSinceMs } = memory;
   if (silentSinceMs === undefined) return null;
-  const minMs = losesPackets(memory) ? 0 : SILENCE_MIN_MS;
+  const isLost = hasLostAnswers(node, observation.nowMs);
+  const isLong = missesRound(node) && observation.nowMs - silentSinceMs >= SILENCE_MIN_MS && lastTickMs > silentSinceMs;
+  if (!isLost && !isLong) return null;
   // On average, a silence goes on for half a tick after the last round that shows it.
   const spentBy = (atMs: number): number =>
     Math.min(atMs - silentSinceMs + policy.suspectTickEveryMs / 2, SILENCE_SHARE_MAX * policy.failureBudgetMs);
-  if (observation.nowMs - silentSinceMs < minMs || (minMs > 0 && lastTickMs <= silentSinceMs)) return null;
   const countedAtMs = memory.failingTime?.silence?.atMs ?? 0;
   return spentBy(observation.nowMs) - (countedAtMs > silentSinceMs ? spentBy(countedAtMs) : 0);
 };
@@ -127,12 +120,10 @@ const spend = (node: ProbedNode, symptom: Symptom, ms: number, context: Context)
   const spentMs = Math.min(policy.failureBudgetMs, Math.floor(spentAt(before, lastTickMs) + ms));
   const earlierMs = lastTickMs - (before?.atMs ?? 0) < STEADY_MS ? before?.exhaustedAtMs : undefined;
   const exhaustedAtMs = earlierMs ?? (spentMs === policy.failureBudgetMs ? nowMs : undefined);
-  const lostBy = symptom === 'silence' ? [...new Set([...(before?.lostBy ?? []), ...probersWithLostPacket(node)])] : [];
   const time = {
     spentMs,
     atMs: nowMs,
     ...(exhaustedAtMs !== undefined && { exhaustedAtMs }),
-    ...(lostBy.length > 0 && { lostBy }),
   };
   return { ...node, memory: { ...node.memory, failingTime: { ...failingTime, [symptom]: time } } };
 };

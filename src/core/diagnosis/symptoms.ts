@@ -7,30 +7,16 @@ import { certainlyFailsUsers } from '../facts/serving.ts';
 import { isUnhealthyTarget } from '../facts/targets.ts';
 import { MIN_MEMBERS_FOR_QUORUM } from '../model/diagnosis.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
-import type { MemberState } from '../model/stored/group.ts';
 import type { ClusterContext, ProbedNode } from './member.ts';
-import { observersOf } from './round.ts';
 
 const PROBERS = 2;
 
-/** The process runs, and gives no prober a good answer in time. A stall follows the data, unless lost packets cause it. */
-export const missesRound = ({ facts: { probes }, memory }: ProbedNode): boolean => {
+/** The process runs, and gives no prober a good answer in time. A stall is left out, because it follows the data. */
+export const missesRound = ({ facts: { probes } }: ProbedNode): boolean => {
   const { probers, failedFor, port, answer, peers } = probes;
-  if (port === 'closed' || failedFor.length < probers || probers === 0) return false;
-  if (answer !== 'silent' && answer !== 'wrong' && !losesPackets(memory)) return false;
-  return peers === 'unreached' || (probers >= PROBERS && (port === 'open' || losesPackets(memory)));
+  if (port === 'closed' || failedFor.length < probers || (answer !== 'silent' && answer !== 'wrong')) return false;
+  return peers === 'unreached' || (probers >= PROBERS && port === 'open');
 };
-
-/** The probers whose TCP handshake was lost in this round, while another prober's succeeded. */
-export const probersWithLostPacket = ({ facts, verdict }: ProbedNode): readonly string[] =>
-  facts.probes.port === 'open' ? observersOf(verdict.byObserver, 'unreached') : [];
-
-/**
- * The kernel completes handshakes while a JVM pauses, an outage loses all of them, and one bad path loses those of one
- * prober. Only packet loss at the host hits the probers in turn.
- */
-export const losesPackets = ({ failingTime }: Pick<MemberState, 'failingTime'>): boolean =>
-  (failingTime?.silence?.lostBy?.length ?? 0) >= PROBERS;
 
 /** The member's canary replies have been late in more than one recent round. */
 export const isBusy = ({ memory: { late } }: ProbedNode): boolean => late !== undefined && late.seenAtMs > late.sinceMs;

@@ -117,9 +117,9 @@ export const reviewDrain = (given: PlanContext): PlanContext => {
 };
 
 const isDrainOver = ({ policy, state, observation }: PlanContext, restart: Restart, { node }: Choice): boolean => {
-  const outAtMs = state.aside.find(isSame(node))?.outAtMs ?? restart.phaseSinceMs;
+  const record = state.aside.find(isSame(node));
   const drainMs = stallsPeers(node.degraded.symptom) ? Math.min(SHORT_DRAIN_MS, policy.drainMs) : policy.drainMs;
-  return observation.nowMs >= outAtMs + drainMs;
+  return record !== undefined && observation.nowMs >= (record.outAtMs ?? restart.phaseSinceMs) + drainMs;
 };
 
 /** The final check: this very round shows the symptom, unless that comes and goes. */

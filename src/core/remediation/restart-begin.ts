@@ -1,6 +1,6 @@
 /** Decides which members are started again on their host. Every other failed member has its instance replaced. */
 
-import { losesPackets } from '../diagnosis/symptoms.ts';
+import { losesPackets } from '../diagnosis/packet-loss.ts';
 import { standingOf } from '../facts/instance.ts';
 import { hasProcessJoined } from '../facts/membership.ts';
 import { awaitsSnapshot } from '../failover/sessions.ts';

@@ -3,6 +3,7 @@
 import { isFailingAgain } from '../../core/alerting/outage.ts';
 import type { Problem, Situation } from '../../core/alerting/problem.ts';
 import { repeatedSilencesOf } from '../../core/alerting/repeated-silences.ts';
+import { losesPackets } from '../../core/diagnosis/packet-loss.ts';
 import { quorateCommand } from '../../core/shell.ts';
 import type { Activity } from './activity.ts';
 import { check, type Step, type Wording } from './row.ts';
@@ -54,7 +55,9 @@ const neededStepOf = (
     (outage.seenAtMs - Math.min(outage.sinceMs, episodeSinceMs) >= UNHANDLED_MS || outage.isRecurring === true);
   const isPaged = problem?.level === 'page' || problem?.level === 'loss';
   const isRepeated =
-    isFailingAgain(situation.summary) || repeatedSilencesOf(situation.state, situation.nowMs).length > 0;
+    isFailingAgain(situation.summary) ||
+    repeatedSilencesOf(situation.state, situation.nowMs).length > 0 ||
+    (outage !== undefined && Object.values(situation.group.nodes).some(losesPackets));
   const isUnhandled = kind !== 'acting' && (isLong || (isRepeated && evicts === undefined));
   if (!isPaged && wording?.isManual !== true && !isUnhandled) return null;
   const step = wording?.step ?? check('find out which members fail, and why');

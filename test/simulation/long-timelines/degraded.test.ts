@@ -62,6 +62,17 @@ describe('one degraded member', () => {
     expect(actionsOf(played, 'start', 'replace')).toEqual(['replace i-2']);
   });
 
+  it('is found to lose packets with REST off too', async () => {
+    expect(remediesOf(await watch(2, { ...SET_UP, isRestOff: true }, packetLoss(2, 0.3)))).toBe(
+      'stop i-2, replace i-2',
+    );
+  });
+
+  it('gets its remedy with one tick a minute', async () => {
+    const played = await watch(14, { ...BALANCED, ticksRarely: true, startAtMs: at(-900) }, poolFills(2));
+    expect(remediesOf(played)).toBe('stop i-2, start i-2');
+  });
+
   it('waits for a spare if only its application fails', async () => {
     expect(remediesOf(await watch(4, PRODUCTION, poolFills(2)))).toBe('enterStandby i-2, stop i-2, replace i-2');
   });

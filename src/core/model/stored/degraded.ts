@@ -11,8 +11,6 @@ export const FailingTime = v.looseObject({
   atMs: Ms,
   /** When the budget ran out. Absent: it has not, or the member has been steady since. */
   exhaustedAtMs: v.exactOptional(Ms),
-  /** The probers that have lost a TCP handshake in a round in which another prober's succeeded. */
-  lostBy: v.exactOptional(v.array(v.string())),
 });
 export type FailingTime = DataOf<typeof FailingTime>;
 

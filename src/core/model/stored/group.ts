@@ -319,7 +319,9 @@ const MemberState = v.looseObject({
   isWarmingUp: OptionalTrue,
   /** By `Symptom`, what the member has spent of its budget. Absent: nothing. */
   failingTime: v.exactOptional(v.record(v.string(), FailingTime)),
-  /** Since when the member has missed every round, for all probers. */
+  /** By prober, when it last lost a TCP handshake while another prober's succeeded. Absent: not recently. */
+  handshakeLostAtMs: v.exactOptional(v.record(v.string(), Ms)),
+  /** Since when the member has missed every round. */
   silentSinceMs: v.exactOptional(Ms),
   /** A run of late canary replies (diagnosis/latency.ts). */
   late: v.exactOptional(
