@@ -32,7 +32,7 @@ export const describeOperation = ({ kind, record }: DescribableOperation): strin
     case 'eviction':
       return `eviction ${record.fence} of ${record.instanceId} ${evictionProgress(record)}`;
     case 'restart':
-      return `${record.remedy?.kind === 'replacement' ? 'replacing' : 'restarting'} ${record.instanceId}: ${RESTART_PHASES[record.phase] ?? record.phase}`;
+      return `${record.remedy?.kind === 'replacement' ? 'replacing' : 'restarting'} ${record.instanceId}${record.remedy?.kind === 'trial' ? ' as a trial' : ''}: ${RESTART_PHASES[record.phase] ?? record.phase}`;
     case 'witnessedKill':
       return `the host of ${record.instanceId} was asked to kill it if it stays silent`;
     case 'replacement':

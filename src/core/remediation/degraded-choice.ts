@@ -11,7 +11,7 @@ import { CURRENT_MS } from '../diagnosis/failure-budget.ts';
 import { possiblyFailsUsers } from '../facts/serving.ts';
 import { type Assessment, blockedBy, type Member, type PlanContext, type SafetyBlock } from '../model/actions.ts';
 import { currentCountsOf } from '../model/copies.ts';
-import { MIN_MEMBERS_FOR_QUORUM } from '../model/diagnosis.ts';
+import { isEvictable, MIN_MEMBERS_FOR_QUORUM } from '../model/diagnosis.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
 import { restartOf } from '../model/restarts.ts';
 import { activeGroupState, type State } from '../model/state.ts';
@@ -49,6 +49,7 @@ const candidatesOf = (tick: PlanContext): readonly DegradedMember[] => {
     nodes
       .filter((node): node is DegradedMember => observation.nowMs - (node.degraded?.seenAtMs ?? 0) < CURRENT_MS)
       .filter(({ facts }) => facts.isListed && facts.isResponsive && !facts.isLeaving)
+      .filter((node) => !isEvictable(node, observation.nowMs))
       // Deployments and operators take an application down on purpose.
       .filter(
         ({ instanceId, degraded }) =>

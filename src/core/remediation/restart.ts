@@ -85,10 +85,10 @@ const isOvertaken = ({ evictions }: State, restart: Restart): boolean =>
  */
 const STALLING_STOP_MS = 12_000;
 /**
- * How long a stop may take once the member has left the cluster. Spring Boot waits 30 s for open requests, and a Tomcat
- * with a full pool does not exit at all (docs/adr/0031).
+ * How long a stop may take once the member has left the cluster. Spring Boot waits 30 s for open requests, and with a full
+ * pool its process ended after 38.5 s (docs/adr/0031).
  */
-const LINGERING_STOP_MS = 35_000;
+const LINGERING_STOP_MS = 45_000;
 /** The exit code of a host whose process still runs at the stop's deadline (infra/host/stop-member.sh). */
 const STILL_RUNNING = 20;
 

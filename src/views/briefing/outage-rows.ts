@@ -1,5 +1,7 @@
 /** The rows of the table (sections.ts) for lost quorum, failing requests and blocked actions. */
 
+import { restartsInProgress } from '../../core/model/restarts.ts';
+import { degradationOf } from '../../core/diagnosis/failure-budget.ts';
 import { mainBlock } from '../../core/alerting/blocks.ts';
 import { impactOf } from '../../core/alerting/impact.ts';
 import type { Situation } from '../../core/alerting/problem.ts';
@@ -22,7 +24,7 @@ import { check, type Step } from './row.ts';
 
 const SEE_APPLICATION = check("check the application's log, its dependencies and its last release");
 
-const NOTHING_TO_REMEDY = 'takes no action, because every member passes its checks';
+const NOTHING_TO_REMEDY = 'takes no action, because every member passes its probes';
 
 const restartOptionOf = ({ summary: { symptoms = [], mode }, group }: Situation): Pick<Step, 'option'> => {
   const instanceId = symptoms.findLast((id) => group.core.includes(id));
@@ -192,8 +194,12 @@ export const OUTAGES = {
     };
   },
   'requests-are-failing': (situation, { victims = [], topic }) => {
-    const { state, summary } = situation;
-    const causes = [describeUnserved(summary) ?? [], diagnosesOf(situation)].flat();
+    const { state, summary, group, nowMs } = situation;
+    // A member that is degraded by its application check does not explain why that check fails.
+    const unhealthy = (summary.members ?? [])
+      .map(({ instanceId }) => instanceId)
+      .filter((id) => degradationOf(group.nodes[id] ?? {}, nowMs)?.symptom !== 'application' || group.nodes[id]?.failingSinceMs !== null);
+    const causes = [describeUnserved(summary) ?? [], diagnosesOf(situation, unhealthy)].flat();
     // Between two pauses of a member, every member is healthy too.
     const isOnlyApplication = (summary.outage?.signs ?? []).every(({ kind }) => kind === 'application');
     const isApplication =
@@ -225,7 +231,7 @@ export const OUTAGES = {
       idle: mayTry
         ? 'restarts one member if this lasts, and others only if that helps'
         : 'is watching the application checks',
-      step: mayTry ? step : { ...step, ...restartOptionOf(situation) },
+      step: mayTry || restartsInProgress(state).length > 0 ? step : { ...step, ...restartOptionOf(situation) },
       isManual,
     };
   },

@@ -234,8 +234,8 @@ describe('brief silences', () => {
   const waves = (pauseMs: number, everyMs: number) => processFault({ kind: 'waves', pauseMs, everyMs });
   const topicsOf = ({ reports }: Played) => reports.flatMap(({ message }) => message?.topic ?? []);
 
-  it.each([2_300, 2_500])('of %d ms every 7 s get one message, and the member stays', async (pauseMs) => {
-    const played = await play(3.5, TELL, [waves(pauseMs, 7_000)(2)]);
+  it.each([2_300, 2_500])('of %d ms every 7 s get one message before they have spent the budget', async (pauseMs) => {
+    const played = await play(1, TELL, [waves(pauseMs, 7_000)(2)]);
 
     expect(topicsOf(played)).toEqual(['silences']);
     expect(actionsOf(played, 'kill', 'replace')).toEqual([]);

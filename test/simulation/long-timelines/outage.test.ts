@@ -34,7 +34,7 @@ const probersFind =
 describe('the outage clock', () => {
   it('adds up pauses that each stay below the tolerance, and closes only after the last', async () => {
     const waves = Array.from({ length: 11 }, (_, n) => processFault({ kind: 'pause', lastsMs: 7_000 })(3, 15 * n));
-    const played = await play(5, TELL, waves);
+    const played = await play(5, { ...TELL, policy: { failureBudgetMs: 600_000 } }, waves);
 
     expect(kindsOf(played)).toEqual(['notice', 'page', 'closing']);
     expect(sentAt(played, 'notice')[0]).toBeLessThan(40);

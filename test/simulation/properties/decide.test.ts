@@ -1,5 +1,6 @@
 /** Properties of `step` and `recordOutcome` alone, which hold for every decision and any observation. */
 
+import { unfinishedRestarts } from '../../../src/core/model/restarts.ts';
 import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -239,7 +240,7 @@ describe('every decision', () => {
       if (plan.kind !== 'act' || !isDisruptive(plan)) return;
       const acts = plan.acts.filter(({ kind }) => kind !== 'lift' && kind !== 'ask');
       const targets = acts.map(w.instanceOf);
-      const victims = evictionsOf(state);
+      const victims = [...evictionsOf(state), ...unfinishedRestarts(state)];
       expect(victims.map(({ instanceId }) => instanceId)).toEqual(expect.arrayContaining(targets));
       const begun = victims.filter(({ fence }) => fence > before.fence);
       expect(begun.length).toBeLessThanOrEqual(1);

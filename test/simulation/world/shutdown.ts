@@ -9,7 +9,7 @@ const STOP_TIMEOUT_MS = 90_000;
 /** Multiplied by the share of requests that time out. A real hand-over took 22 s at 30 % packet loss. */
 const LOSSY_HAND_OVER_MS = 60_000;
 
-/** With a full pool the member leaves the cluster, but its JVM stays until it is killed, as a real Tomcat's did. */
+/** With a full pool the member leaves the cluster, but its JVM stays until it is killed, as with request threads that ignore an interrupt. */
 const leave = (truth: Truth, node: Node): 'running' | 'exits' => {
   const isPoolFull = truth
     .lasting('application')
