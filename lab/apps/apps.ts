@@ -40,6 +40,8 @@ export const SPRING = {
   mainClass: 'quorate.lab.SpringShop',
   sessionMap: 'spring:session:sessions',
   health: { port: PLAN.managementPort, path: '/actuator/health' },
+  /** A health check that needs a thread of the users' request pool. */
+  readiness: { port: PLAN.applicationPort, path: '/readyz' },
   /** A page on the users' port that needs no login. */
   publicPath: '/about',
 } as const;

@@ -44,8 +44,8 @@ export interface Faults {
   partition(one: string, other: string): Promise<void>;
   heal(one: string, other: string): Promise<void>;
   /**
-   * The share of packets lost in each direction, 0..1; 0 ends the fault. This is the only fault that needs iptables,
-   * and no scenario uses it.
+   * The share of packets lost in each direction, 0..1; 0 ends the fault. It also takes a prober's name. This is the
+   * only fault that needs iptables (`Scenario.losesPackets`).
    */
   loss(instanceId: string, probability: number): Promise<void>;
   /** Limits the bandwidth in each direction, in kbit/s. `null` removes the limit. */
@@ -77,7 +77,18 @@ export interface Faults {
   holdLiveData(instanceId: string, pauseMs: number): Promise<void>;
   /** Runs a full collection. @returns its duration in ms, by the JVM's own counters */
   collectGarbage(instanceId: string): Promise<number>;
-  /** The application queries its database on every call and health check. `down` makes them fail; `stalled` makes them wait. */
+  /** Begins a full collection in every period, until the process ends. @returns the time of the first */
+  collectRepeatedly(instanceId: string, periodMs: number): Promise<number>;
+  /** Adds map entries of 20 KB that never expire. */
+  addData(instanceId: string, entries: number): Promise<void>;
+  /** Adds such entries until this member's old generation is this full (0..100). @returns their number */
+  fillWithData(instanceId: string, percent: number): Promise<number>;
+  /** With `down`, every new process of the plain API server on this host exits before it joins. */
+  databaseAtStartup(instanceId: string, state: 'down' | 'up'): Promise<void>;
+  /**
+   * The application queries its database on every call and health check. `down` makes them fail; `stalled` makes them
+   * wait. The state ends with the process.
+   */
   database(instanceId: string, state: 'down' | 'stalled' | 'up'): Promise<void>;
   /**
    * Makes the instance submit an entry processor that never returns, for a key owned by the member at `owner`.
@@ -117,7 +128,7 @@ const onHost = async (hypervisor: LabHypervisor, instanceId: string, script: str
   return stdout;
 };
 
-type ProcessFaults = Pick<Faults, 'hang' | 'resume' | 'starve' | 'killProcess'>;
+type ProcessFaults = Pick<Faults, 'hang' | 'resume' | 'starve' | 'killProcess' | 'databaseAtStartup'>;
 
 const processFaults = (hypervisor: LabHypervisor): ProcessFaults => {
   // The script looks up the pid and fails without one. `systemctl kill` would succeed when no member runs, and so hide
@@ -143,6 +154,9 @@ const processFaults = (hypervisor: LabHypervisor): ProcessFaults => {
         periods * periodMs,
       ),
     killProcess: (instanceId) => send(instanceId, 'kill -KILL $pid'),
+    async databaseAtStartup(instanceId, state) {
+      await onHost(hypervisor, instanceId, `${state === 'down' ? 'touch' : 'rm -f'} /run/lab/disk/database-down`);
+    },
   };
 };
 
@@ -213,6 +227,9 @@ type Switches = Pick<
   | 'heapPressure'
   | 'holdLiveData'
   | 'collectGarbage'
+  | 'collectRepeatedly'
+  | 'addData'
+  | 'fillWithData'
   | 'database'
   | 'poisonCall'
   | 'hotKey'
@@ -249,6 +266,11 @@ const switches = (hypervisor: LabHypervisor): Switches => {
       await flip(instanceId, `/live-data?${pauseMs}`);
     },
     collectGarbage: (instanceId) => flip(instanceId, '/collect'),
+    collectRepeatedly: (instanceId, periodMs) => flip(instanceId, `/repeat-collections?${periodMs}`),
+    async addData(instanceId, entries) {
+      await flip(instanceId, `/data/add?${entries}`);
+    },
+    fillWithData: (instanceId, percent) => flip(instanceId, `/data/fill?${percent}`),
     async database(instanceId, state) {
       await flip(instanceId, `/database/${state}`);
     },

@@ -23,6 +23,7 @@ public final class ApiServer {
   public static void main(String[] arguments) throws Exception {
     Settings settings = Settings.from(System.getenv());
     Thread.sleep(settings.bootDelayMs());
+    Database.connect();
     ApiServer server = new ApiServer();
     server.listen(settings);
     server.join(settings);

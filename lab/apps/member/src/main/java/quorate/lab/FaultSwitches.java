@@ -36,6 +36,7 @@ final class FaultSwitches {
     PartitionBlock block = new PartitionBlock(hazelcast);
     HeapPressure heap = new HeapPressure();
     LiveData live = new LiveData();
+    GrowingData data = new GrowingData(hazelcast);
     Workloads work = new Workloads(hazelcast);
     server.createContext(
         "/metaspace", Http.handler(exchange -> exhaust(exchange, leak)));
@@ -51,6 +52,10 @@ final class FaultSwitches {
         "/live-data", Http.handler(exchange -> say(exchange, live.sizeFor(number(exchange)))));
     server.createContext("/safepoint-stall", Http.handler(exchange -> say(exchange, SafepointStall.begin())));
     server.createContext("/collect", Http.handler(exchange -> say(exchange, live.collect())));
+    server.createContext(
+        "/repeat-collections", Http.handler(exchange -> say(exchange, live.collectEvery(number(exchange)))));
+    server.createContext("/data/add", Http.handler(exchange -> say(exchange, data.add(number(exchange)))));
+    server.createContext("/data/fill", Http.handler(exchange -> say(exchange, data.fillTo(number(exchange)))));
     for (Database.State state : Database.State.values()) {
       server.createContext(
           "/database/" + state.name().toLowerCase(Locale.ROOT),

@@ -5,6 +5,8 @@ import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.Timer;
+import java.util.TimerTask;
 
 /** Live objects that make a full collection slow. They are linked in random order, so that the collector waits for memory at each one. */
 final class LiveData {
@@ -12,6 +14,9 @@ final class LiveData {
   private static final int NODES_PER_RING = 1 << 22;
 
   private static final int SAMPLE_RINGS = 2;
+
+  /** Lets the response leave before the first of the repeated collections. */
+  private static final long FIRST_DELAY_MS = 200;
 
   private static final class Node {
     Node next;
@@ -39,6 +44,23 @@ final class LiveData {
     long beforeMs = collectionTimeMs();
     System.gc();
     return collectionTimeMs() - beforeMs;
+  }
+
+  /**
+   * Begins a full collection in every period, until the process ends.
+   *
+   * @return the time of the first, in ms since the epoch
+   */
+  long collectEvery(int periodMs) {
+    TimerTask collection =
+        new TimerTask() {
+          @Override
+          public void run() {
+            collect();
+          }
+        };
+    new Timer("collections", true).schedule(collection, FIRST_DELAY_MS, periodMs);
+    return System.currentTimeMillis() + FIRST_DELAY_MS;
   }
 
   private void resize(int count) {

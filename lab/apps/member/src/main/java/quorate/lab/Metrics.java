@@ -17,7 +17,19 @@ final class Metrics {
       // -1 when a pool has no limit, as Micrometer reports it.
       max.append("jvm_memory_max_bytes").append(labels).append(pool.getUsage().getMax()).append('\n');
     }
-    return used.append(max).toString();
+    return used.append(max).append(Boolean.getBoolean("lab.reportsHeapAfterGc") ? afterGc() : "").toString();
+  }
+
+  /** The usage after each pool's last collection, by the name that Prometheus' own Java client gives it. */
+  private static String afterGc() {
+    String name = "jvm_memory_pool_collection_used_bytes";
+    StringBuilder text = new StringBuilder("# TYPE " + name + " gauge\n");
+    for (MemoryPoolMXBean pool : ManagementFactory.getMemoryPoolMXBeans()) {
+      if (pool.getCollectionUsage() != null) {
+        text.append(name).append(labels(pool)).append(pool.getCollectionUsage().getUsed()).append('\n');
+      }
+    }
+    return text.toString();
   }
 
   private static String labels(MemoryPoolMXBean pool) {

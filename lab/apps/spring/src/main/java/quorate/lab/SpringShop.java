@@ -88,7 +88,7 @@ public class SpringShop {
                     // Otherwise a server error would redirect to the login and look like a logout.
                     .dispatcherTypeMatchers(DispatcherType.ERROR)
                     .permitAll()
-                    .requestMatchers("/actuator/**", "/about")
+                    .requestMatchers("/actuator/**", "/about", "/readyz")
                     .permitAll()
                     .anyRequest()
                     .authenticated())
