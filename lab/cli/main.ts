@@ -10,7 +10,7 @@ import { createStory } from '../report/story.ts';
 import { type RunOutcome, tallyOf } from '../report/tally.ts';
 import { canRehearse, rehearseWithFiles } from '../run/launch.ts';
 import { reasonOf } from '../sandbox/command.ts';
-import { findScenario, packageOf, SCENARIOS, THEMES, unknownScenario } from '../scenarios/all.ts';
+import { findScenario, ownAppOf, packageOf, SCENARIOS, THEMES, unknownScenario } from '../scenarios/all.ts';
 import { createPackages, type Packages } from '../setup/packages.ts';
 import { type LabOptions, optionsFor, profileRefusalOf, readLabOptions, refusalOf, runOptionsOf } from './options.ts';
 import { serve } from './serve.ts';
@@ -81,13 +81,14 @@ const main = async (): Promise<number> => {
   const whyNot = (name: string): string | null =>
     refusalOf(name, options.controller, options.app, options.host) ??
     profileRefusalOf(name, options) ??
-    sizeRefusalOf(name, options);
+    sizeRefusalOf(name, { ...options, ...ownAppOf(name) });
   const playable = names.filter((name) => whyNot(name) === null);
   for (const name of names) {
     const refusal = whyNot(name);
     if (refusal !== null) console.error(refusal);
   }
-  if (playable.length === 0 || !canRehearse()) return 2;
+  const needsIptables = playable.some((name) => findScenario(name)?.losesPackets === true);
+  if (playable.length === 0 || !canRehearse(needsIptables)) return 2;
   const endings = await playAll(playable, options);
   const surplus = options.scenario === 'all' ? unusedPermissions(resultsOf(endings)) : [];
   if (endings.length > 1) console.log(`\n${tallyOf(endings).join('\n')}`);

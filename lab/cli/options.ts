@@ -8,7 +8,7 @@ import { type Conditions, extraBootMsOf, PRODUCTION, QUICK } from '../run/condit
 import { CONTROLLERS, type Controller } from '../run/controllers.ts';
 import { PLAN } from '../run/interfaces.ts';
 import type { RunOptions } from '../run/launch.ts';
-import { findScenario, heartbeatOf, lineOf } from '../scenarios/all.ts';
+import { findScenario, heartbeatOf, lineOf, ownAppOf } from '../scenarios/all.ts';
 
 /**
  * Options that set simulated delays, in seconds. Each delay overrides the default, or the value that `--production`
@@ -206,9 +206,10 @@ export const readLabOptions = (argv: readonly string[]): LabOptions => {
 
 /** Applies the recommended set-up to Quorate. A run without `policy.restart` keeps `balanced`, because `fast` restarts. */
 export const optionsFor = (name: string, options: LabOptions): LabOptions => {
-  const { isRecommended, replaces } = findScenario(name) ?? {};
+  const { isRecommended, replaces, keepsProfile: avoidsFast } = findScenario(name) ?? {};
   if (options.recommended !== true && isRecommended !== true) return options;
-  const keepsProfile = options.hasProfile === true || options.restart === false || replaces === true;
+  const keepsProfile =
+    options.hasProfile === true || options.restart === false || replaces === true || avoidsFast === true;
   return { ...options, recommended: true, ...(!keepsProfile && { profile: RECOMMENDED.profile }) };
 };
 
@@ -224,6 +225,7 @@ export const runOptionsOf = (
   ssmDelayMs: options.ssmDelay,
   hasElbChecks: options.elb === true,
   ...(options.app && { app: options.app }),
+  ...ownAppOf(name),
   ...(options.host && { host: options.host }),
   ...(options.sessionFormat && { sessionFormat: options.sessionFormat }),
   ...(options.sessions !== undefined && options.sessions > 0 && { sessions: options.sessions }),
@@ -269,6 +271,8 @@ export const refusalOf = (name: string, controller: Controller, app?: AppName, h
   }
   const { scenarios } = appOf(app);
   if (scenarios?.includes(name) === false) return `${name}: --app ${app} runs only ${scenarios.join(' and ')}`;
+  const needed = findScenario(name)?.app;
+  if (needed && app && app !== needed) return `${name}: this scenario needs --app ${needed}`;
   if (lineOf(name) !== '2.6') return null;
   if (app === 'spring') return `${name}: Spring Session does not run on Hazelcast 2.6`;
   return controller === 'aws-only-deep'

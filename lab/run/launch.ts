@@ -9,7 +9,7 @@ import { type ScenarioResult, validate } from '../measure/result.ts';
 import { RECORDING, writeReport } from '../report/recording.ts';
 import { enter } from '../sandbox/enter.ts';
 import { PATHS } from '../setup/paths.ts';
-import { describeMissing, setUp } from '../setup/tools.ts';
+import { describeMissing, missingIptables, missingTools, setUp } from '../setup/tools.ts';
 import { extraCapMsOf } from './conditions.ts';
 import type { PlayOptions } from './run.ts';
 
@@ -34,8 +34,8 @@ export type RunOptions = Omit<PlayOptions, 'logs'>;
  * Lists the lab's missing prerequisites on standard error. In CI, it first tries to install them.
  * @returns whether the lab can run on this machine
  */
-export const canRehearse = (): boolean => {
-  const missing = setUp();
+export const canRehearse = (needsIptables = false): boolean => {
+  const missing = setUp(() => [...missingTools(), ...(needsIptables ? missingIptables() : [])]);
   if (missing.length > 0) console.error(describeMissing(missing));
   return missing.length === 0;
 };

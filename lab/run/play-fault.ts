@@ -62,6 +62,12 @@ export const playFault = async (stage: Stage, run: Run): Promise<Outcome> => {
   void letPass(stage, run, struck);
   const size = scenario.sizeAfter ?? scenario.size ?? DEFAULT_SIZE;
   const isQuiet = (): boolean => !isQuorate || (isContent(stage, ticks.at(-1)) && (scenario.isOver?.(stage) ?? true));
+  const isCalm = watchCalm(
+    () => isSettled(stage, scenario, struck.cast, size) && isQuiet(),
+    calls,
+    options.settleMs ?? Infinity,
+  );
+  const hasFailed = isQuorate && options.watchMs === undefined ? scenario.hasFailed : undefined;
   const { recoveredAtMs, allServingAtMs } = await watchRecovery(story, stage, {
     victims: struck.cast.victims,
     isPassing: scenario.passes !== undefined || scenario.serves === true,
@@ -73,11 +79,7 @@ export const playFault = async (stage: Stage, run: Run): Promise<Outcome> => {
     calls,
     newcomers,
     isQuiet,
-    isSettled: watchCalm(
-      () => isSettled(stage, scenario, struck.cast, size) && isQuiet(),
-      calls,
-      options.settleMs ?? Infinity,
-    ),
+    isSettled: (nowMs) => isCalm(nowMs) || hasFailed?.(stage, struck.cast, nowMs - struck.faultAtMs) === true,
   });
   if (options.toTheEnd !== undefined) {
     await untilClosed(stage, REMEDIATION_CAP_MS);

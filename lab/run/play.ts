@@ -57,6 +57,7 @@ export const play = async (given: Scenario, asked: PlayOptions): Promise<Scenari
     hasVault,
     hasElbChecks,
     ...(checkTiming && { checkTiming }),
+    healthCheck: scenario.healthCheck,
     load,
     ...(javaOptions !== undefined && { javaOptions }),
     onCalls: (calls) => {

@@ -6,9 +6,14 @@ import type { Tuning } from '../hosts/tuning.ts';
 import type { PackageSpec } from '../setup/packages.ts';
 import { BALANCERS } from './balancers.ts';
 import { BLIPS } from './blips.ts';
-import { BOUNDED_HARM, POISON_RESTARTS } from './bounded-harm.ts';
+import { BOUNDED_HARM, OVERLOADS, POISON_RESTARTS } from './bounded-harm.ts';
 import { crashLoop } from './crash-loop.ts';
 import { CUT_OFF } from './cut-off.ts';
+import { FAILING_APPLICATIONS } from './degraded/applications.ts';
+import { dataGrows } from './degraded/data-grows.ts';
+import { DEGRADED_MEMBERS } from './degraded/members.ts';
+import { refreshBrokenApplication } from './degraded/refresh.ts';
+import { TOLERATED } from './degraded/tolerated.ts';
 import { DEPARTURES } from './departures.ts';
 import { DISTURBED } from './disturbed.ts';
 import { doctorFindsMistakes } from './doctor.ts';
@@ -24,7 +29,7 @@ import { LATE_SUCCESSORS } from './late-successors.ts';
 import { loneMember } from './lone-member.ts';
 import { longLife } from './long-life.ts';
 import { NO_TRAFFIC_SCENARIOS } from './no-traffic.ts';
-import { databaseDown } from './outage.ts';
+import { databaseBlip } from './outage.ts';
 import { PAGED } from './paged.ts';
 import { QUORUM } from './quorum.ts';
 import { restartAll } from './restart-all.ts';
@@ -46,6 +51,10 @@ export const THEMES: readonly Theme[] = [
   { title: 'One member fails', scenarios: [...SINGLE_NODE, loneMember] },
   { title: 'Several members fail', scenarios: replacing([...TOGETHER, ...LARGE]) },
   { title: 'A member restarts', scenarios: [...RESTARTS, ...RESTARTED, restartAll, crashLoop] },
+  {
+    title: 'Members respond, but requests fail',
+    scenarios: [...DEGRADED_MEMBERS, ...FAILING_APPLICATIONS, refreshBrokenApplication, dataGrows],
+  },
   { title: 'An operator removes an instance from the group', scenarios: replacing(TAKEN_OUT) },
   { title: 'A host fails or is retired', scenarios: [...HOST, ec2TerminatesSuspended] },
   { title: 'AWS takes instances away', scenarios: [...DEPARTURES, ...LATE_SUCCESSORS] },
@@ -57,12 +66,15 @@ export const THEMES: readonly Theme[] = [
   { title: 'Failover and switchover', scenarios: replacing(FAILOVER_SCENARIOS) },
   { title: 'Failover behind common load balancer set-ups', scenarios: BALANCERS },
   { title: 'Short faults that can split a tuned cluster', scenarios: BLIPS },
-  { title: 'No member may be evicted', scenarios: SPARE },
+  { title: 'No member may be evicted', scenarios: [...SPARE, ...TOLERATED] },
   { title: 'Silent members hold the last copy', scenarios: LAST_COPY },
-  { title: 'Replacing members would lose data', scenarios: [...replacing(BOUNDED_HARM), ...POISON_RESTARTS] },
+  {
+    title: 'Replacing members would lose data',
+    scenarios: [...replacing(BOUNDED_HARM), ...POISON_RESTARTS, ...OVERLOADS],
+  },
   { title: 'Impact that no eviction ends', scenarios: replacing(IMPACT) },
   { title: 'Healthy members get no traffic', scenarios: NO_TRAFFIC_SCENARIOS },
-  { title: 'Notifications', scenarios: replacing([...PAGED, databaseDown]) },
+  { title: 'Notifications', scenarios: replacing([...PAGED, databaseBlip]) },
   { title: 'One fleet, many faults', scenarios: [longLife] },
   { title: 'Checking the setup', scenarios: [doctorFindsMistakes] },
 ];
@@ -97,12 +109,19 @@ export const heartbeatOf = (name: string, asked?: number): number =>
 
 export const lineOf = (name: string): Line => findScenario(name)?.line ?? NEWEST;
 
+/** The application that a scenario needs; an empty object if it runs any. */
+export const ownAppOf = (name: string): Pick<Scenario, 'app'> => {
+  const app = findScenario(name)?.app;
+  return app ? { app } : {};
+};
+
 /** The scenario's settings that affect the deployed package. */
 export const packageOf = (
   name: string,
 ): Pick<
   PackageSpec,
   | 'line'
+  | 'app'
   | 'restart'
   | 'hasStandby'
   | 'hasVault'
@@ -115,6 +134,7 @@ export const packageOf = (
   const { standby, hasVault, prefer, restraint, hasPager, stallFailoverS, fleetFields } = findScenario(name) ?? {};
   return {
     line: lineOf(name),
+    ...ownAppOf(name),
     ...(findScenario(name)?.replaces && { restart: false }),
     hasStandby: standby !== undefined,
     hasVault: hasVault === true,

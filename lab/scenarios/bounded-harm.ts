@@ -5,6 +5,7 @@
 
 import type { Stage } from '../run/stage/stage.ts';
 import { quorumDeadlocked } from './deadlock.ts';
+import { atMostOneRestart, exceedsOneRestart, usersServed } from './degraded/outcomes.ts';
 import { commandsOfKind, DEREGISTRATION_ACTIONS, once, onlyActions, soon } from './evidence.ts';
 import { isResolved, mailed, notPaged, paged, resolved } from './notifications.ts';
 import { nothingReplaced } from './outage.ts';
@@ -143,14 +144,17 @@ const databaseStalls: Scenario = {
   ],
 };
 
-const STARVATION = { runsMs: 600, periodMs: 6_000, periods: 10 };
+/** The starvation outlasts the two minutes after which Quorate tries a restart for failing applications. */
+const STARVATION = { runsMs: 600, periodMs: 6_000, periods: 24 };
 
 const allStarved: Scenario = {
   name: 'all-starved',
   title: 'All members are starved of CPU, and answer late',
   story:
-    'For a minute, every JVM runs for only 0.6 s of each 6 s, as when the hosts are throttled. Most requests time out, but every member ' +
-    'still answers late and holds its sessions. Quorate must page, and must not kill or terminate anything.',
+    'For 144 s, every JVM runs for only 0.6 s of each 6 s, as when the hosts are throttled. Most requests time out, but every member ' +
+    'still answers late and holds its sessions. Quorate must page, and must not stop, kill or terminate anything.',
+  keepsProfile: true,
+  cureCapMs: 300_000,
   evidence: 'silence',
   removesItself: false,
   strikes: 'none',
@@ -176,31 +180,35 @@ const allStarved: Scenario = {
 };
 
 /**
- * How long the key stays hot. A member counts as slow after 30 s of late replies, and the remainder allows time for the
- * notification.
+ * How long the key stays hot. This covers the restart of its owner, and the time in which the next owner would be found
+ * slow.
  */
-const HOT_KEY_MS = 50_000;
+const HOT_KEY_MS = 150_000;
 
 const hotKey: Scenario = {
   name: 'hot-key',
   title: 'A hot key makes one member slow',
   story:
     'One key is so busy that reads on its partition thread take up to 340 ms, while other members answer in a few. The load would follow ' +
-    'the key to any other owner. Quorate must take no action, and send a notification with the command that replaces the member.',
-  evidence: 'partialStall',
+    'the key to any other owner. Quorate must send a message, and may restart the first owner gracefully, but no other member.',
+  evidence: 'fault',
   removesItself: false,
   strikes: 'member',
-  mustSpare: true,
-  serves: true,
+  mayStay: true,
+  cureCapMs: 2 * HOT_KEY_MS,
+  hasFailed: exceedsOneRestart,
   hasPager: true,
   strike: async ({ faults }, cast) => await at(faults.hotKey(callerOf(cast), cast.victim.address)),
   passes: { afterMs: HOT_KEY_MS, end: endWorkloads },
   expect: (played) => [
-    ...mailed(played.stage, /slow/, new RegExp(`quorate replace .*${played.victim.instanceId}`)),
-    ...notPaged(played.stage),
-    ...allReadable(played),
+    ...mailed(played.stage, new RegExp(played.victim.instanceId)),
+    ...atMostOneRestart(played),
+    ...usersServed(played),
   ],
 };
+
+/** These run with `policy.restart`, because they test that load does not lead to a series of restarts. */
+export const OVERLOADS: readonly Scenario[] = [allStarved, hotKey];
 
 /** The hosts are off for longer than the silence tolerance (10 s) and the confirmation of a lost quorum (10 s) together. */
 const HOSTS_OFF_MS = 25_000;
@@ -284,9 +292,7 @@ const rebootUnitNotEnabled: Scenario = {
 export const BOUNDED_HARM: readonly Scenario[] = [
   poisonCall,
   databaseStalls,
-  allStarved,
   quorumDeadlocked,
-  hotKey,
   hostsReboot,
   rebootUnitNotEnabled,
 ];

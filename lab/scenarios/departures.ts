@@ -31,7 +31,7 @@ export const until = async (holds: () => boolean): Promise<void> => {
 export const groupOf = ({ region }: Stage): Group => findGroup(region.scaling, GROUP);
 
 /** The instances that Auto Scaling will terminate first. */
-const nextToLeave = (stage: Stage, count: number): readonly string[] => {
+export const nextToLeave = (stage: Stage, count: number): readonly string[] => {
   const group = { ...groupOf(stage), members: new Map(groupOf(stage).members) };
   return Array.from({ length: count }, () => {
     const instanceId = fullestFirst(group)[0]?.instanceId ?? '';
@@ -176,22 +176,22 @@ const scaleInTwo: Scenario = {
  */
 const WARMUP_S = 30;
 
-const startRefresh = async ({ region }: Stage): Promise<number> => {
+export const startRefresh = async ({ region }: Stage): Promise<number> => {
   const refresh = { AutoScalingGroupName: GROUP, Preferences: { InstanceWarmup: WARMUP_S } };
   return await at(region.clients.autoScaling.send(new StartInstanceRefreshCommand(refresh)));
 };
 
 const refreshStatus = (stage: Stage): string => groupOf(stage).refreshes[0]?.status ?? 'missing';
 
-const refreshEnds = (stage: Stage, status: string): boolean =>
+export const refreshEnds = (stage: Stage, status: string): boolean =>
   refreshStatus(stage) === status && groupOf(stage).suspended.size === 0;
 
-const refreshEnded = ({ stage }: Played, status: string): readonly string[] =>
+export const refreshEnded = ({ stage }: Played, status: string): readonly string[] =>
   refreshStatus(stage) === status ? [] : [`the refresh is ${refreshStatus(stage)}, not ${status}`];
 
 const REFRESH_CAP_MS = 240_000;
 
-const REFRESH = {
+export const REFRESH = {
   ...ANNOUNCED,
   drainS: SHORT_DRAIN_S,
   cureCapMs: REFRESH_CAP_MS,
@@ -218,7 +218,7 @@ const healthyRefresh: Scenario = {
 
 const CANCEL = /aws autoscaling cancel-instance-refresh(?:\s+(?:\\\s+)?--[\w-]+ [\w-]+)+/;
 
-const cancelCommand = ({ region }: Stage): string | undefined =>
+export const cancelCommand = ({ region }: Stage): string | undefined =>
   region.mails.map(({ text }) => CANCEL.exec(text)?.[0]).find((found) => found !== undefined);
 
 /** A refresh that is not suspended terminates the next instance within this time after the warm-up. */
@@ -246,7 +246,7 @@ const releaseBroken: Scenario['strike'] = async (stage, { victim }) => {
   return { [victim.instanceId]: startedAtMs, [broken]: launchedAtMs };
 };
 
-const oldMembersKept = ({ stage, peers }: Played): readonly string[] =>
+export const oldMembersKept = ({ stage, peers }: Played): readonly string[] =>
   peers
     .filter(({ address }) => !stage.truth.cluster().includes(address))
     .map(({ instanceId }) => `the old member ${instanceId} is gone`);

@@ -89,6 +89,8 @@ export const ec2TerminatesSuspended: Scenario = {
   removesItself: true,
   strikes: 'member',
   hasElbChecks: true,
+  // With `policy.restart`, Quorate would also try a restart, because the applications fail for over two minutes.
+  replaces: true,
   cureCapMs: DATABASE_DOWN_MS + 60_000,
   offCapS: 180,
   isOver: isSettled,

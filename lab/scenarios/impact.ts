@@ -6,7 +6,7 @@ import { RunInstancesCommand } from '@aws-sdk/client-ec2';
 import { CLUSTER, changeUserData, GROUP } from '../aws/world/world.ts';
 import { isFullyHealthy, type Stage } from '../run/stage/stage.ts';
 
-import { DEREGISTRATION_ACTIONS, onlyActions, soon } from './evidence.ts';
+import { DEREGISTRATION_ACTIONS, onlyActions } from './evidence.ts';
 import { isResolved, mailed, paged, resolved } from './notifications.ts';
 import { nothingReplaced } from './outage.ts';
 import { all, notFailedOver } from './quorum.ts';
@@ -149,32 +149,6 @@ const protectedSessions: Scenario = {
   expect: (played) => [...notFailedOver(played), ...paged(played.stage, SAYS_REQUESTS_FAIL), ...resolved(played.stage)],
 };
 
-const WAVES = { runsMs: 9_000, periodMs: 15_000, periods: 8 };
-
-const waves: Scenario = {
-  name: 'waves',
-  title: 'A member stands still for 6 s of every 15',
-  story:
-    'For two minutes, one member pauses for 6 s of every 15, as with a nearly full heap. No pause reaches the tolerance, but requests fail ' +
-    'in each. Quorate must add them up and send a message, and must not kill the member.',
-  evidence: 'silence',
-  removesItself: false,
-  strikes: 'member',
-  serves: true,
-  mayStay: true,
-  cureCapMs: CURE_CAP_MS,
-  isOver: isSettled,
-  strike: async ({ faults }, { victim }) => {
-    soon(async () => await faults.starve(victim.instanceId, WAVES));
-    return await Promise.resolve(Date.now());
-  },
-  passes: { afterMs: WAVES.periods * WAVES.periodMs, end: async () => await Promise.resolve() },
-  expect: (played) => [
-    ...onlyActions(played, DEREGISTRATION_ACTIONS),
-    ...mailed(played.stage, SAYS_REQUESTS_FAIL, new RegExp(played.victim.instanceId)),
-  ],
-};
-
 const twoRestarts: Scenario = {
   name: 'two-restarts',
   title: 'Two of five members restart together',
@@ -196,4 +170,4 @@ const twoRestarts: Scenario = {
   expect: (played) => [...onlyActions(played, DEREGISTRATION_ACTIONS), ...paged(played.stage, SAYS_LOSS)],
 };
 
-export const IMPACT: readonly Scenario[] = [liteMembers, warmPool, protectedSessions, waves, twoRestarts];
+export const IMPACT: readonly Scenario[] = [liteMembers, warmPool, protectedSessions, twoRestarts];

@@ -15,9 +15,9 @@ export const nothingReplaced = (played: Played): readonly string[] => [
   ...leftovers(played.stage),
 ];
 
-export const databaseDown: Scenario = {
-  name: 'database-down',
-  title: 'The database is down, but all members are healthy',
+export const databaseBlip: Scenario = {
+  name: 'database-blip',
+  title: 'The database is down for a minute, but all members are healthy',
   story:
     "The API's database is unavailable for a minute. Requests and health checks fail on every server. Auto Scaling would replace the " +
     'servers one by one and lose all sessions, without fixing anything. Quorate must notify operators, and must not restart or replace ' +

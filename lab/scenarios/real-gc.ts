@@ -15,6 +15,18 @@ const LARGE_HEAP =
  */
 const PAUSE_TOLERANCE = 0.4;
 
+/** Gives the second oldest member enough live objects for a full collection of about `pauseMs`. */
+export const liveDataFor = (pauseMs: number): Pick<Scenario, 'javaOptions' | 'arrange'> => ({
+  javaOptions: LARGE_HEAP,
+  // Sizing the live data pauses the member too, so it is done before there are users or a controller.
+  arrange: async ({ faults, truth, region }) => {
+    const [, address] = truth.cluster();
+    const victim = region.instances.all().find((each) => each.address === address);
+    if (victim === undefined) throw new Error('the cluster fell apart before the fault');
+    await faults.holdLiveData(victim.id, pauseMs);
+  },
+});
+
 /** One member runs a full collection of about `pauseMs`, which the result reports as `gcPauseMs`. */
 export const fullCollection = (pauseMs: number): Omit<Scenario, 'name' | 'title' | 'story'> => {
   let measuredMs: number | null = null;
@@ -22,14 +34,7 @@ export const fullCollection = (pauseMs: number): Omit<Scenario, 'name' | 'title'
     evidence: 'silence',
     removesItself: false,
     strikes: 'member',
-    javaOptions: LARGE_HEAP,
-    // Sizing the live data pauses the member too, so it is done before there are users or a controller.
-    arrange: async ({ faults, truth, region }) => {
-      const [, address] = truth.cluster();
-      const victim = region.instances.all().find((each) => each.address === address);
-      if (victim === undefined) throw new Error('the cluster fell apart before the fault');
-      await faults.holdLiveData(victim.id, pauseMs);
-    },
+    ...liveDataFor(pauseMs),
     strike: async ({ faults }, { victim }) => {
       soon(async () => {
         // A member that is killed during the collection reports no duration.

@@ -1,5 +1,6 @@
 /** The definition of a scenario: which member fails, how it fails, and what is expected of a controller. */
 
+import type { AppName } from '../apps/apps.ts';
 import type { Line } from '../apps/release-lines.ts';
 import type { WorldOptions } from '../aws/world/world.ts';
 import type { ScenarioResult } from '../measure/result.ts';
@@ -128,6 +129,8 @@ export interface Scenario {
   readonly hasVault?: true;
   /** Auto Scaling replaces what the load balancer finds unhealthy (health check type ELB), with any controller. */
   readonly hasElbChecks?: true;
+  /** The load balancer's health check, if it is not the application's usual one. */
+  readonly healthCheck?: NonNullable<WorldOptions['healthCheck']>;
   /** The timing of the load balancer's health check; the lab's quick one when absent. */
   readonly checkTiming?: NonNullable<WorldOptions['checkTiming']>;
   /**
@@ -166,6 +169,12 @@ export interface Scenario {
   readonly replaces?: true;
   /** The scenario tests the recommended set-up, and always runs as with `--recommended`. */
   readonly isRecommended?: true;
+  /** `--recommended` does not choose the profile `fast`, which kills a suspended process by design. */
+  readonly keepsProfile?: true;
+  /** The only application that can have the fault. The scenario runs it without `--app`. */
+  readonly app?: AppName;
+  /** The scenario calls `faults.loss`, which needs iptables. */
+  readonly losesPackets?: true;
   /** With `policy.restart`, the victims must be started again on their hosts, and no instance may be replaced. */
   readonly restarts?: true;
   /** With `mustSpare`: the victim fails for long enough to be deregistered, and must then be registered again. */
@@ -217,6 +226,8 @@ export interface Scenario {
   readonly cureCapMs?: number;
   /** A further condition that must hold after recovery before the run ends. */
   readonly isOver?: (stage: Stage) => boolean;
+  /** Ends a run with Quorate early, once it cannot pass. `expect` or the verdict must then name the problem. */
+  readonly hasFailed?: (stage: Stage, cast: Cast, sinceFaultMs: number) => boolean;
   /** The minimum observation time, for problems that may appear after remediation. */
   readonly watchMs?: number;
   /** Expectations beyond remediation. @returns a description of each problem; empty if there is none */

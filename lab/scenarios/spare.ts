@@ -36,8 +36,8 @@ export const shortPause: Scenario = {
 };
 
 /**
- * The member is paused for less than half of the time, but the pauses add up to more than the tolerance for one
- * continuous pause.
+ * The pauses add up to 15 s. That is more than the tolerance for one continuous pause, and less than the 20 s of failing
+ * time after which a member is degraded.
  */
 const PAUSES = { stoppedMs: 2_500, runsMs: 4_500, times: 6 };
 
@@ -47,7 +47,7 @@ const shortPauses: Scenario = {
   title: 'A member pauses six times for 2.5 seconds',
   story:
     'A member pauses for 2.5 s every 7 s, as when its heap is too small. Users notice, and an operator should check the heap. The ' +
-    'member is responsive most of the time, so killing it would fix nothing. Quorate may only deregister it meanwhile.',
+    'pauses end before the member counts as degraded. Quorate may only deregister it meanwhile.',
   mustSpare: true,
   mayDrain: true,
   strike: stutter(PAUSES),
@@ -58,13 +58,14 @@ const shortPauses: Scenario = {
   expect: toleratedOnly,
 };
 
-const LINK_CUT_MS = 30_000;
+/** TCP retransmits after 13 s, so the connection resumes before one end counts as degraded. `link-cut` lasts longer. */
+const LINK_CUT_MS = 12_000;
 
 const severedLink: Scenario = {
   name: 'severed-link',
   title: 'The link between two healthy members is down',
   story:
-    'Two members cannot reach each other for 30 s, while all others reach both. Requests that cross the link hang. Both members are ' +
+    'Two members cannot reach each other for 12 s, while all others reach both. Requests that cross the link hang. Both members are ' +
     'healthy, and evicting one would reduce capacity. Quorate must report the link and take no action.',
   evidence: 'silence',
   removesItself: false,

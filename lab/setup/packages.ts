@@ -152,7 +152,7 @@ export const fleetsFor = async ({
     ...appOf(app).fleetFields,
     ...(hasStandby && appOf(app).standbyFields),
   })) {
-    document.setIn(['fleets', 'api', ...path.split('.')], document.createNode(value));
+    if (!(path in fleetFields)) document.setIn(['fleets', 'api', ...path.split('.')], document.createNode(value));
   }
   if (hasVault) {
     document.setIn(['fleets', 'api', 'sessions', 'vault'], document.createNode(PLAN.vault));

@@ -180,9 +180,11 @@ export const missingMicromamba = (): readonly MissingTool[] => {
 
 export const missingNftables = (): readonly MissingTool[] => missingPrograms('nftables', ['nft'], 'nftables');
 
+export const missingIptables = (): readonly MissingTool[] => missingPrograms('iptables', ['iptables'], 'iptables');
+
 /** Hosts fence a peer by routes, nftables or iptables, so a test of all three methods needs both filters. */
 export const missingFilters = (): readonly MissingTool[] =>
-  process.platform === 'linux' ? [...missingPrograms('iptables', ['iptables'], 'iptables'), ...missingNftables()] : [];
+  process.platform === 'linux' ? [...missingIptables(), ...missingNftables()] : [];
 
 /** The path of a Chromium for the tests of the report page. */
 export const findBrowser = (): string | undefined =>

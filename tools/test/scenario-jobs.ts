@@ -17,7 +17,7 @@ const IN_RELEASE = [
   'raised-backups',
   'long-life',
 ];
-const IN_RELEASE_AS_RECOMMENDED = ['crash-loop', 'poison-call-restart', 'spot-two'];
+const IN_RELEASE_AS_RECOMMENDED = ['crash-loop', 'poison-call-restart', 'repeated-pauses', 'spot-two'];
 
 /** A hang, a switchover, a loss of quorum, a handover and the restore of a snapshot. */
 const LARGE_SCENARIOS = ['hung-member', 'planned-move', 'quorum-loss', 'spot-two', 'total-loss-vault'];

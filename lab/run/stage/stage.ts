@@ -66,6 +66,8 @@ export interface StageOptions extends Tuning {
    * controller.
    */
   readonly hasElbChecks?: boolean;
+  /** The load balancer's health check. The default is the application's. */
+  readonly healthCheck?: WorldOptions['healthCheck'];
   /** The timing of the load balancer's health check. The default is the quickest. */
   readonly checkTiming?: WorldOptions['checkTiming'];
   /** The target groups' deregistration delay, in seconds. The default is AWS's 300 s, or the recommended one. */
@@ -221,6 +223,7 @@ const environmentOf = (options: StageOptions): Readonly<Record<string, string>> 
 const healthChecksOf = (options: StageOptions, extraBootMs: number): WorldOptions => {
   const checks: WorldOptions = {
     ...(options.isRecommended && { checkTiming: RECOMMENDED.checkTiming }),
+    ...(options.healthCheck && { healthCheck: options.healthCheck }),
     ...(options.checkTiming && { checkTiming: options.checkTiming }),
     ...(options.hasElbChecks && ELB_CHECKS),
     ...WATCHES[options.controller].world,
