@@ -40,6 +40,8 @@ final class Database {
   /** Blocks for as long as the database is stalled, like a driver without a timeout. */
   static void await() {
     while (state == State.STALLED) {
+      // Tomcat interrupts its threads at shutdown. A socket read ignores that, and this loop would otherwise spin.
+      Thread.interrupted();
       LockSupport.parkNanos(POLL_NANOS);
     }
   }
