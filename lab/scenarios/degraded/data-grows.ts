@@ -7,7 +7,7 @@ import { mailed } from '../notifications.ts';
 import { DEFAULT_SIZE, type Scenario } from '../scenario.ts';
 import { endedProcesses, launchCount, usersServed } from './outcomes.ts';
 
-/** Quorate forecasts a shortage after four minutes of growth, if 90 % is at most two minutes away by then. */
+/** Quorate forecasts a shortage after four minutes of growth. A running fleet uses a few points more than these. */
 const GROWTH = { fromPercent: 81, byPercent: 8, steps: 32, stepMs: 10_000 };
 /** A wrong closing message, or a second replacement, would come within this time. */
 const AFTERWARDS_MS = 75_000;
@@ -64,7 +64,7 @@ export const dataGrows: Scenario = {
   name: 'data-grows',
   title: 'The data grows, and all heaps fill',
   story:
-    'Entries never expire, so every heap fills from 81 % to 89 % and stays there. A new member would be as full. Quorate must send a ' +
+    'Entries never expire, so every heap fills from 81 % to over 90 % and stays there. A new member would be as full. Quorate must send a ' +
     'message, may replace one instance, and must keep the incident open.',
   evidence: 'notice',
   removesItself: false,
