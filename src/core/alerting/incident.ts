@@ -249,14 +249,14 @@ const affectedIn = (tick: IncidentContext, known: readonly Affected[]): readonly
   const added = nodes
     .filter((node) => isEvictable(node, nowMs) || remediations.some(({ instanceId }) => instanceId === node.instanceId))
     .filter((node) => !known.some(isSame(node)))
-    .map(({ instanceId, condition, because, suspicion }): Affected => {
-      const sinceMs = suspicion?.sinceMs ?? nowMs;
+    .map(({ instanceId, condition, because, suspicion, degraded }): Affected => {
+      const sinceMs = Math.min(suspicion?.sinceMs ?? nowMs, degraded?.sinceMs ?? nowMs);
       const killed = evictionsOf(state).find(isSame({ instanceId }));
       const about =
         killed?.because === undefined
           ? { instanceId, condition, because: because.slice(0, TEXT_MAX) }
           : { instanceId, condition: killed.condition, because: killed.because };
-      return { ...about, sinceMs, fate: 'sick', fateAtMs: sinceMs };
+      return { ...about, sinceMs, fate: 'sick', fateAtMs: sinceMs, ...(degraded && { degradedAtMs: nowMs }) };
     });
   const marked = (member: Affected): Affected =>
     instanceIn(observation, member.instanceId)?.isRehearsed === true ? { ...member, isRehearsal: true } : member;
@@ -307,7 +307,8 @@ const withMemberOutcome = (tick: IncidentContext, member: Affected): Affected =>
   if (isGone) return turned((state.failover ?? before.failover) === null ? 'taken' : 'evicted');
   const node = nodes.find(isSame(member));
   const isRetiring = state.retirement?.instanceId === member.instanceId;
-  const isWorking = node !== undefined && node.suspicion === null && node.condition !== 'Starting';
+  const isWorking =
+    node !== undefined && node.suspicion === null && node.condition !== 'Starting' && node.degraded === undefined;
   return isWorking && !isRetiring ? turned('recovered') : turned('sick');
 };
 

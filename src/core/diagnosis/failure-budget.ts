@@ -118,10 +118,11 @@ const spend = (node: ProbedNode, symptom: Symptom, ms: number, context: Context)
   const { failingTime } = node.memory;
   const before = failingTime?.[symptom];
   const spentMs = Math.min(policy.failureBudgetMs, Math.floor(spentAt(before, lastTickMs) + ms));
-  const earlierMs = lastTickMs - (before?.atMs ?? 0) < STEADY_MS ? before?.exhaustedAtMs : undefined;
-  const exhaustedAtMs = earlierMs ?? (spentMs === policy.failureBudgetMs ? nowMs : undefined);
+  const earlier = lastTickMs - (before?.atMs ?? 0) < STEADY_MS ? before : undefined;
+  const exhaustedAtMs = earlier?.exhaustedAtMs ?? (spentMs === policy.failureBudgetMs ? nowMs : undefined);
   const time = {
     spentMs,
+    sinceMs: earlier?.sinceMs ?? node.memory.silentSinceMs ?? nowMs,
     atMs: nowMs,
     ...(exhaustedAtMs !== undefined && { exhaustedAtMs }),
   };
@@ -148,10 +149,10 @@ export const isUnsteady = (policy: Policy, member: Budget, nowMs: number): boole
 /** Of several symptoms, the one that can cause the others is named. */
 export const degradationOf = (member: Budget, nowMs: number): Degradation | undefined => {
   for (const symptom of SYMPTOMS) {
-    const { exhaustedAtMs, atMs = 0 } = member.failingTime?.[symptom] ?? {};
+    const { exhaustedAtMs, sinceMs = 0, atMs = 0 } = member.failingTime?.[symptom] ?? {};
     if (exhaustedAtMs === undefined || nowMs - atMs >= (symptom === 'silence' ? STEADY_MS : CURRENT_MS)) continue;
     const isNetworkFault = symptom === 'link' || (symptom === 'silence' && losesPackets(member));
-    return { symptom, sinceMs: exhaustedAtMs, seenAtMs: atMs, isNetworkFault };
+    return { symptom, sinceMs, exhaustedAtMs, seenAtMs: atMs, isNetworkFault };
   }
   return undefined;
 };

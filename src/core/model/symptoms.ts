@@ -7,8 +7,9 @@ export type Symptom = (typeof SYMPTOMS)[number];
 /** A member has spent its budget of failing time, and has not been steady since. */
 export interface Degradation {
   readonly symptom: Symptom;
-  /** When the budget ran out. */
+  /** When the symptom began, and when the budget ran out. */
   readonly sinceMs: number;
+  readonly exhaustedAtMs: number;
   /** The last round that showed the symptom. */
   readonly seenAtMs: number;
   /** A new process on the same host would fail too. */

@@ -91,7 +91,7 @@ const chooseTrial = (tick: PlanContext, candidates: readonly DegradedMember[]): 
   const hasHelped = nowMs - (last?.servesSinceMs ?? nowMs) >= policy.failureBudgetMs;
   if (next !== undefined && hasHelped) return { node: next, kind: 'followUp' };
   if (last !== undefined && last.isResolved !== true) return null;
-  const isDue = nowMs - first.degraded.sinceMs >= TRIAL_AFTER_BUDGETS * policy.failureBudgetMs;
+  const isDue = nowMs - first.degraded.exhaustedAtMs >= TRIAL_AFTER_BUDGETS * policy.failureBudgetMs;
   return isDue && !isDegradedAlone(tick, first) ? { node: first, kind: 'trial' } : null;
 };
 

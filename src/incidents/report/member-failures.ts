@@ -18,7 +18,9 @@ export const memberFailuresOf = (timeline: Timeline, incident: Incident, endMs: 
       const stored = incident.members.find((each) => each.instanceId === instanceId);
       const lane = timeline.members.find((each) => each.instanceId === instanceId);
       const during = { fromMs: stored?.sinceMs ?? incident.sinceMs, toMs: endMs };
-      return withStored(lane === undefined ? [] : seenFailures(timeline, lane, during), stored);
+      const degraded =
+        stored?.degradedAtMs === undefined ? [] : [{ fromMs: stored.sinceMs, toMs: stored.degradedAtMs }];
+      return withStored(lane === undefined ? [] : seenFailures(timeline, lane, during, degraded), stored);
     })
     .map((each) => ({ ...each, beganAtMs: Math.max(each.beganAtMs, incident.sinceMs) }))
     .toSorted((a, b) => a.beganAtMs - b.beganAtMs);
@@ -36,8 +38,13 @@ const failingPeriods = (events: Timeline['events'], lane: TimelineMember): reado
   return joined([...runsOf(lane.statuses, (status) => labelOf(status) !== 'Healthy'), ...restarts]);
 };
 
-const seenFailures = ({ events }: Timeline, lane: TimelineMember, during: Period): readonly MemberFailure[] =>
-  failingPeriods(events, lane)
+const seenFailures = (
+  { events }: Timeline,
+  lane: TimelineMember,
+  during: Period,
+  degraded: readonly Period[],
+): readonly MemberFailure[] =>
+  joined([...failingPeriods(events, lane), ...degraded])
     .filter((run) => overlaps(run, during))
     .flatMap((run, index): readonly MemberFailure[] => {
       const statuses = lane.statuses.filter((status) => overlaps(status, run));

@@ -1,15 +1,15 @@
 /** The rows of the table (sections.ts) for lost quorum, failing requests and blocked actions. */
 
-import { restartsInProgress } from '../../core/model/restarts.ts';
-import { degradationOf } from '../../core/diagnosis/failure-budget.ts';
 import { mainBlock } from '../../core/alerting/blocks.ts';
 import { impactOf } from '../../core/alerting/impact.ts';
 import type { Situation } from '../../core/alerting/problem.ts';
 import { lastingBlocksOf } from '../../core/alerting/problems.ts';
 import { isAtOwner, NO_TARGET_HEALTH } from '../../core/alerting/signs.ts';
 import { lossWithOnly } from '../../core/data/loss.ts';
+import { degradationOf } from '../../core/diagnosis/failure-budget.ts';
 import { overrideCommand } from '../../core/model/actions.ts';
 import { isSame } from '../../core/model/observed/identity.ts';
+import { restartsInProgress } from '../../core/model/restarts.ts';
 import { evictionsOf } from '../../core/model/state.ts';
 import type { Symptom } from '../../core/model/symptoms.ts';
 import { ruleOf } from '../../core/safety/names.ts';
@@ -198,7 +198,11 @@ export const OUTAGES = {
     // A member that is degraded by its application check does not explain why that check fails.
     const unhealthy = (summary.members ?? [])
       .map(({ instanceId }) => instanceId)
-      .filter((id) => degradationOf(group.nodes[id] ?? {}, nowMs)?.symptom !== 'application' || group.nodes[id]?.failingSinceMs !== null);
+      .filter(
+        (id) =>
+          degradationOf(group.nodes[id] ?? {}, nowMs)?.symptom !== 'application' ||
+          group.nodes[id]?.failingSinceMs !== null,
+      );
     const causes = [describeUnserved(summary) ?? [], diagnosesOf(situation, unhealthy)].flat();
     // Between two pauses of a member, every member is healthy too.
     const isOnlyApplication = (summary.outage?.signs ?? []).every(({ kind }) => kind === 'application');

@@ -71,7 +71,9 @@ describe('operators are notified', () => {
   });
 
   it('of the recovery from a network cut only when the members reach each other again', async () => {
-    const played = await play(5, { ...TELL, policy: { failureBudgetMs: 600_000 } }, [{ at: at(), what: 'link', nodes: [1, 2], lastsMs: 200_000 }]);
+    const played = await play(5, { ...TELL, policy: { failureBudgetMs: 600_000 } }, [
+      { at: at(), what: 'link', nodes: [1, 2], lastsMs: 200_000 },
+    ]);
 
     expect(kindsOf(played)).toEqual(['notice', 'page', 'closing']);
     expect(sentAt(played, 'closing')[0]).toBeGreaterThan(200);

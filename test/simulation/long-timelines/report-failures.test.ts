@@ -98,10 +98,26 @@ it.each([
   ['stall of all members', FAULTS['shared-stall'](1, 30), 'i-1,i-3,i-2 32 38 - 91 91'],
   ['cut link', FAULTS['link-cut'](1, 30), 'network 32 35 - 91 91'],
 ])('does not prolong a %s of one minute by a later missed probe', async (_, fault, failure) => {
-  const report = await reportOn({ troubles: [fault, MISSED_PROBE] });
+  const report = await reportOn({ troubles: [fault, MISSED_PROBE], policy: { failureBudgetMs: 60_000 } });
 
   expect(failuresIn(report)).toEqual([failure]);
   expect(Math.round(report.summary.durationMs! / 1_000)).toBe(58);
+});
+
+it('has one failure for a degraded member, from its first symptom', async () => {
+  const reports = [FAULTS.waves(2, 30), FAULTS['link-cut'](2, 30)].map(async (fault) =>
+    failuresIn(await reportOn({ troubles: [fault], policy: { restart: true } })),
+  );
+  expect(await Promise.all(reports)).toMatchInlineSnapshot(`
+    [
+      [
+        "i-2 33 81 - 82 105",
+      ],
+      [
+        "i-3 37 37 75 74 87",
+      ],
+    ]
+  `);
 });
 
 it('leaves the times open while an eviction is blocked, and prints a command on a line of its own', async () => {

@@ -8,10 +8,10 @@ import {
   cutLink,
   databaseFailover,
   event,
-  poolFills,
   FAULTS,
   inZone,
   once,
+  poolFills,
   processFault,
   serviceFault,
 } from '../stories/faults.ts';

@@ -1,12 +1,12 @@
 /** Properties of `step` and `recordOutcome` alone, which hold for every decision and any observation. */
 
-import { unfinishedRestarts } from '../../../src/core/model/restarts.ts';
 import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Plan } from '../../../src/core/model/actions.ts';
 import { inFlightOf } from '../../../src/core/model/evictions.ts';
 import type { Instance } from '../../../src/core/model/observed/inventory.ts';
+import { unfinishedRestarts } from '../../../src/core/model/restarts.ts';
 import { activeGroupState, evictionsOf, INITIAL_STATE, type State } from '../../../src/core/model/state.ts';
 import { recordOutcome } from '../../../src/core/record-outcome.ts';
 import type { StepResult } from '../../../src/core/step.ts';
@@ -239,7 +239,10 @@ describe('every decision', () => {
       expect(state.fence - before.fence).toBeLessThanOrEqual(1);
       if (plan.kind !== 'act' || !isDisruptive(plan)) return;
       const acts = plan.acts.filter(({ kind }) => kind !== 'lift' && kind !== 'ask');
-      const targets = acts.map(w.instanceOf);
+      const drained = state.aside.map(({ instanceId }) => instanceId);
+      const targets = acts
+        .filter((act) => act.kind !== 'deregister' || !drained.includes(act.target.instanceId))
+        .map(w.instanceOf);
       const victims = [...evictionsOf(state), ...unfinishedRestarts(state)];
       expect(victims.map(({ instanceId }) => instanceId)).toEqual(expect.arrayContaining(targets));
       const begun = victims.filter(({ fence }) => fence > before.fence);

@@ -7,7 +7,8 @@ import { type DataOf, Ms, OptionalTrue } from './fields.ts';
 export const FailingTime = v.looseObject({
   /** The amount at `atMs`. The refill since then is computed, so that good time causes no writes. */
   spentMs: v.number(),
-  /** The last round that showed the symptom. */
+  /** The first round that showed the symptom since the member was last steady, and the latest one. */
+  sinceMs: Ms,
   atMs: Ms,
   /** When the budget ran out. Absent: it has not, or the member has been steady since. */
   exhaustedAtMs: v.exactOptional(Ms),

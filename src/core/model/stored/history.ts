@@ -343,6 +343,8 @@ const Affected = v.looseObject({
   /** The outcome: `sick` (still unhealthy), `recovered` by itself, `evicted` by Quorate, or `taken` out by others. */
   fate: v.string(),
   fateAtMs: Ms,
+  /** The member was degraded at this time, so its failures since `sinceMs` are one. */
+  degradedAtMs: v.exactOptional(Ms),
   /** Who requested the eviction, and why. Absent: the eviction was automatic. */
   askedBy: v.exactOptional(v.string()),
   /** How Quorate's restart of the member on its host ended: `rejoined` or `failed`. Absent: there was none. */

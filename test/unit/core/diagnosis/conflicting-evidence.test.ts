@@ -152,7 +152,7 @@ it.each([
   ['has spent the budget', true, 15_000],
 ])('a member whose application failure %s is impaired: %s', (_, isImpaired, spentMs) => {
   const scene = w.withVictim({ ...w.works(1, 2, 3), application: w.CLOSED });
-  const failingTime = { application: { spentMs, atMs: SETTLED.sides.blue.lastTickMs } };
+  const failingTime = { application: { spentMs, sinceMs: T0, atMs: SETTLED.sides.blue.lastTickMs } };
 
   expect(thirdIn(withNode(SETTLED, 'i-3', { failingTime }), scene)?.condition === 'Impaired').toBe(isImpaired);
 });

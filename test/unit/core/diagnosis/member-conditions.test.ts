@@ -189,7 +189,9 @@ describe('a member that passes its probes', () => {
 
   it('is degraded for a failing application, unless AWS already reports it as impaired', () => {
     const state = withNode(SETTLED, 'i-3', {
-      failingTime: { application: { spentMs: 15_000, atMs: SETTLED.sides.blue.lastTickMs, exhaustedAtMs: T0 } },
+      failingTime: {
+        application: { spentMs: 15_000, sinceMs: T0, atMs: SETTLED.sides.blue.lastTickMs, exhaustedAtMs: T0 },
+      },
     });
     const scene = w.withVictim(failingApplication(1, 2, 3));
 
