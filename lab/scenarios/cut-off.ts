@@ -152,7 +152,7 @@ const witnessHangs: Scenario = {
   expect: otherPeersAsked,
 };
 
-/** The third member must hang before one end of the cut link counts as degraded, which takes 20 s. */
+/** The third member must hang before one end of the cut link counts as degraded, which takes 35 s. */
 const HEARTBEAT_S = 20;
 /**
  * The time from the link cut until the third member hangs. Members send heartbeats every second, so the two partitioned

@@ -15,8 +15,8 @@ export const nothingReplaced = (played: Played): readonly string[] => [
   ...leftovers(played.stage),
 ];
 
-export const databaseBlip: Scenario = {
-  name: 'database-blip',
+export const databaseDown: Scenario = {
+  name: 'database-down',
   title: 'The database is down for a minute, but all members are healthy',
   story:
     "The API's database is unavailable for a minute. Requests and health checks fail on every server. Auto Scaling would replace the " +

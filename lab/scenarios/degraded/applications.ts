@@ -94,9 +94,9 @@ const databaseFailover: Scenario = {
 
 const OUTAGE_MS = 600_000;
 
-const databaseDown: Scenario = {
+const databaseOutage: Scenario = {
   ...ON_EVERY_SERVER,
-  name: 'database-down',
+  name: 'database-outage',
   title: 'The database is down for ten minutes, and no application can start',
   story:
     'Requests and health checks fail on every server for ten minutes, and a new process exits at startup. Auto Scaling would replace ' +
@@ -128,4 +128,4 @@ const databaseDown: Scenario = {
   ],
 };
 
-export const FAILING_APPLICATIONS: readonly Scenario[] = [poolsFill, databaseFailover, databaseDown];
+export const FAILING_APPLICATIONS: readonly Scenario[] = [poolsFill, databaseFailover, databaseOutage];

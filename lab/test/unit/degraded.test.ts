@@ -22,7 +22,7 @@ it.each([
   ['all-starved', 'balanced'],
   ['brief-pauses', 'fast'],
   ['hot-key', 'fast'],
-  ['database-down', 'fast'],
+  ['database-outage', 'fast'],
 ])('lets Quorate restart members in %s, whose recommended profile is %s', (name, profile) => {
   expect(optionsFor(name, readLabOptions([name, '--recommended'])).profile).toBe(profile);
   expect(packageOf(name)).not.toHaveProperty('restart');
