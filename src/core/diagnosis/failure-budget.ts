@@ -19,8 +19,11 @@ import { failsApplication, isBusy, isTooSlow, missesRound, youngerEndOfCut } fro
 
 /** A member may fail for this share of the time for good. It is the share of failed requests that gets a message. */
 const REFILL_RATE = 0.05;
-/** A symptom other than silence spends at this rate, because it is one unbroken failure, which may end by itself. */
-const UNBROKEN_RATE = 0.5;
+/**
+ * The rates at which the symptoms other than silence spend. Each is one unbroken failure, which may end by itself.
+ * Slowness gets the most time, because an overload may reach one member well before the others.
+ */
+const RATES = { slowness: 0.25, link: 0.5, application: 0.5 } as const;
 /** The most of the budget that one silence spends. It takes three, so the tolerance alone decides about a single one. */
 const SILENCE_SHARE_MAX = 0.5;
 /** The most of the budget that one round spends, however rare the ticks are. */
@@ -48,7 +51,7 @@ export const withFailingTime = (given: readonly ProbedNode[], context: Context):
     busy.some(({ memory }) => (memory.late?.tookMs ?? 0) > policy.probeDeadlineMs);
   const hasCut = cuts.some(({ via, to }) => core.includes(via) && core.includes(to));
   const cutEnd = youngerEndOfCut(listed, context);
-  const symptomOf = (node: ProbedNode): Symptom | null => {
+  const symptomOf = (node: ProbedNode): keyof typeof RATES | null => {
     if (isTooSlow(node) && !isCurrent('silence', node)) return 'slowness';
     if (isDisturbed) return null;
     if (hasCut) return node.instance.instanceId === cutEnd ? 'link' : null;
@@ -59,8 +62,9 @@ export const withFailingTime = (given: readonly ProbedNode[], context: Context):
     const silentMs = silenceSpentMs(node, context);
     if (silentMs !== null) return spend(node, 'silence', silentMs, context);
     const symptom = symptomOf(node);
-    const ms = Math.min(UNBROKEN_RATE * (nowMs - lastTickMs), ROUND_SHARE_MAX * policy.failureBudgetMs);
-    return symptom === null ? node : spend(node, symptom, ms, context);
+    if (symptom === null) return node;
+    const ms = Math.min(RATES[symptom] * (nowMs - lastTickMs), ROUND_SHARE_MAX * policy.failureBudgetMs);
+    return spend(node, symptom, ms, context);
   });
 };
 

@@ -54,7 +54,7 @@ describe('one degraded member', () => {
   ])('that %s gets its remedy', async (_, fleet, fault, remedies) => {
     const played = await watch(5, fleet, fault);
     expect([remediesOf(played), endingOf(played).serving]).toEqual([remedies, 3]);
-    expect(secondOf(played, 'stop')).toBeLessThan(fault.what === 'packetLoss' ? 150 : 60);
+    expect(secondOf(played, 'stop')).toBeLessThan(75);
   });
 
   it.each([1, 2, 3])('is never started again on a host that loses three packets in ten (seed %i)', async (seed) => {

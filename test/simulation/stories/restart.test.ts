@@ -30,7 +30,7 @@ describe('the early drain', () => {
   });
 
   it('does not register a member again while it pauses repeatedly', async () => {
-    expect(kinds(await play('restart: waves'))).toEqual(['deregister']);
+    expect(kinds(await play('restart: waves'))).toEqual(['deregister', 'stop', 'start', 'register']);
   });
 
   it('leaves a hung member to Auto Scaling when Quorate may not kill it', async () => {

@@ -67,9 +67,9 @@ describe('late replies', () => {
     ['in each round', { 3: takes(2_500) }],
     ['now and then', crawls(0)],
     ['to one prober after the other', crawls(1)],
-  ])('of over 2 s on all partitions of one member alone, %s, stop it after 30 s and a drain', (_, course) => {
+  ])('of over 2 s on all partitions of one member alone, %s, stop it after 60 s and a drain', (_, course) => {
     expect(decide({ nodes: { 3: course }, untilS: 70 }).acts).toContainEqual(
-      expect.stringMatching(/^3[6-9] stop i-3$/),
+      expect.stringMatching(/^6[6-9] stop i-3$/),
     );
   });
 

@@ -137,7 +137,7 @@ describe('a fleet of three that has lost a member is treated as a fleet of two',
 describe('a fleet of two may lose', () => {
   const two = assess({}, { size: 2 });
   const dropped = withCluster({ condition: 'Forming' })(assess({ 2: { 1: 'hung', 10: 'dropped' } }, { size: 2 }));
-  const slow = assess({ 2: { 1: takes(2_500) } }, { size: 2, untilS: 40 });
+  const slow = assess({ 2: { 1: takes(2_500) } }, { size: 2, untilS: 70 });
 
   it.each<[string, boolean, Assessment]>([
     ['a hung member that its peer has dropped, while a new one starts', true, dropped],
@@ -146,7 +146,7 @@ describe('a fleet of two may lose', () => {
     [
       'a very slow member that only one prober sees',
       false,
-      assess({ 2: (_, prober) => (prober === 'probe-a' ? takes(2_500) : takes(2)) }, { size: 2, untilS: 40 }),
+      assess({ 2: (_, prober) => (prober === 'probe-a' ? takes(2_500) : takes(2)) }, { size: 2, untilS: 70 }),
     ],
   ])('%s: %s', (_, isPermitted, situation) => {
     expect(evictionBlocks(situation, 2).includes('I3')).toBe(!isPermitted);
