@@ -29,7 +29,7 @@ import { LATE_SUCCESSORS } from './late-successors.ts';
 import { loneMember } from './lone-member.ts';
 import { longLife } from './long-life.ts';
 import { NO_TRAFFIC_SCENARIOS } from './no-traffic.ts';
-import { databaseBlip } from './outage.ts';
+import { databaseDown } from './outage.ts';
 import { PAGED } from './paged.ts';
 import { QUORUM } from './quorum.ts';
 import { restartAll } from './restart-all.ts';
@@ -74,7 +74,7 @@ export const THEMES: readonly Theme[] = [
   },
   { title: 'Impact that no eviction ends', scenarios: replacing(IMPACT) },
   { title: 'Healthy members get no traffic', scenarios: NO_TRAFFIC_SCENARIOS },
-  { title: 'Notifications', scenarios: replacing([...PAGED, databaseBlip]) },
+  { title: 'Notifications', scenarios: replacing([...PAGED, databaseDown]) },
   { title: 'One fleet, many faults', scenarios: [longLife] },
   { title: 'Checking the setup', scenarios: [doctorFindsMistakes] },
 ];

@@ -5,7 +5,6 @@
 
 import type { Stage } from '../run/stage/stage.ts';
 import { quorumDeadlocked } from './deadlock.ts';
-import { atMostOneRestart, exceedsOneRestart, usersServed } from './degraded/outcomes.ts';
 import { commandsOfKind, DEREGISTRATION_ACTIONS, once, onlyActions, soon } from './evidence.ts';
 import { isResolved, mailed, notPaged, paged, resolved } from './notifications.ts';
 import { nothingReplaced } from './outage.ts';
@@ -180,30 +179,29 @@ const allStarved: Scenario = {
 };
 
 /**
- * How long the key stays hot. This covers the restart of its owner, and the time in which the next owner would be found
- * slow.
+ * How long the key stays hot. That outlasts the minute in which slowness spends a budget, and the drain after it.
  */
-const HOT_KEY_MS = 150_000;
+const HOT_KEY_MS = 90_000;
 
 const hotKey: Scenario = {
   name: 'hot-key',
   title: 'A hot key makes one member slow',
   story:
     'One key is so busy that reads on its partition thread take up to 340 ms, while other members answer in a few. The load would follow ' +
-    'the key to any other owner. Quorate must send a message, and may restart the first owner gracefully, but no other member.',
-  evidence: 'fault',
+    'the key to any other owner. Quorate must take no action, and send a notification with the command that replaces the member.',
+  evidence: 'partialStall',
   removesItself: false,
   strikes: 'member',
-  mayStay: true,
+  mustSpare: true,
   cureCapMs: 2 * HOT_KEY_MS,
-  hasFailed: exceedsOneRestart,
+  serves: true,
   hasPager: true,
   strike: async ({ faults }, cast) => await at(faults.hotKey(callerOf(cast), cast.victim.address)),
   passes: { afterMs: HOT_KEY_MS, end: endWorkloads },
   expect: (played) => [
-    ...mailed(played.stage, new RegExp(played.victim.instanceId)),
-    ...atMostOneRestart(played),
-    ...usersServed(played),
+    ...mailed(played.stage, /slow/, new RegExp(`quorate replace .*${played.victim.instanceId}`)),
+    ...notPaged(played.stage),
+    ...allReadable(played),
   ],
 };
 

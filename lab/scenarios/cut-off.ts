@@ -152,13 +152,12 @@ const witnessHangs: Scenario = {
   expect: otherPeersAsked,
 };
 
-/** The third member must hang before one end of the cut link counts as degraded, which takes 35 s. */
-const HEARTBEAT_S = 20;
+const HEARTBEAT_S = 30;
 /**
  * The time from the link cut until the third member hangs. Members send heartbeats every second, so the two partitioned
- * members drop each other 19 to 21 s after the cut, and the hang must begin before that.
+ * members drop each other 29 to 31 s after the cut, and the hang must begin before that.
  */
-const HANGS_AFTER_MS = 17_000;
+const HANGS_AFTER_MS = 27_000;
 
 const splitHeldOpen: Scenario = {
   ...hang,

@@ -36,8 +36,8 @@ export const shortPause: Scenario = {
 };
 
 /**
- * The pauses add up to 15 s. That is more than the tolerance for one continuous pause, and less than the 20 s of failing
- * time after which a member is degraded.
+ * The pauses add up to 15 s. That is more than the tolerance for one continuous pause, but the time between them
+ * refills enough of the member's budget.
  */
 const PAUSES = { stoppedMs: 2_500, runsMs: 4_500, times: 6 };
 

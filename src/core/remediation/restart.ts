@@ -10,6 +10,7 @@
  */
 
 import { isStoppedByOthers } from '../diagnosis/host-reports.ts';
+import { losesPackets } from '../diagnosis/packet-loss.ts';
 import { memberGraceOf } from '../facts/grace.ts';
 import { hasStoppedServing } from '../facts/serving.ts';
 import { isAwaitedTarget } from '../facts/targets.ts';
@@ -68,7 +69,9 @@ export const planRestarts = (given: PlanContext, state: State): MaintenanceActio
   return {
     state: withRestarts({ ...state, orders }, restarts),
     acts: steps.flatMap(({ act }) => act ?? []),
-    reason: 'restart it on its host',
+    reason: steps.some(({ act, restart }) => act && restart.remedy?.kind === 'replacement')
+      ? 'stop it, and then replace its instance'
+      : 'restart it on its host',
   };
 };
 
@@ -84,6 +87,8 @@ const isOvertaken = ({ evictions }: State, restart: Restart): boolean =>
  * hang (docs/adr/0031).
  */
 const STALLING_STOP_MS = 12_000;
+/** Over a faulty network, a stop ends within a second or takes over 20 s (docs/adr/0031). This covers SSM and the former. */
+const NETWORK_STOP_MS = 4_000;
 /**
  * How long a stop may take once the member has left the cluster. Spring Boot waits 30 s for open requests, and with a full
  * pool its process ended after 38.5 s (docs/adr/0031).
@@ -105,7 +110,10 @@ export const evictionAfterStop = (tick: PlanContext, restart: Restart): 'kill' |
     return stallsPeers(remedy.symptom) || result.exitCode === STILL_RUNNING ? 'kill' : null;
   const isInCluster = member.membership !== 'omitted' && member.membership !== 'unlisted';
   const tookMs = tick.observation.nowMs - phaseSinceMs;
-  if (stallsPeers(remedy.symptom) && (isReplaced || isInCluster)) return tookMs >= STALLING_STOP_MS ? 'kill' : null;
+  const isNetworkFault =
+    remedy.symptom === 'link' || losesPackets(activeGroupState(tick.state).nodes[instanceId] ?? {});
+  const limitMs = isNetworkFault ? NETWORK_STOP_MS : STALLING_STOP_MS;
+  if (stallsPeers(remedy.symptom) && isInCluster) return tookMs >= limitMs ? 'kill' : null;
   // A member that is still in the cluster may be handing its data over, so it gets the whole deadline of a stop.
   return !isInCluster && result?.status === 'pending' && tookMs >= LINGERING_STOP_MS ? 'kill' : null;
 };

@@ -78,7 +78,7 @@ describe('one degraded member', () => {
   });
 
   it.each([
-    ['in the cluster', cutLink(2, 3), 'replace', 12],
+    ['in the cluster', cutLink(2, 3), 'replace', 4],
     ['after it has left the cluster', poolFills(3), 'start', 45],
   ])('is killed if its stop hangs %s', async (_, fault, next, afterS) => {
     const played = await watch(3, { ...BALANCED, stopsGracefully: true }, fault);

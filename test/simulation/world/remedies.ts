@@ -10,7 +10,7 @@ import { isHostUp, type Node } from './node.ts';
 import type { Truth } from './world.ts';
 
 /** The least time that a stop gets before the member is killed or fenced. */
-const STOP_WAIT_MS = 8_000;
+const stopWaitMs = ({ reason }: Stop): number => (reason === 'network' ? 3_000 : 8_000);
 const LONGEST_DRAIN_MS = 20_000;
 /** The quiet time that ends an incident, and the time that a restart may take before it. */
 const SAME_EPISODE_MS = 420_000;
@@ -115,7 +115,7 @@ export class Remedies {
   completesStop({ kind }: Action, node: Node): boolean {
     const { nowMs, policy } = this.#truth;
     const stop = this.#pendingStopOf(node);
-    if (stop === undefined || (node.process !== 'dead' && nowMs < stop.atMs + STOP_WAIT_MS)) return false;
+    if (stop === undefined || (node.process !== 'dead' && nowMs < stop.atMs + stopWaitMs(stop))) return false;
     if (kind === 'deregister' || kind === 'kill' || kind === 'fence') return true;
     const { reason, hasReturned } = stop;
     const isReplaced = reason === 'network' || hasReturned || (reason === 'process' && !policy.restart);
