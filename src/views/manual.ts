@@ -1,4 +1,5 @@
 /** What an operator can do by hand in shadow mode: the decision of mode `act`, as AWS CLI commands. */
+
 import * as v from 'valibot';
 import type { FleetEvaluation } from '../controller/evaluate-once.ts';
 import type { CliWriter } from '../controller/ports.ts';
@@ -8,6 +9,8 @@ import { type Action, blocksOf, type SafetyBlock } from '../core/model/actions.t
 import type { Diagnosis } from '../core/model/diagnosis.ts';
 import type { Observation } from '../core/model/observation.ts';
 import { type InstanceRef, isSame } from '../core/model/observed/identity.ts';
+import { unfinishedRestarts } from '../core/model/restarts.ts';
+import type { Restart } from '../core/model/stored/restart.ts';
 import { FAILOVER_PROCESSES } from '../core/remediation/reversible/suspensions.ts';
 import { blocksDestruction } from '../core/safety/gate.ts';
 import { describeBlock } from '../core/safety/names.ts';
@@ -112,6 +115,10 @@ const decide = (evaluation: FleetEvaluation): ManualDecision | null => {
     const blocks = blocksFor(assessment, { kind: 'replace', purpose: 'nextStep', instanceId });
     return eviction(decision, acts, first.target, blocks);
   }
+  const degraded = unfinishedRestarts(evaluation.decision.unheld?.state ?? {}).find(
+    ({ remedy }) => remedy !== undefined,
+  );
+  if (degraded !== undefined) return { summary: stopByHand(degraded) };
   if (state.retirement !== null) return { summary: graceful(state.retirement) };
   // Adds the blocks for members that are being given time to restart, because the plan itself does not list that wait
   // as a block.
@@ -200,6 +207,11 @@ const FAILOVER =
 
 const graceful = ({ instanceId }: Pick<InstanceRef, 'instanceId'>): string =>
   `Quorate would replace ${instanceId} gracefully, which takes more than commands. Set mode: act and deploy, or replace the instance as your deployments do.`;
+
+const stopByHand = ({ instanceId, remedy }: Restart): string => {
+  const then = remedy?.kind === 'replacement' ? 'terminate its instance' : 'start it, and register it again';
+  return `${instanceId} ${remedy?.because ?? 'is degraded'}. Deregister it and stop its service. Then ${then}. Leave the other members alone meanwhile.`;
+};
 
 const ACTION_DESCRIPTIONS: Partial<Record<Action['kind'], string>> = {
   deregister: 'Deregister ID from the load balancer',

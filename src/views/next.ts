@@ -3,7 +3,7 @@
  */
 
 import type { FleetEvaluation } from '../controller/evaluate-once.ts';
-import type { Plan, SafetyBlock } from '../core/model/actions.ts';
+import { blocksOf, type Plan, type SafetyBlock } from '../core/model/actions.ts';
 import { type Diagnosis, EVICTABLE } from '../core/model/diagnosis.ts';
 import { type InstanceId, isSame } from '../core/model/observed/identity.ts';
 import { evictionsOf } from '../core/model/state.ts';
@@ -73,12 +73,13 @@ const describeActionsOn = (plan: Plan, instanceId: InstanceId): string | null =>
  */
 const describePendingEviction = (
   { observation, decision }: FleetEvaluation,
-  { suspicion, condition }: Diagnosis,
+  { instanceId, suspicion, condition, degraded }: Diagnosis,
   blocks: readonly SafetyBlock[],
 ): string => {
   const { nowMs } = observation;
   const again = `checked again in ${seconds(Math.max(0, decision.plan.nextCheckAtMs - nowMs))}`;
-  if (suspicion === null) return `nothing, ${again}`;
+  const ofRemedy = degraded === undefined ? [] : blocksOf(decision.plan).filter(isSame({ instanceId }));
+  if (suspicion === null) return `nothing, ${again}${blockedSuffix(ofRemedy, nowMs)}`;
   const leftMs = suspicion.ripeAtMs - nowMs;
   if (leftMs > 0 && condition !== 'Starting') {
     return `in ${seconds(leftMs)} its tolerance is over; if it still fails then and a second source confirms it, it is evicted${blockedSuffix(blocks, nowMs)}`;

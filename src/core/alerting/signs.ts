@@ -3,7 +3,7 @@
  * and the members that own its data. Messages state these signs, and outage.ts times them.
  */
 
-import { spentShareOf } from '../diagnosis/failure-budget.ts';
+import { spentShareOf } from '../diagnosis/degradation.ts';
 import { unprobedMembers } from '../diagnosis/gone.ts';
 import { losesPackets } from '../diagnosis/packet-loss.ts';
 import { isLeaving } from '../facts/instance.ts';

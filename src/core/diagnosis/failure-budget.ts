@@ -1,6 +1,6 @@
 /**
  * Each member's budget of failing time (docs/adr/0031). A symptom (symptoms.ts) spends it, and good time refills it
- * slowly. A member that has spent it is degraded, and remediation/degraded.ts chooses its remedy. The tolerances
+ * slowly. A member that has spent it is degraded (degradation.ts), and remediation/degraded.ts chooses its remedy. The tolerances
  * (timers.ts) judge one failure; the budget judges those that keep coming back, or that no tolerance covers.
  */
 
@@ -9,32 +9,22 @@ import { isPossiblyListed } from '../facts/membership.ts';
 import { isBeingStopped } from '../facts/operation.ts';
 import { passesForAnyProber } from '../facts/probes.ts';
 import { possiblyServes } from '../facts/serving.ts';
-import type { FailingTime } from '../model/stored/degraded.ts';
 import type { MemberState } from '../model/stored/group.ts';
-import { type Degradation, SYMPTOMS, type Symptom } from '../model/symptoms.ts';
-import type { Policy } from '../policy.ts';
+import type { Symptom } from '../model/symptoms.ts';
+import { CURRENT_MS, SILENCE_SHARE_MAX, STEADY_MS, spentAt } from './degradation.ts';
 import type { ClusterContext, ProbedNode } from './member.ts';
-import { hasLostAnswers, losesPackets, lossesAfter } from './packet-loss.ts';
+import { hasLostAnswers, lossesAfter } from './packet-loss.ts';
 import { failsApplication, isBusy, isTooSlow, missesRound, youngerEndOfCut } from './symptoms.ts';
 
-/** A member may fail for this share of the time for good. It is the share of failed requests that gets a message. */
-const REFILL_RATE = 0.05;
 /**
  * The rates at which the symptoms other than silence spend. Each is one unbroken failure, which may end by itself.
  * Slowness gets the most time, because an overload may reach one member well before the others.
  */
 const RATES = { slowness: 0.25, link: 0.5, application: 0.5 } as const;
-/** The most of the budget that one silence spends. It takes three, so the tolerance alone decides about a single one. */
-const SILENCE_SHARE_MAX = 0.5;
 /** The most of the budget that one round spends, however rare the ticks are. */
 const ROUND_SHARE_MAX = 0.2;
-/** A symptom is current for this long after a round has shown it. A very late reply is seen only that often. */
-export const CURRENT_MS = 10_000;
-/** A member that keeps falling silent is steady after this long without a silence. */
-const STEADY_MS = 60_000;
 
 type Context = Omit<ClusterContext, 'troubled'> & { readonly lastTickMs: number };
-type Budget = Pick<MemberState, 'failingTime' | 'handshakeLostAtMs'>;
 
 export const withFailingTime = (given: readonly ProbedNode[], context: Context): readonly ProbedNode[] => {
   const { policy, observation, lastTickMs, cuts, core } = context;
@@ -131,32 +121,4 @@ const spend = (node: ProbedNode, symptom: Symptom, ms: number, context: Context)
     ...(exhaustedAtMs !== undefined && { exhaustedAtMs }),
   };
   return { ...node, memory: { ...node.memory, failingTime: { ...failingTime, [symptom]: time } } };
-};
-
-const spentAt = (time: FailingTime | undefined, nowMs: number): number =>
-  time === undefined ? 0 : Math.max(0, time.spentMs - REFILL_RATE * Math.max(0, nowMs - time.atMs));
-
-/** The share of its budget that the member has spent on the symptom, from 0 to 1. */
-export const spentShareOf = (policy: Policy, { failingTime }: Budget, symptom: string, nowMs: number): number =>
-  spentAt(failingTime?.[symptom], nowMs) / policy.failureBudgetMs;
-
-/** Whether the member has spent more on the symptom than a single silence can. */
-export const keepsFailing = (policy: Policy, member: Budget, symptom: Symptom, nowMs: number): boolean =>
-  spentShareOf(policy, member, symptom, nowMs) > SILENCE_SHARE_MAX;
-
-/** Whether the member has fallen silent repeatedly, and not been steady since. */
-export const isUnsteady = (policy: Policy, member: Budget, nowMs: number): boolean => {
-  const atMs = member.failingTime?.silence?.atMs ?? 0;
-  return nowMs - atMs < STEADY_MS && keepsFailing(policy, member, 'silence', atMs);
-};
-
-/** Of several symptoms, the one that can cause the others is named. */
-export const degradationOf = (member: Budget, nowMs: number): Degradation | undefined => {
-  for (const symptom of SYMPTOMS) {
-    const { exhaustedAtMs, sinceMs = 0, atMs = 0 } = member.failingTime?.[symptom] ?? {};
-    if (exhaustedAtMs === undefined || nowMs - atMs >= (symptom === 'silence' ? STEADY_MS : CURRENT_MS)) continue;
-    const isNetworkFault = symptom === 'link' || (symptom === 'silence' && losesPackets(member));
-    return { symptom, sinceMs, exhaustedAtMs, seenAtMs: atMs, isNetworkFault };
-  }
-  return undefined;
 };

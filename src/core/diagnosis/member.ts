@@ -23,7 +23,7 @@ import type { BrokenLink, MemberState } from '../model/stored/group.ts';
 import { describeDegradation } from '../model/symptoms.ts';
 import type { Policy } from '../policy.ts';
 import { seconds } from '../seconds.ts';
-import { degradationOf } from './failure-budget.ts';
+import { degradationOf } from './degradation.ts';
 import { shortageOf } from './forecast/memory.ts';
 import { isJoining } from './island.ts';
 import { answersLate } from './late-responses.ts';

@@ -7,7 +7,7 @@
  */
 
 import { areBackupsInSync, backupsOf } from '../diagnosis/backups.ts';
-import { CURRENT_MS } from '../diagnosis/failure-budget.ts';
+import { CURRENT_MS } from '../diagnosis/degradation.ts';
 import { possiblyFailsUsers } from '../facts/serving.ts';
 import { type Assessment, blockedBy, type Member, type PlanContext, type SafetyBlock } from '../model/actions.ts';
 import { currentCountsOf } from '../model/copies.ts';
@@ -65,7 +65,11 @@ export const chooseRemedy = (tick: PlanContext): Choice | null => {
   if (node === undefined) return null;
   const trial = stallsPeers(node.degraded.symptom) ? null : chooseTrial(tick, candidates);
   if (trial !== null || !isDegradedAlone(tick, node)) return trial;
-  return { node, kind: mayRestartHelp(tick, node) ? 'restart' : 'replacement' };
+  if (!mayRestartHelp(tick, node)) return { node, kind: 'replacement' };
+  // The last member of a trial fails alone, and still belongs to it.
+  const last = stallsPeers(node.degraded.symptom) ? undefined : lastRestartOf(tick);
+  const isLast = isTrial(last?.kind) && processSinceMs(tick.state, node.instanceId) < (last?.atMs ?? 0);
+  return { node, kind: isLast ? 'followUp' : 'restart' };
 };
 
 const mayRestartHelp = (tick: PlanContext, { instanceId, degraded }: DegradedMember): boolean => {

@@ -18,6 +18,7 @@ import { awaitsTermination, type Operation, operationsOf } from '../operations.t
 import { blocksFor } from '../safety/permit.ts';
 import { withTriedRemedy } from '../safety/tried-remedies.ts';
 import { awaitsSpare, blocksAfterFailedTrial, blocksRemedy, type Choice, chooseRemedy } from './degraded-choice.ts';
+import { trackRestarts } from './deregistered.ts';
 import { beginEviction, beginEvictionAfterStop } from './eviction.ts';
 import { isFinishing } from './finishing.ts';
 import { beginGracefulReplacement } from './replacement.ts';
@@ -51,7 +52,9 @@ const comesFirst = (tick: PlanContext, operation: Operation, choice: Choice): bo
       return isSame(node)(operation.record)
         ? !stallsPeers(node.degraded.symptom) || ['stop', 'undo'].includes(operation.record.phase)
         : awaitsSpare(choice) || !isFinishing(tick, operation.record);
-    default:
+    case 'eviction':
+    case 'failover':
+    case 'handover':
       return !awaitsTermination(operation);
   }
 };
@@ -82,7 +85,8 @@ const begin = (tick: PlanContext, choice: Choice): PlanAndState => {
   const fence = state.fence + 1;
   const restart = newRestart(tick, node, { fence, cause: 'degraded', phase: 'drain', orderId: null });
   const remedy = { kind, symptom: node.degraded.symptom, because };
-  return idlePlan(tick, withRestart({ ...state, fence }, { ...restart, remedy }));
+  const draining = trackRestarts({ ...tick, state: withRestart({ ...state, fence }, { ...restart, remedy }) });
+  return idlePlan(tick, draining.state);
 };
 
 const recorded = (tick: PlanContext, { node: { instanceId, degraded }, kind }: Choice): State =>
@@ -117,9 +121,9 @@ export const reviewDrain = (given: PlanContext): PlanContext => {
 };
 
 const isDrainOver = ({ policy, state, observation }: PlanContext, restart: Restart, { node }: Choice): boolean => {
-  const record = state.aside.find(isSame(node));
+  const outAtMs = state.aside.find(isSame(node))?.outAtMs ?? restart.phaseSinceMs;
   const drainMs = stallsPeers(node.degraded.symptom) ? Math.min(SHORT_DRAIN_MS, policy.drainMs) : policy.drainMs;
-  return record !== undefined && observation.nowMs >= (record.outAtMs ?? restart.phaseSinceMs) + drainMs;
+  return observation.nowMs >= outAtMs + drainMs;
 };
 
 /** The final check: this very round shows the symptom, unless that comes and goes. */

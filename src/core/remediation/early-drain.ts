@@ -5,7 +5,7 @@
  * reversible/registrations.ts makes the change and undoes it.
  */
 
-import { isUnsteady, keepsFailing } from '../diagnosis/failure-budget.ts';
+import { isUnsteady, keepsFailing } from '../diagnosis/degradation.ts';
 import { standingOf } from '../facts/instance.ts';
 import { certainlyServes } from '../facts/serving.ts';
 import { isHealthyTarget } from '../facts/targets.ts';

@@ -3,7 +3,7 @@
  * they never use up the limit for evicting a hung member.
  */
 
-import { spentShareOf } from '../diagnosis/failure-budget.ts';
+import { spentShareOf } from '../diagnosis/degradation.ts';
 import { operationOn } from '../facts/operation.ts';
 import { certainlyServes, membersWhere, possiblyFailsUsers } from '../facts/serving.ts';
 import { type Assessment, blockedBy, type Diagnosed, type SafetyBlock } from '../model/actions.ts';

@@ -84,7 +84,7 @@ export const replay = async (entries: AsyncIterable<RecordingEntry>, profile?: P
       continue;
     }
     // Versions before 0.6 did not wait for a silent last copy, and had no remedy for degraded members.
-    const earlier = header?.policy.failureBudgetMs === undefined && ({ leavesDegraded: true } as const);
+    const earlier = header?.policy?.['failureBudgetMs'] === undefined && ({ leavesDegraded: true } as const);
     const policy = { ...DEFAULT_POLICY, lastCopyWaitMs: 0, ...earlier, ...header?.policy };
     const decision = stepOver(profile ? withProfile(policy, profile) : policy, entry, replayedState);
     replayedState = decision?.state ?? null;

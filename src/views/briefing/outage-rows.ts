@@ -6,7 +6,7 @@ import type { Situation } from '../../core/alerting/problem.ts';
 import { lastingBlocksOf } from '../../core/alerting/problems.ts';
 import { isAtOwner, NO_TARGET_HEALTH } from '../../core/alerting/signs.ts';
 import { lossWithOnly } from '../../core/data/loss.ts';
-import { degradationOf } from '../../core/diagnosis/failure-budget.ts';
+import { degradationOf } from '../../core/diagnosis/degradation.ts';
 import { overrideCommand } from '../../core/model/actions.ts';
 import { isSame } from '../../core/model/observed/identity.ts';
 import { restartsInProgress } from '../../core/model/restarts.ts';

@@ -19,6 +19,7 @@ import {
   type State,
   withGroupState,
 } from '../../../src/core/model/state.ts';
+import { SYMPTOMS } from '../../../src/core/model/symptoms.ts';
 import { T0 } from '../../support/core/observations.ts';
 import { stateWith } from '../../support/region/states.ts';
 
@@ -93,7 +94,23 @@ const worstState = (): State => {
     const addresses = many(NODES, (n) => `10.77.${Number.parseInt(hex(`${side} at ${n}`).slice(0, 2), 16)}.${n}`);
     const members = addresses.map((address, n) => {
       const uuid = hex(`${side} uuid ${n}`).slice(0, 32);
-      return [ids[n], { ...node, address, uuid, coreUuid: uuid, view: addresses, lastView: addresses.toSpliced(n, 1) }];
+      const msOf = (seed: string): number => Number.parseInt(hex(`${side} ${n} ${seed}`).slice(0, 4), 16);
+      const times = SYMPTOMS.map((each) => [
+        each,
+        { spentMs: msOf(each), sinceMs: T0 - msOf(`${each} since`), atMs: T0, exhaustedAtMs: T0 },
+      ]);
+      return [
+        ids[n],
+        {
+          ...node,
+          failingTime: Object.fromEntries(times),
+          address,
+          uuid,
+          coreUuid: uuid,
+          view: addresses,
+          lastView: addresses.toSpliced(n, 1),
+        },
+      ];
     });
     return {
       nodes: Object.fromEntries(members),
@@ -174,9 +191,9 @@ describe('the row of a fleet', () => {
     const all = stateBytes + bytesOf(orders) + bytesOf(pause);
 
     expect(operators.every(({ by, reason }) => v.is(By, by) && v.is(Reason, reason))).toBe(true);
-    // The measured size is 324,156 bytes, below DynamoDB's limit of 400 KB.
-    expect(all).toBeLessThan(330_000);
-    expect(all).toBeGreaterThan(320_000);
+    // The measured size is 344,032 bytes, below DynamoDB's limit of 400 KB.
+    expect(all).toBeLessThan(350_000);
+    expect(all).toBeGreaterThan(340_000);
   });
 
   it('truncates a reason that an older version accepted, before any decision uses it', () => {

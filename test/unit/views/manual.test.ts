@@ -20,6 +20,7 @@ import {
   type Scene,
   T0,
   withVictim,
+  works,
 } from '../../support/core/observations.ts';
 import { evaluateScene } from '../../support/evaluation.ts';
 import { HUNG, LOST } from '../../support/messages.ts';
@@ -66,6 +67,13 @@ describe('the manual plan', () => {
 
   it('evicts a hung member', async () => {
     expect(await commandsFor(HUNG)).toEqual(['deregister i-3', 'kill i-3', 'replace i-3']);
+  });
+
+  it('says how to restart a degraded member', async () => {
+    const manual = await manualOf(withVictim({ ...works(1, 2, 3), application: killed.application }), {
+      policy: { restart: true },
+    });
+    expect(manual?.summary).toMatch(/^i-3 keeps failing its application check.*start it/);
   });
 
   it('forces the termination of a host without an agent', async () => {
