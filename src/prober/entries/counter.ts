@@ -7,8 +7,8 @@ import { canForwardReads, type ProbedGroup } from '../unserved/unserved.ts';
 import { within } from '../within.ts';
 import { addUp, type EntrySums, mapCountsIn } from './sums.ts';
 
-/** Never rejects. Leaves out the members that it has not counted by `endMs`, the round's probe deadline. */
-export type EntryCounter = (group: ProbedGroup, endMs: number) => Promise<EntrySums | undefined>;
+/** Never rejects. Leaves out the members that it has not counted in time, normally by `deadlineMs`, the end of the round. */
+export type EntryCounter = (group: ProbedGroup, deadlineMs: number) => Promise<EntrySums | undefined>;
 
 /** How long a round waits for the measurements, which members serve from their own memory. */
 const WAIT_MS = 250;
@@ -26,7 +26,11 @@ export const createEntryCounter = (pool: ConnectionPool, { port, canary }: Fleet
     if (cause === 'tooLarge' || cause === 'garbage') pausedUntilMs = performance.now() + PAUSE_AFTER_ERROR_MS;
     return stored;
   };
-  return async ({ nodes, sights }, endMs) => {
+  return async ({ nodes, sights }, deadlineMs) => {
+    // An application that hangs uses up every round, and its restart needs the counts. No tolerance is running then.
+    const all = Object.values(sights);
+    const isExtended = all.every(canForwardReads) && all.some(({ application }) => application.answer === 'silent');
+    const endMs = isExtended ? performance.now() + WAIT_MS : deadlineMs;
     const waitMs = Math.min(WAIT_MS, endMs - performance.now());
     if (waitMs <= 0 || performance.now() < pausedUntilMs) return undefined;
     const answers = await Promise.all(
