@@ -1,7 +1,19 @@
 /** Stories of untidy production: slow hosts, operators at work, other backup counts, tags and half-finished changes. */
 import { at, type Trouble } from '../world/faults.ts';
 import { DEFAULT_CHECK, FASTEST_CHECK, PRODUCTION, UNTIDY } from '../world/fleet.ts';
-import { afterAction, command, FAULTS, inPhase, once, processFault, serviceFault, threadFault } from './faults.ts';
+import {
+  afterAction,
+  command,
+  databaseFailover,
+  databaseOutage,
+  FAULTS,
+  inPhase,
+  once,
+  packetLoss,
+  processFault,
+  serviceFault,
+  threadFault,
+} from './faults.ts';
 import { type Story, story } from './story.ts';
 
 const { hang, crash, stall, 'host-gone': hostGone } = FAULTS;
@@ -255,6 +267,9 @@ const ORDINARY: readonly Story[] = [
     processFault({ kind: 'waves', pauseMs: 1_700, everyMs: 7_700 })(2),
     hang(3),
   ]),
+  story('only new processes reach the database, ELB checks', 7, ELB, [databaseFailover()]),
+  story('the database is down for four minutes, ELB checks', 8, ELB, [databaseOutage(0, 240)]),
+  story('a host loses packets', 2, AS_INIT, [packetLoss(2, 0.3)]),
   story('an overload spreads, ELB checks', 5, { ...ELB, healthCheck: FASTEST_CHECK }, [
     threadFault({ on: 'all', delayMs: 3_000, staggerMs: 40_000, lastsMs: 200_000 })(1),
   ]),
