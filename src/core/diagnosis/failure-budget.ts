@@ -31,18 +31,18 @@ export const withFailingTime = (given: readonly ProbedNode[], context: Context):
   const { nowMs } = observation;
   const nodes = given.map((node) => ({ ...node, memory: carriedOver(node, context) }));
   const listed = nodes.filter(({ facts }) => isPossiblyListed(facts.membership));
-  const isCurrent = (symptom: Symptom, { memory }: ProbedNode): boolean =>
-    nowMs - (memory.failingTime?.[symptom]?.atMs ?? 0) < CURRENT_MS;
+  const wasJustSilent = ({ memory }: ProbedNode): boolean =>
+    nowMs - (memory.failingTime?.silence?.atMs ?? 0) < CURRENT_MS;
   // A silent or slow member fails its peers' links and application checks too, and so does a cut link.
   const busy = listed.filter(isBusy);
   const isDisturbed =
-    listed.some((node) => node.verdict.verdict !== 'works' || isCurrent('silence', node)) ||
+    listed.some((node) => node.verdict.verdict !== 'works' || wasJustSilent(node)) ||
     busy.length > 1 ||
     busy.some(({ memory }) => (memory.late?.tookMs ?? 0) > policy.probeDeadlineMs);
   const hasCut = cuts.some(({ via, to }) => core.includes(via) && core.includes(to));
   const cutEnd = youngerEndOfCut(listed, context);
   const symptomOf = (node: ProbedNode): keyof typeof RATES | null => {
-    if (isTooSlow(node) && !isCurrent('silence', node)) return 'slowness';
+    if (isTooSlow(node) && !wasJustSilent(node)) return 'slowness';
     if (isDisturbed) return null;
     if (hasCut) return node.instance.instanceId === cutEnd ? 'link' : null;
     return failsApplication(node) ? 'application' : null;

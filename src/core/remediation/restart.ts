@@ -102,7 +102,8 @@ export const evictionAfterStop = (tick: PlanContext, restart: Restart): 'kill' |
   const { remedy, phase, phaseSinceMs, commandId, instanceId } = restart;
   const member = tick.facts.members.get(instanceId);
   if (remedy === undefined || phase !== 'stop' || member?.instance !== 'running' || member.isLeaving) return null;
-  if (tick.state.failover !== null || tick.state.evictions.some(isSame(restart))) return null;
+  if (tick.holds.length > 0 || tick.state.failover !== null || tick.state.evictions.some(isSame(restart))) return null;
+  if (member.isHealthy && isOutdated(tick, restart)) return null;
   const result = commandResult(tick, commandId);
   const isReplaced = remedy.kind === 'replacement';
   if (result?.status === 'succeeded' && isReplaced) return 'replace';
@@ -117,6 +118,11 @@ export const evictionAfterStop = (tick: PlanContext, restart: Restart): 'kill' |
   // A member that is still in the cluster may be handing its data over, so it gets the whole deadline of a stop.
   return !isInCluster && result?.status === 'pending' && tookMs >= LINGERING_STOP_MS ? 'kill' : null;
 };
+
+/** The diagnosis behind the stop no longer holds: a pause or a block has outlasted the stop, or another process runs. */
+const isOutdated = ({ policy, state, observation }: PlanContext, { instanceId, startedAtMs }: Restart): boolean =>
+  (activeGroupState(state).nodes[instanceId]?.uuidSinceMs ?? 0) > startedAtMs ||
+  observation.nowMs - startedAtMs > policy.drainMs + policy.stopDeadlineMs + COMMAND_EXPIRY_MS;
 
 const advance = (tick: PlanContext, restart: Restart): Progress => {
   const { state, holds, observation } = tick;

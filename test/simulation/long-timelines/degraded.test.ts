@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import {
   afterAction,
+  command,
   cutLink,
   databaseFailover,
   databaseOutage,
@@ -123,6 +124,17 @@ describe('one degraded member', () => {
   it('is not stopped if a pause begins during its drain', async () => {
     const played = await watch(2, BALANCED, poolFills(2), afterAction('deregister', paused(1, 600)));
     expect(remediesOf(played)).toBe('');
+  });
+
+  it('is not killed after a long pause, if its stop was lost and its fault has ended', async () => {
+    const agentDown: Trouble = { at: at(), what: 'agentDown', nodes: [2], lastsMs: 100_000 };
+    const played = await watch(8, BALANCED, FAULTS['link-cut'](2), agentDown, afterAction('stop', paused(1, 200)));
+    expect([actionsOf(played), endingOf(played)]).toEqual([['deregister i-3', 'stop i-3', 'register i-3'], WHOLE]);
+  });
+
+  it('does not wait for the spare of a replacement in progress', async () => {
+    const played = await watch(4, BALANCED, command('replace')(0, 2), waves(2, 5));
+    expect(secondOf(played, 'stop i-2')).toBeLessThan(75);
   });
 
   it('has a rate limit of its own', async () => {
