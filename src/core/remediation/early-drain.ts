@@ -6,6 +6,7 @@
  */
 
 import { isUnsteady, keepsFailing } from '../diagnosis/degradation.ts';
+import { losesPackets } from '../diagnosis/packet-loss.ts';
 import { standingOf } from '../facts/instance.ts';
 import { certainlyServes } from '../facts/serving.ts';
 import { isHealthyTarget } from '../facts/targets.ts';
@@ -118,7 +119,7 @@ export const areOthersHealthy = (
 /**
  * Whether a member that was drained early has been healthy for long enough to be registered again. One that keeps failing
  * must be steady first, unless no other target is healthy. Any other has no wait if its process has been restarted since
- * the failure began, or if it is only `Unreachable`.
+ * the failure began, or if only a prober's path makes it `Unreachable`.
  */
 export const isStableAgain = (tick: PlanContext, node: Member, failingSinceMs: number): boolean => {
   const { policy, state, nodes, observation } = tick;
@@ -130,7 +131,7 @@ export const isStableAgain = (tick: PlanContext, node: Member, failingSinceMs: n
   if (isServed && isUnsteady(policy, memory ?? {}, observation.nowMs)) return false;
   return (
     refusedAtMs >= failingSinceMs ||
-    node.condition === 'Unreachable' ||
+    (node.condition === 'Unreachable' && !losesPackets(memory ?? {})) ||
     observation.nowMs - (worksSinceMs ?? Infinity) >= policy.stableAfterMs
   );
 };
