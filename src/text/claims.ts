@@ -55,13 +55,10 @@ export const usersClaimOf = (summary: Partial<Summary> = {}): UsersClaim => {
   return signs.length > 0 ? { state: 'unconfirmed', signs } : { state: 'noFailureSeen' };
 };
 
-/** A silence that one round alone shows is recorded as about a second, and may have been shorter than any request's timeout. */
-const FELT_SILENCE_MS = 1_500;
-
-/** Repeated silences are failed checks too, although each is too brief to count as an outage. */
-export const withRepeatedSilences = (claim: UsersClaim, { state, nowMs }: Situation): UsersClaim => {
+/** Repeated silences are failed checks too, if they are long enough to spend their member's budget. */
+export const withRepeatedSilences = (claim: UsersClaim, { state, group, nowMs }: Situation): UsersClaim => {
   const last = repeatedSilencesOf(state, nowMs).findLast(
-    ({ isConfirmed, lastedMs }) => isConfirmed && lastedMs >= FELT_SILENCE_MS,
+    ({ isConfirmed, instanceId }) => isConfirmed && group.nodes[instanceId]?.failingTime?.silence !== undefined,
   );
   return claim.state === 'noFailureSeen' && last !== undefined
     ? { state: 'failed', agoMs: nowMs - last.endedAtMs, isRecurring: true }
