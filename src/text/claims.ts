@@ -55,10 +55,14 @@ export const usersClaimOf = (summary: Partial<Summary> = {}): UsersClaim => {
   return signs.length > 0 ? { state: 'unconfirmed', signs } : { state: 'noFailureSeen' };
 };
 
+/** The most that the lost answers of a single round spend. Harmless packet loss causes such a round now and then. */
+const ONE_ROUND_MS = 1_500;
+
 /** Repeated silences are failed checks too, if they are long enough to spend their member's budget. */
 export const withRepeatedSilences = (claim: UsersClaim, { state, group, nowMs }: Situation): UsersClaim => {
   const last = repeatedSilencesOf(state, nowMs).findLast(
-    ({ isConfirmed, instanceId }) => isConfirmed && group.nodes[instanceId]?.failingTime?.silence !== undefined,
+    ({ isConfirmed, instanceId }) =>
+      isConfirmed && (group.nodes[instanceId]?.failingTime?.silence?.spentMs ?? 0) > ONE_ROUND_MS,
   );
   return claim.state === 'noFailureSeen' && last !== undefined
     ? { state: 'failed', agoMs: nowMs - last.endedAtMs, isRecurring: true }
