@@ -316,8 +316,11 @@ const atTarget = (situation: Assessment, instance: Instance): Finding | null => 
   // A check that has never passed may have a wrong path, so it counts only if the load balancer's check fails too.
   const hasPassed = unservedSinceMs !== undefined || group.usersFail !== undefined;
   if (!certainlyFailsUsers(node.facts) || !(hasPassed || isUnhealthyTarget(instance))) return null;
-  const isStatus = node.facts.serving.errors.includes('status');
-  return { ...about, kind: 'application', briefMs: isStatus && unservedSinceMs != null ? REROUTE_MS : 0 };
+  const { errors } = node.facts.serving;
+  // Users wait longer than a probe does, so a check that only times out must last as long as a silence must.
+  if (errors.every((each) => each === 'timeout')) return { ...about, kind: 'application', briefMs: PATIENCE_MS };
+  const mayBeOnPurpose = errors.includes('status') && unservedSinceMs != null;
+  return { ...about, kind: 'application', briefMs: mayBeOnPurpose ? REROUTE_MS : 0 };
 };
 
 /**

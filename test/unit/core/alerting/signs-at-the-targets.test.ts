@@ -189,3 +189,14 @@ it('members that answered wrongly and are now unreadable still fail, although on
     'faulty i-1 i-2 i-3',
   );
 });
+
+it.each([
+  [0, true],
+  [2_000, undefined],
+])('an application check that has timed out for %i ms is brief: %s', (forMs, isBrief) => {
+  const timeout = answers(3, { application: { answer: 'silent', cause: 'answerTimeout', tookMs: 600 } });
+  const signs = [{ kind: 'application', instanceIds: ['i-3'], count: 1, of: 3, sinceMs: T0 - forMs }];
+  expect(signsAfter(timeout, summary({ signs })).map((each) => [each.kind, each.isBrief])).toEqual([
+    ['application', isBrief],
+  ]);
+});
