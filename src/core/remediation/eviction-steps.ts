@@ -271,11 +271,16 @@ const withKillEffect = (eviction: Eviction, { killSign, nowMs }: EvictionContext
   withStep(eviction, 'kill', killEffectAfter(evictionStepOf(eviction, 'kill'), killSign, nowMs));
 
 /**
- * Whether to wait for newer member lists before a fence or a replacement begins. The current lists still name the
- * victim, but they were read too early to show the effect of the kill.
+ * Whether to wait for newer member lists before a fence or a replacement begins. Either the current lists were read too
+ * early to show the effect of the kill, or they are the first without the victim, and a restart needs a second round.
  */
-const areNewerListsAwaited = (eviction: Eviction, { fence, listedLast, probedAtMs }: EvictionContext): boolean =>
-  fence === null && listedLast && predatesKillEffect(evictionStepOf(eviction, 'kill'), probedAtMs);
+const areNewerListsAwaited = (eviction: Eviction, context: EvictionContext): boolean => {
+  const { fence, listed, listedLast, endsInRestart, probedAtMs } = context;
+  if (fence !== null) return false;
+  return listedLast
+    ? predatesKillEffect(evictionStepOf(eviction, 'kill'), probedAtMs)
+    : listed === true && endsInRestart && isKillResultAwaited(eviction, context);
+};
 
 const withEvictedAt = (eviction: Eviction, { listed, nowMs }: EvictionContext): Eviction =>
   listed === false && eviction.evictedAtMs === null ? { ...eviction, evictedAtMs: nowMs } : eviction;

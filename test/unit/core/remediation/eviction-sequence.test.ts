@@ -265,3 +265,10 @@ describe('the termination', () => {
     expect(next({ atS: 60, listed: false, ...given })).toMatchObject({ acts: [{ kind: 'replace' }], lastLook });
   });
 });
+
+it.each([
+  [6, []],
+  [16, ['replace']],
+])('a restart whose victim has left in only one round, %i s after the kill, leads to %j', (atS, actions) => {
+  expect(actionsOf({ atS, listedLast: false, endsInRestart: true, killSign: 'refusal' })).toEqual(actions);
+});
