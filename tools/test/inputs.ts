@@ -27,12 +27,16 @@ export const readSource = (checkout: string): Source => {
 const DOCS = /^docs\/|\.md$/;
 /** Tests, and the tools that choose them. The digest covers a job's own command, so it need not cover the job lists. */
 const TESTS = /\.test\.ts$|^tools\/(mutat|test\/(scenario-)?jobs\.ts)/;
+/** Only the jobs that read all tests read the benchmark and its results. The cold-start test imports startup.ts. */
+const BENCHMARK = /^tools\/bench(?!\/startup\.ts)/;
 
 export const digestOf = (job: Job, source: Source): string => {
   const { reads = [], environment } = job;
   const command = isVitestJob(job) ? filesOf(job) : job.script;
-  const isRead = (file: string): boolean =>
-    DOCS.test(file) ? reads.includes('docs') : !TESTS.test(file) || reads.includes('tests') || command.includes(file);
+  const isRead = (file: string): boolean => {
+    if (DOCS.test(file)) return reads.includes('docs');
+    return !(TESTS.test(file) || BENCHMARK.test(file)) || reads.includes('tests') || command.includes(file);
+  };
   const files = [...source.files].filter(([file]) => isRead(file));
   const revision = reads.includes('commit') ? source.revision : null;
   return hash('sha256', JSON.stringify({ command, environment, files, revision })).slice(0, 16);

@@ -34,6 +34,8 @@ describe('the inputs of a job', () => {
     ['docs/fleets.schema.json', ['unit', 'aws-calls']],
     ['test/e2e/fleet/hung-member.test.ts', ['unit', 'eviction', 'check']],
     ['test/support/runbook.ts', NAMES],
+    ['tools/bench/published.json', ['unit', 'check']],
+    ['tools/bench/startup.ts', NAMES],
     ['src/core/step.ts', NAMES],
     ['package-lock.json', NAMES],
     ['.lab/logs/run.log', []],
