@@ -1,6 +1,8 @@
 /** `npm run bench`: measures every figure that the project publishes. `--help` explains how to run a subset. */
+
 import { resolve } from 'node:path';
 import { canRehearse } from '../lab/run/launch.ts';
+import { findScenario } from '../lab/scenarios/all.ts';
 import { createPackages, packageQuorate } from '../lab/setup/packages.ts';
 import { prepare } from '../lab/setup/prepare.ts';
 import { timeCommand } from './bench/commands.ts';
@@ -151,7 +153,7 @@ const main = async (argv: readonly string[]): Promise<number> => {
     for (const run of plan) console.log(keyOf(run));
     return 0;
   }
-  if (!canRehearse()) return 2;
+  if (!canRehearse(plan.some(({ scenario }) => findScenario(scenario)?.losesPackets))) return 2;
   const report = await measureAll(options, before);
   if (options.publish || isTableComplete(report)) await publish(CHECKOUT, report);
   else console.log(pageOf(report));

@@ -29,13 +29,16 @@ export interface Tuning {
   readonly isRecommended?: boolean;
   /** Overrides the `backup-count` of either. */
   readonly backups?: number;
+  /** JVM options in addition to those of either. */
+  readonly moreJavaOptions?: readonly string[];
 }
 
-export const javaOptionsOf = ({ isTuned, isRecommended }: Tuning): string =>
+export const javaOptionsOf = ({ isTuned, isRecommended, moreJavaOptions = [] }: Tuning): string =>
   [
     ...(isRecommended ? RECOMMENDED.javaOptions : []),
     ...(isTuned ? TUNING.javaOptions : []),
     ...(isRecommended && isTuned ? RECOMMENDED.javaOptionsWhenTuned : []),
+    ...moreJavaOptions,
   ].join(' ');
 
 export const unitOf = ({ isTuned, isRecommended }: Tuning): { readonly restart?: 'always' } => ({

@@ -40,8 +40,10 @@ export const impactOf = (
 ): NonNullable<ScenarioResult['impact']> => {
   const loggedOut = usersOf(sessions.filter(({ end }) => end?.how === 'forced'));
   const lockedOut = sessions.filter(({ id, user }) => unreachable.includes(id) && !loggedOut.has(user));
+  const lastFailureMs = calls.reduce((last, call) => (call.failed ? Math.max(last, call.startMs) : last), faultAtMs);
   return {
     outageMs: outageMsOf(calls, faultAtMs, endMs),
+    calmMs: Math.max(0, Math.round(endMs - lastFailureMs)),
     failed: calls.filter((call) => call.failed && call.startMs + call.durationMs >= faultAtMs).length,
     loggedOut: loggedOut.size,
     lockedOut: usersOf(lockedOut).size,

@@ -95,6 +95,8 @@ const resultSchema = v.strictObject({
     v.strictObject({
       /** The total length of all outages; `null`: requests still failed at the end. */
       outageMs: maybeMs,
+      /** For how long no request had failed when the run ended. Results before 0.6.0 have none. */
+      calmMs: v.exactOptional(ms),
       /** Requests that failed since the fault. */
       failed: count,
       /** Users who lost a session, whether or not a copy of it was left. */

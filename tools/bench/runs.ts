@@ -10,7 +10,15 @@ import { seconds } from './figures.ts';
 import { watchLoad } from './machine.ts';
 import { GOAL_SCENARIOS, INCIDENT_SCENARIOS, keyOf, nameOf, type PlannedRun, QUORUM_SCENARIOS } from './plan.ts';
 import type { PlayedRun } from './report.ts';
-import { DEFAULT_HEARTBEAT_S, hasIntendedPause, PHASES, SETTLE_S, type Settings, SLOW_LAG_S } from './table/layout.ts';
+import {
+  DEFAULT_HEARTBEAT_S,
+  hasIntendedPause,
+  PHASES,
+  rowOf,
+  SETTLE_S,
+  type Settings,
+  SLOW_LAG_S,
+} from './table/layout.ts';
 
 /** The time that SSM takes to dispatch a command, and again to report its result. Published with every figure. */
 const SSM_DELAY_MS = 1_500;
@@ -66,9 +74,13 @@ export const labOptionsOf = (run: PlannedRun): Omit<RunOptions, 'build'> => {
     const recommended = findScenario(scenario)?.isRecommended === true;
     return runOptionsOf(scenario, { ...baseOptions, elb, recommended }, 0);
   }
-  const shared = { production: true, watch: baseOptions.cap, settle: SETTLE_S };
-  const checkPhase = PHASES[seed - 1] ?? 0;
-  return { ...runOptionsOf(scenario, { ...baseOptions, ...LAB_FLAGS[settings], ...shared }, 0), checkPhase };
+  const { isLasting, javaOptions } = rowOf(scenario) ?? {};
+  const shared = { production: true, watch: baseOptions.cap, ...(!isLasting && { settle: SETTLE_S }) };
+  return {
+    ...runOptionsOf(scenario, { ...baseOptions, ...LAB_FLAGS[settings], ...shared }, 0),
+    ...(settings !== 'defaults' && javaOptions && { moreJavaOptions: javaOptions }),
+    checkPhase: PHASES[seed - 1] ?? 0,
+  };
 };
 
 /** Never rejects. */

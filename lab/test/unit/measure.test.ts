@@ -126,6 +126,11 @@ describe('the impact on users', () => {
     expect(impactOf([...calm, ...failures], census, 5_000, 60_000).outageMs).toBe(outageMs);
   });
 
+  it('has the calm time at the end, since the last failure or else since the fault', () => {
+    const calmAfter = (atMs: number) => impactOf([...calm, call(atMs, true)], census, 5_000, 60_000).calmMs;
+    expect([calmAfter(51_000), calmAfter(1_000)]).toEqual([9_000, 55_000]);
+  });
+
   it('counts each user once, as logged out or else as locked out', () => {
     const sessions = [
       session('a', { user: 1, end: end('forced', 6_000) }),

@@ -47,8 +47,8 @@ const linesOf = (page: string, fault: string) =>
     .map((line) => line.slice(2, -2).split(' | ').slice(1));
 
 describe('the plan of the table', () => {
-  it('has 73 runnable runs, all under production conditions', () => {
-    expect(new Set(PLAN.map(keyOf)).size).toBe(73);
+  it('has 91 runnable runs, all under production conditions', () => {
+    expect(new Set(PLAN.map(keyOf)).size).toBe(91);
     for (const run of PLAN) {
       expect(findScenario(run.scenario)).toBeDefined();
       expect(refusalOf(run.scenario, run.controller)).toBeNull();
@@ -56,9 +56,20 @@ describe('the plan of the table', () => {
       expect(labOptionsOf(run)).toMatchObject({
         conditions: { ...PRODUCTION, ...(run.settings === 'lagging' && { deregistrationLagMs: 15_000 }) },
         watchMs: 360_000,
-        settleMs: 60_000,
       });
     }
+  });
+
+  it('watches a lasting fault equally long in all columns, and gives the same extra setting to tuning and to Quorate', () => {
+    const optionsOf = (name: string) => PLAN.filter(({ scenario }) => scenario === name).map(labOptionsOf);
+    expect(optionsOf('busy-hang').map(({ settleMs }) => settleMs)).toEqual([60_000, 60_000, 60_000]);
+    expect(optionsOf('link-cut').map((each) => [each.settleMs, javaOptionsOf(each).includes('disconnection')])).toEqual(
+      [
+        [undefined, false],
+        [undefined, true],
+        [undefined, true],
+      ],
+    );
   });
 
   it('gives each column its settings', () => {
@@ -131,7 +142,7 @@ describe('the table', () => {
       ),
     );
     expect(linesOf(page, 'Hang')[0]).toEqual(['not measured', '**21 logged out**, 1,234+', '150 (100-220)', 'better']);
-    expect(page).toContain('Only 4 of the 73 planned runs');
+    expect(page).toContain('Only 4 of the 91 planned runs');
     expect(page).toContain('commit abc1234');
   });
 
@@ -203,6 +214,21 @@ describe('the table', () => {
     expect(linesOf(page, 'Stuck threads')[1]?.[1]).toMatch(/^never/);
   });
 
+  it.each([
+    [9_000, ['1,234+', 'never']],
+    [60_000, ['1,234', '42']],
+  ])('ends a lasting fault only after a calm minute: %i ms give %j', (calmMs, expected) => {
+    const runs = cell('repeated-pauses', 'tuned', [{ calmMs }], {
+      allServingAtMs: 62_000,
+      killed: { faulty: 0, healthy: 0 },
+    });
+    expect(
+      linesOf(pageOf(reportOf(runs)), 'Repeated pauses')
+        .slice(0, 2)
+        .map(([, tuned]) => tuned),
+    ).toEqual(expected);
+  });
+
   it('counts only the commits at which Quorate was measured', () => {
     const session = (commit: string, runs: readonly PlannedRun[]) => ({
       command: 'npm run bench',
@@ -253,29 +279,38 @@ describe('the table', () => {
 
 describe('the chart', () => {
   const barsOf = (...runs: PlayedRun[][]) =>
-    [...chartOf(runs.flat()).matchAll(/<path d="[^h]*h(\d+)l(\d+)[^>]*><text[^>]*>(.*)<\/text>/g)].map(
-      ([, width, tip, label]) => [Number(width), tip !== '0', label?.replaceAll(/<[^>]*>/g, ' ').trim()],
+    [...chartOf(runs.flat()).matchAll(/^<rect x="\d+" y="\d+" width="(\d+)"[^>]*><text[^>]*>(.*)<\/text>/gm)].map(
+      ([, width, label]) => [Number(width), label?.replaceAll(/<[^>]*>/g, ' ').trim()],
     );
 
-  it('draws the means on one scale, and marks a bar that is cut off, logouts and an outage that lasted', () => {
+  it('draws all three columns in proportion, and marks logouts and an outage that lasted', () => {
     expect(
       barsOf(
-        cell('hung-member', 'tuned', [{ failed: 3_000, outageMs: null, loggedOut: 4 }]),
+        cell('hung-member', 'defaults', failing(10_500)),
+        cell('hung-member', 'tuned', [{ failed: 21_000, outageMs: null, loggedOut: 4 }]),
         cell('hung-member', 'recommended', failing(200, 400)),
       ),
     ).toEqual([
-      [620, true, '3,000, still failing at the end (bar cut off) 4 logged out'],
-      [310, false, '300'],
+      [210, '10,500'],
+      [420, '21,000, not ended 4 logged out'],
+      [6, '300'],
     ]);
   });
 
-  it('draws losses as well as wins, and counts the ties', () => {
+  it('draws losses as well as wins, and names the ties', () => {
     const runs = Object.entries({ 'hung-member': 500, 'long-gc': 310, 'stuck-member': 100 }).flatMap(([name, own]) => [
       ...cell(name, 'tuned', failing(300)),
       ...cell(name, 'recommended', failing(own)),
     ]);
-    expect(barsOf(runs).map(([, , label]) => label)).toEqual(['300', '100', '300', '500']);
-    expect(chartOf(runs)).toContain('in 1 of 3 faults, ties in 1 and loses in 1');
+    expect(barsOf(runs).map(([, label]) => label)).toEqual([
+      'not measured',
+      '300',
+      '100',
+      'not measured',
+      '300',
+      '500',
+    ]);
+    expect(chartOf(runs)).toMatch(/Better.*1 of 3.*Stuck threads.*Worse.*1 of 3.*Hang.*A tie.*1 of 3.*Long pause/s);
   });
 
   it('leaves out a fault that lacks a column', () => {

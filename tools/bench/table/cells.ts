@@ -3,7 +3,7 @@ import type { ScenarioResult } from '../../../lab/measure/result.ts';
 import { findScenario } from '../../../lab/scenarios/all.ts';
 import { thousands } from '../figures.ts';
 import type { PlayedRun } from '../report.ts';
-import type { Column, Row } from './layout.ts';
+import { type Column, type Row, SETTLE_S } from './layout.ts';
 
 /** A figure over the runs of a cell. */
 export interface Range {
@@ -31,13 +31,18 @@ const rangeOf = (values: readonly number[]): Range => ({
   most: Math.max(...values),
 });
 
-const recoverySOf = ({ recoveredAtMs, allServingAtMs = recoveredAtMs, faultAtMs, impact }: ScenarioResult): number =>
-  allServingAtMs === null || impact?.outageMs === null ? Infinity : (allServingAtMs - (faultAtMs ?? 0)) / 1_000;
+const stillFails = ({ isLasting }: Row, { impact }: ScenarioResult): boolean =>
+  impact?.outageMs === null || (isLasting === true && (impact?.calmMs ?? 0) < SETTLE_S * 1_000);
+
+const recoverySOf = (row: Row, result: ScenarioResult): number => {
+  const { recoveredAtMs, allServingAtMs = recoveredAtMs, faultAtMs } = result;
+  return allServingAtMs === null || stillFails(row, result) ? Infinity : (allServingAtMs - (faultAtMs ?? 0)) / 1_000;
+};
 
 /** Older runs have only the first recovery, which may not have lasted. A range must not mix the two measures. */
-const recoveryRangeOf = (results: readonly ScenarioResult[]): Range => {
+const recoveryRangeOf = (row: Row, results: readonly ScenarioResult[]): Range => {
   const newer = results.filter(({ allServingAtMs }) => allServingAtMs !== undefined);
-  return rangeOf((newer.length > 0 ? newer : results).map(recoverySOf));
+  return rangeOf((newer.length > 0 ? newer : results).map((result) => recoverySOf(row, result)));
 };
 
 /** @returns `undefined` when the cell has not been measured */
@@ -54,8 +59,8 @@ export const cellOf = (runs: readonly PlayedRun[], row: Row, column: Column): Ce
     loggedOut: rangeOf(impacts.map(({ loggedOut, lockedOut }) => loggedOut + lockedOut)),
     // The impact counts from when the fault is complete, but a JVM fails requests while its Metaspace is still filling.
     failed: rangeOf(results.map(({ calls }) => calls.failed)),
-    isUnmitigated: impacts.some(({ outageMs }) => outageMs === null),
-    recoveryS: findScenario(row.scenario)?.latentMs === undefined ? recoveryRangeOf(results) : null,
+    isUnmitigated: results.some((result) => stillFails(row, result)),
+    recoveryS: findScenario(row.scenario)?.latentMs === undefined ? recoveryRangeOf(row, results) : null,
     needlessKills: kills.length === 0 ? null : rangeOf(kills),
   };
 };

@@ -1,90 +1,123 @@
 /**
- * Draws the comparison with tuning alone as SVG. Each fault that Quorate wins or loses gets a pair of bars, and the
- * title counts the ties. Pure.
+ * Draws the comparison table as SVG. Each fault that Quorate wins or loses against tuning alone gets a bar for each
+ * column, and the ties are named below. Pure.
  */
 import { thousands } from '../figures.ts';
 import type { PlayedRun } from '../report.ts';
 import { type Cell, cellOf } from './cells.ts';
 import { type Verdict, verdictOf } from './goal.ts';
-import { ROWS, SET_UP, TUNED } from './layout.ts';
+import { COLUMNS, ROWS, SET_UP, TUNED } from './layout.ts';
 
 // All sizes are in px. The width is that of a README on GitHub.
 const WIDTH = 830;
 const MARGIN = 16;
-const BARS_LEFT = 176;
-const BAR_MAX = 620;
-const BAR_HEIGHT = 20;
+const BARS_LEFT = 170;
+/** This leaves room for the longest label behind a full bar. */
+const BAR_MAX = 420;
+const BAR_HEIGHT = 14;
+const BAR_STEP = 15;
 /** From the top of a bar to the baseline of its label. */
-const BASELINE = 15;
-const TIP_WIDTH = 10;
-const LEGEND_TOP = 46;
-const LEGEND_STEP = 130;
-const PAIRS_TOP = 82;
-const PAIR_HEIGHT = 54;
-/** The failed requests of a full bar. A scale that fits the longest outages would leave most bars 10 px wide. */
-const SCALE_END = 600;
-/** The fills are light, because the labels are written on the bars. */
-const FILL = { tuned: '#d0d7de', own: '#80c4ff' };
+const BASELINE = 12;
+const LINE_HEIGHT = 22;
+const GAP = 10;
+const LEGEND_STEP = 120;
+/** SVG does not wrap text, and this many of the longest names fit on a line. */
+const TIES_PER_LINE = 5;
+/** In the order of `COLUMNS`. They differ in brightness too, for readers who cannot tell the hues apart. */
+const FILLS = ['#d0d7de', '#8c959f', '#0550ae'];
 const WARNING = 'fill="#a40e26" font-weight="bold"';
 
-interface Pair {
+interface Comparison {
   readonly fault: string;
-  readonly tuned: Cell;
-  readonly own: Cell;
+  /** In the order of `COLUMNS`. */
+  readonly cells: readonly (Cell | undefined)[];
   readonly verdict: Verdict;
+  /** By how many failed requests Quorate and tuning alone differ. */
+  readonly difference: number;
 }
 
+/** A strip across the chart, whose coordinates begin at its own top. */
+interface Strip {
+  readonly height: number;
+  readonly svg: string;
+}
+
+const text = (x: number, y: number, content: string, style?: string): string =>
+  `<text x="${x}" y="${y}"${style ? ` ${style}` : ''}>${content}</text>`;
+
+const line = (content: string, style?: string, gap = 0): Strip => ({
+  height: gap + LINE_HEIGHT,
+  svg: text(MARGIN, gap + BASELINE, content, style),
+});
+
+const bar = (column: number, x: number, y: number, width: number, label: string): string =>
+  `<rect x="${x}" y="${y}" width="${width}" height="${BAR_HEIGHT}" fill="${FILLS[column]}"/>` +
+  text(x + width + 6, y + BASELINE, label);
+
 const labelOf = ({ failed, isUnmitigated, loggedOut }: Cell): string => {
-  const count = thousands(Math.round(failed.mean));
-  const remarks = [isUnmitigated ? ', still failing at the end' : '', failed.mean > SCALE_END ? ' (bar cut off)' : ''];
-  const users = Math.ceil(loggedOut.mean);
-  return count + remarks.join('') + (users === 0 ? '' : `<tspan dx="10" ${WARNING}>${users} logged out</tspan>`);
+  const count = thousands(Math.round(failed.mean)) + (isUnmitigated ? ', not ended' : '');
+  const users = Math.max(1, Math.round(loggedOut.mean));
+  return loggedOut.most === 0 ? count : `${count}<tspan dx="8" ${WARNING}>${users} logged out</tspan>`;
 };
 
-const barOf = (cell: Cell, fill: string, top: number): string => {
-  const width = Math.round(BAR_MAX * Math.min(1, cell.failed.mean / SCALE_END));
-  const tip = cell.failed.mean > SCALE_END ? TIP_WIDTH : 0;
-  return (
-    `<path d="M${BARS_LEFT} ${top}h${width}l${tip} ${BAR_HEIGHT / 2} ${-tip} ${BAR_HEIGHT / 2}h${-width}z" fill="${fill}"/>` +
-    `<text x="${BARS_LEFT + 6}" y="${top + BASELINE}">${labelOf(cell)}</text>`
+/** Each fault has its own linear scale. One that fits the longest outage would hide the differences in all others. */
+const barsOf = ({ fault, cells }: Comparison): Strip => {
+  const most = Math.max(1, ...cells.map((cell) => cell?.failed.mean ?? 0));
+  const bars = cells.map((cell, column) => {
+    const width = Math.ceil((BAR_MAX * (cell?.failed.mean ?? 0)) / most);
+    return bar(column, BARS_LEFT, column * BAR_STEP, width, cell ? labelOf(cell) : 'not measured');
+  });
+  const name = text(MARGIN, BAR_STEP + BASELINE, fault, 'font-size="14"');
+  return { height: cells.length * BAR_STEP + GAP, svg: [name, ...bars].join('\n') };
+};
+
+const namesOf = (ties: readonly Comparison[]): readonly Strip[] =>
+  [...Map.groupBy(ties, (_, at) => Math.floor(at / TIES_PER_LINE)).values()].map((some) =>
+    line(some.map(({ fault }) => fault).join(' · '), 'font-size="14"'),
   );
+
+const LEGEND: Strip = {
+  height: LINE_HEIGHT,
+  svg: COLUMNS.map(({ head }, column) => bar(column, MARGIN + column * LEGEND_STEP, 0, BAR_HEIGHT, head))
+    .concat(text(WIDTH - MARGIN, BASELINE, 'Each fault has its own linear scale.', 'text-anchor="end" fill="#59636e"'))
+    .join(''),
 };
 
-const barsOf = ({ fault, tuned, own, verdict }: Pair, top: number): readonly string[] => [
-  `<text x="${MARGIN}" y="${top + BAR_HEIGHT / 2 + BASELINE}" font-size="15"${verdict === 'worse' ? ` ${WARNING}` : ''}>${fault}</text>`,
-  barOf(tuned, FILL.tuned, top),
-  barOf(own, FILL.own, top + BAR_HEIGHT + 1),
+const HEADINGS: readonly (readonly [Verdict, string])[] = [
+  ['better', 'Better than tuning alone'],
+  ['worse', 'Worse than tuning alone'],
+  ['tie', 'A tie with tuning alone'],
 ];
 
-const keyOf = (name: string, fill: string, left: number): string =>
-  `<rect x="${left}" y="${LEGEND_TOP}" width="${BAR_HEIGHT}" height="${BAR_HEIGHT}" fill="${fill}"/>` +
-  `<text x="${left + BAR_HEIGHT + 6}" y="${LEGEND_TOP + BASELINE}">${name}</text>`;
-
-const pairsOf = (runs: readonly PlayedRun[]): readonly Pair[] =>
+/** A fault counts only if it has been measured with Quorate and with tuning alone. */
+const comparisonsOf = (runs: readonly PlayedRun[]): readonly Comparison[] =>
   ROWS.flatMap((row) => {
     const [tuned, own] = [TUNED, SET_UP].map((column) => cellOf(runs, row, column));
-    return tuned && own ? { fault: row.fault, tuned, own, verdict: verdictOf(row, own, tuned) } : [];
+    if (tuned === undefined || own === undefined) return [];
+    const cells = COLUMNS.map((column) => cellOf(runs, row, column));
+    const difference = Math.abs(tuned.failed.mean - own.failed.mean);
+    return { fault: row.fault, cells, verdict: verdictOf(row, own, tuned), difference };
   });
 
-const savedBy = ({ tuned, own }: Pair): number => tuned.failed.mean - own.failed.mean;
+const TITLE = 'Failed requests and users logged out';
 
-/** A fault counts only if it has been measured both ways. */
 export const chartOf = (runs: readonly PlayedRun[]): string => {
-  const pairs = pairsOf(runs);
-  const count = (wanted: Verdict): number => pairs.filter(({ verdict }) => verdict === wanted).length;
-  const title = `Logouts and failed requests: Quorate wins in ${count('better')} of ${pairs.length} faults, ties in ${count('tie')} and loses in ${count('worse')}`;
-  const drawn = pairs.filter(({ verdict }) => verdict !== 'tie').toSorted((a, b) => savedBy(b) - savedBy(a));
-  const height = PAIRS_TOP + drawn.length * PAIR_HEIGHT;
+  const all = comparisonsOf(runs);
+  const sections = HEADINGS.flatMap(([verdict, heading]) => {
+    const some = all.filter((each) => each.verdict === verdict);
+    return [
+      line(`${heading}: ${some.length} of ${all.length} faults`, 'font-size="15" font-weight="bold"', GAP),
+      ...(verdict === 'tie' ? namesOf(some) : some.toSorted((a, b) => b.difference - a.difference).map(barsOf)),
+    ];
+  });
+  const strips = [line(TITLE, 'font-size="17" font-weight="bold"'), LEGEND, ...sections];
+  const topOf = (at: number): number => strips.slice(0, at).reduce((top, { height }) => top + height, MARGIN);
+  const height = topOf(strips.length) + GAP;
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" width="${WIDTH}" height="${height}" viewBox="0 0 ${WIDTH} ${height}" font-family="Helvetica, Arial, sans-serif" font-size="13" fill="#1f2328">`,
-    `<title>${title}</title>`,
+    `<title>${TITLE}</title>`,
     '<rect width="100%" height="100%" rx="6" fill="#fff"/>',
-    `<text x="${MARGIN}" y="30" font-size="17" font-weight="bold">${title}</text>`,
-    `<text x="${MARGIN}" y="${LEGEND_TOP + BASELINE}" font-weight="bold">Failed requests</text>`,
-    keyOf(TUNED.head, FILL.tuned, BARS_LEFT),
-    keyOf(SET_UP.head, FILL.own, BARS_LEFT + LEGEND_STEP),
-    `<text x="${WIDTH - MARGIN}" y="${LEGEND_TOP + BASELINE}" text-anchor="end" fill="#59636e">Ties are not drawn.</text>`,
-    ...drawn.flatMap((pair, index) => barsOf(pair, PAIRS_TOP + index * PAIR_HEIGHT)),
+    ...strips.map(({ svg }, at) => `<g transform="translate(0 ${topOf(at)})">${svg}</g>`),
     '</svg>\n',
   ].join('\n');
 };

@@ -16,6 +16,7 @@ const GOAL_SHARES: Readonly<Record<string, number>> = {
   'metaspace-zombie': 1,
   'host-vanishes': 1,
   'quorum-loss': 1,
+  'packet-loss': 1,
 };
 /** The time within which all members serve again after two of three have hung. */
 const MAJORITY_RECOVERY_S = 60;

@@ -13,6 +13,10 @@ export interface Row {
   readonly isRepeated?: true;
   /** The fault ends by itself, so killing its member is needless. */
   readonly isTransient?: true;
+  /** The fault lasts, and has calm periods. So no run ends early, and only `SETTLE_S` without a failure show its end. */
+  readonly isLasting?: true;
+  /** Hazelcast settings that help against this fault alone. Every column but the defaults gets them. */
+  readonly javaOptions?: readonly string[];
   /** How many members the fault hits, if more than one. */
   readonly victims?: number;
   /** The intended length of a real garbage collection, which the lab can only approximate. */
@@ -21,6 +25,9 @@ export interface Row {
 
 /** Evenly spaced phases of the health check interval, by seed. A cell with a single run has the middle one. */
 export const PHASES: readonly number[] = [3 / 6, 1 / 6, 5 / 6];
+
+/** The master then expels one end of a cut link, after three rounds of heartbeats without a new complaint. */
+const RESOLVES_CUTS = 'hazelcast.partial.member.disconnection.resolution.heartbeat.count=3';
 
 export const ROWS: readonly Row[] = [
   {
@@ -103,14 +110,43 @@ export const ROWS: readonly Row[] = [
     isTransient: true,
     what: 'All packets between the members are dropped for 6 s. Users also log in and out.',
   },
+  {
+    fault: 'Repeated pauses',
+    scenario: 'repeated-pauses',
+    isLasting: true,
+    what: 'One JVM runs a real full garbage collection of about 6 s every 15 s.',
+  },
+  {
+    fault: 'Packet loss',
+    scenario: 'packet-loss',
+    isLasting: true,
+    isRepeated: true,
+    what: 'One host loses 30 % of its packets in each direction.',
+  },
+  {
+    fault: 'Cut link',
+    scenario: 'link-cut',
+    isLasting: true,
+    javaOptions: [`-D${RESOLVES_CUTS}`],
+    what: `Two members cannot reach each other, but the master reaches both. Except with the defaults, Hazelcast has \`${RESOLVES_CUTS}\`.`,
+  },
+  {
+    fault: 'Request pools fill',
+    scenario: 'pools-fill',
+    isLasting: true,
+    victims: 3,
+    what: "Tomcat's 200 request threads block on one server after another, a minute apart. The application uses Spring Session.",
+  },
 ];
+
+export const rowOf = (scenario: string): Row | undefined => ROWS.find((row) => row.scenario === scenario);
 
 /** The columns of a row are comparable only if their pauses are within this fraction of the intended one. */
 export const PAUSE_DEVIATION_MAX = 0.25;
 
 /** Whether the run had the row's fault. A member that is killed during its pause reports no length. */
 export const hasIntendedPause = (scenario: string, measuredMs: number | undefined): boolean => {
-  const { pauseMs } = ROWS.find((row) => row.scenario === scenario) ?? {};
+  const { pauseMs } = rowOf(scenario) ?? {};
   return pauseMs === undefined || Math.abs((measuredMs ?? pauseMs) - pauseMs) <= PAUSE_DEVIATION_MAX * pauseMs;
 };
 
