@@ -107,6 +107,25 @@ describe.skipIf(!hasFirstVersion)('version 0.5.0', () => {
     ]);
   });
 
+  it.each(['drain', 'stop', 'start', 'join'])('is upgraded again during a restart, in the phase %s', async (phase) => {
+    const when = (due: string, deploy: Trouble) => once(({ state }) => state !== null && inPhase(due)(state), deploy);
+    const played = await playWith(SET_UP, poolFills(2), when('drain', deploys(0)), when(phase, deploys(3, runLoop)));
+    expect([actionsOf(played, 'start').length, actionsOf(played, 'replace')]).toEqual([1, []]);
+    expect([played.users.lostShare, played.wrongs, endingOf(played).left, played.state?.aside]).toEqual([
+      0,
+      [],
+      [],
+      [],
+    ]);
+  });
+
+  it('leaves a member that keeps pausing, which an upgrade then restarts', async () => {
+    const faults = [deploys(-29), FAULTS.waves(2)];
+    expect(actionsOf(await playWith(SET_UP, ...faults), 'stop')).toEqual([]);
+    const upgraded = await playWith(SET_UP, ...faults, deploys(60, runLoop));
+    expect([actionsOf(upgraded, 'start').length, upgraded.users.lostShare, upgraded.wrongs]).toEqual([1, 0, []]);
+  });
+
   it('kills a majority although a map lacks copies, and an upgrade does not trust its record', async () => {
     const faults = [deploys(-29), pause(1), pause(2)];
     expect((await playWith(RAISED, ...faults)).users.lostShare).toBeGreaterThan(0);

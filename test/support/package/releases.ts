@@ -5,7 +5,12 @@ import { join, resolve } from 'node:path';
 import { once } from './once.ts';
 
 /** The releases that must work with this version's CLI and functions. Add each new release. */
-export const RELEASE_COMMITS = { '0.4.0': '7ec1b9a', '0.3.0': 'ed52cd0', '0.2.0': 'b196375' } as const;
+export const RELEASE_COMMITS = {
+  '0.5.0': '7093773',
+  '0.4.0': '7ec1b9a',
+  '0.3.0': 'ed52cd0',
+  '0.2.0': 'b196375',
+} as const;
 
 /**
  * @returns a checkout of the commit, which shares this checkout's dependencies
