@@ -50,7 +50,7 @@ const line = (content: string, style?: string, gap = 0): Strip => ({
   svg: text(MARGIN, gap + BASELINE, content, style),
 });
 
-const bar = (column: number, x: number, y: number, width: number, label: string): string =>
+const bar = (column: number, [x, y]: readonly [number, number], width: number, label: string): string =>
   `<rect x="${x}" y="${y}" width="${width}" height="${BAR_HEIGHT}" fill="${FILLS[column]}"/>` +
   text(x + width + 6, y + BASELINE, label);
 
@@ -65,7 +65,7 @@ const barsOf = ({ fault, cells }: Comparison): Strip => {
   const most = Math.max(1, ...cells.map((cell) => cell?.failed.mean ?? 0));
   const bars = cells.map((cell, column) => {
     const width = Math.ceil((BAR_MAX * (cell?.failed.mean ?? 0)) / most);
-    return bar(column, BARS_LEFT, column * BAR_STEP, width, cell ? labelOf(cell) : 'not measured');
+    return bar(column, [BARS_LEFT, column * BAR_STEP], width, cell ? labelOf(cell) : 'not measured');
   });
   const name = text(MARGIN, BAR_STEP + BASELINE, fault, 'font-size="14"');
   return { height: cells.length * BAR_STEP + GAP, svg: [name, ...bars].join('\n') };
@@ -78,7 +78,7 @@ const namesOf = (ties: readonly Comparison[]): readonly Strip[] =>
 
 const LEGEND: Strip = {
   height: LINE_HEIGHT,
-  svg: COLUMNS.map(({ head }, column) => bar(column, MARGIN + column * LEGEND_STEP, 0, BAR_HEIGHT, head))
+  svg: COLUMNS.map(({ head }, column) => bar(column, [MARGIN + column * LEGEND_STEP, 0], BAR_HEIGHT, head))
     .concat(text(WIDTH - MARGIN, BASELINE, 'Each fault has its own linear scale.', 'text-anchor="end" fill="#59636e"'))
     .join(''),
 };
