@@ -23,7 +23,7 @@ export const remedyFields = {
   deregisterAfter: v.pipe(
     durationOrOff,
     v.description(
-      `How long a member may fail before it is deregistered from the load balancer, if no other member fails. Write off to wait for its eviction. The profile fast sets 0s. It is off in the profile careful, in low-cost mode and behind a Network Load Balancer. Default ${formatDuration(DEREGISTER_AFTER_MS)}.`,
+      `How long a member may fail before it is deregistered from the load balancer, if no other member fails. Write off to wait for its eviction; a degraded member is still drained. The profile fast sets 0s. It is off in the profile careful, in low-cost mode and behind a Network Load Balancer. Default ${formatDuration(DEREGISTER_AFTER_MS)}.`,
     ),
   ),
   failureBudget: v.pipe(

@@ -128,14 +128,14 @@ export const ROWS: readonly Row[] = [
     scenario: 'link-cut',
     isLasting: true,
     javaOptions: [`-D${RESOLVES_CUTS}`],
-    what: `Two members cannot reach each other, but the master reaches both. Except with the defaults, Hazelcast has \`${RESOLVES_CUTS}\`.`,
+    what: `Two members cannot reach each other, but the master reaches both. Except with the defaults, Hazelcast has \`${RESOLVES_CUTS}\`, which is not among the recommended settings.`,
   },
   {
     fault: 'Request pools fill',
     scenario: 'pools-fill',
     isLasting: true,
     victims: 3,
-    what: "Tomcat's 200 request threads block on one server after another, a minute apart. The application uses Spring Session.",
+    what: "Tomcat's 200 request threads block on one server after another, a minute apart. The application uses Spring Session, and its health check needs one of those threads.",
   },
 ];
 
