@@ -29,12 +29,15 @@ const DOCS = /^docs\/|\.md$/;
 const TESTS = /\.test\.ts$|^tools\/(mutat|test\/(scenario-)?jobs\.ts)/;
 /** Only the jobs that read all tests read the benchmark and its results. The cold-start test imports startup.ts. */
 const BENCHMARK = /^tools\/bench(?!\/startup\.ts)/;
+/** The pinned results and messages of simulated stories. */
+const PINS = /^test\/simulation\/.*\.txt$/;
 
 export const digestOf = (job: Job, source: Source): string => {
   const { reads = [], environment } = job;
   const command = isVitestJob(job) ? filesOf(job) : job.script;
   const isRead = (file: string): boolean => {
     if (DOCS.test(file)) return reads.includes('docs');
+    if (PINS.test(file)) return command.some((each) => each.startsWith('test/simulation/'));
     return !(TESTS.test(file) || BENCHMARK.test(file)) || reads.includes('tests') || command.includes(file);
   };
   const files = [...source.files].filter(([file]) => isRead(file));

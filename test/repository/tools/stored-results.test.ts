@@ -36,6 +36,7 @@ describe('the inputs of a job', () => {
     ['test/support/runbook.ts', NAMES],
     ['tools/bench/published.json', ['unit', 'check']],
     ['tools/bench/startup.ts', NAMES],
+    ['test/simulation/stories/pinned/found.txt', ['unit']],
     ['src/core/step.ts', NAMES],
     ['package-lock.json', NAMES],
     ['.lab/logs/run.log', []],
