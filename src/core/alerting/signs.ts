@@ -317,8 +317,9 @@ const atTarget = (situation: Assessment, instance: Instance): Finding | null => 
   const hasPassed = unservedSinceMs !== undefined || group.usersFail !== undefined;
   if (!certainlyFailsUsers(node.facts) || !(hasPassed || isUnhealthyTarget(instance))) return null;
   const { errors } = node.facts.serving;
-  // Users wait longer than a probe does, so a check that only times out must last as long as a silence must.
-  if (errors.every((each) => each === 'timeout')) return { ...about, kind: 'application', briefMs: PATIENCE_MS };
+  // A pause of the whole process times the check out too. Users wait longer than a probe, so it must last as a silence must.
+  const mayBePause = node.facts.probes.failedFor.length > 0 && errors.every((each) => each === 'timeout');
+  if (mayBePause) return { ...about, kind: 'application', briefMs: PATIENCE_MS };
   const mayBeOnPurpose = errors.includes('status') && unservedSinceMs != null;
   return { ...about, kind: 'application', briefMs: mayBeOnPurpose ? REROUTE_MS : 0 };
 };

@@ -191,12 +191,12 @@ it('members that answered wrongly and are now unreadable still fail, although on
 });
 
 it.each([
-  [0, true],
-  [2_000, undefined],
-])('an application check that has timed out for %i ms is brief: %s', (forMs, isBrief) => {
+  [0, ['probe-b'], true],
+  [2_000, ['probe-b'], undefined],
+  [0, [], undefined],
+])('an application timeout of %i ms, on a member that is silent for %j, is brief: %s', (forMs, probers, isBrief) => {
   const timeout = answers(3, { application: { answer: 'silent', cause: 'answerTimeout', tookMs: 600 } });
   const signs = [{ kind: 'application', instanceIds: ['i-3'], count: 1, of: 3, sinceMs: T0 - forMs }];
-  expect(signsAfter(timeout, summary({ signs })).map((each) => [each.kind, each.isBrief])).toEqual([
-    ['application', isBrief],
-  ]);
+  const found = signsAfter(timeout, answers(3, SILENT, probers), summary({ signs }));
+  expect(found.map((each) => [each.kind, each.isBrief])).toEqual([['application', isBrief]]);
 });
