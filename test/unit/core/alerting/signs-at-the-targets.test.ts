@@ -197,6 +197,8 @@ it.each([
 ])('an application timeout of %i ms, on a member that is silent for %j, is brief: %s', (forMs, probers, isBrief) => {
   const timeout = answers(3, { application: { answer: 'silent', cause: 'answerTimeout', tookMs: 600 } });
   const signs = [{ kind: 'application', instanceIds: ['i-3'], count: 1, of: 3, sinceMs: T0 - forMs }];
-  const found = signsAfter(timeout, answers(3, SILENT, probers), summary({ signs }));
+  const crossings = [w.crossing(1, 3, 'ok')];
+  const reachedByPeer = observed({ rounds: situation.observation.rounds.map((each) => ({ ...each, crossings })) });
+  const found = signsAfter(reachedByPeer, timeout, answers(3, SILENT, probers), summary({ signs }));
   expect(found.map((each) => [each.kind, each.isBrief])).toEqual([['application', isBrief]]);
 });
