@@ -1,4 +1,4 @@
-/** The rules for a silent member that may hold the last copy of some data. It cannot hand that data over, but it may come back. */
+/** The rules for an unresponsive member that may hold the last copy of some data. It cannot hand that data over, but it may come back. */
 import { isResyncAssumed } from '../diagnosis/backups.ts';
 import type { MemberFacts } from '../facts/derived/derived.ts';
 import { type Assessment, blockedBy, blockedUnlessEvicted, type SafetyBlock, withOverride } from '../model/actions.ts';
@@ -47,15 +47,16 @@ export const withRechecksDue = (situation: Assessment, planned: State): State =>
 };
 
 /**
- * Why a silent member is worth waiting for, and until when. It has not failed alone, may only be paused or cut off, and
- * is still listed. `null`: it cannot return, or a copy remains without it.
+ * Why an unresponsive member is worth waiting for, and until when. It has not failed alone, and is still listed. Its
+ * symptom does not matter: wrong responses suggest a lack of memory, but do not prove it.
+ * `null`: it cannot return, or a copy remains without it.
  */
 const waitFor = (
   situation: Assessment,
   member: MemberFacts,
 ): { readonly reason: string; readonly untilMs: number } | null => {
   const { instanceId, suspicion, isResponsive, isListed, mayBeRunning } = member;
-  if (suspicion?.evidence !== 'silence' || isResponsive || !isListed || !mayBeRunning) return null;
+  if (suspicion === null || isResponsive || !isListed || !mayBeRunning) return null;
   const { answer, otherLoss } = remainingCopy(situation, member);
   // The backup record is empty until backups were first confirmed in sync.
   const failing = [...situation.facts.members.values()].find(
@@ -64,11 +65,12 @@ const waitFor = (
   const risk = otherLoss ?? (failing && `${failing.instanceId} is not healthy either`);
   const isAlone = !failing && isResyncAssumed(situation.policy, activeGroupState(situation.state), suspicion.sinceMs);
   if (answer === 'yes' || risk === undefined || isAlone) return null;
-  const reason = `${instanceId} is silent and may hold the only copy of some data (${risk})`;
+  const symptom = suspicion.evidence === 'silence' ? 'is silent' : 'responds wrongly';
+  const reason = `${instanceId} ${symptom} and may hold the only copy of some data (${risk})`;
   return { reason, untilMs: suspicion.sinceMs + situation.policy.lastCopyWaitMs };
 };
 
-/** The last-copy rule (I13) for the eviction of a silent member. With `prefer: data`, the wait has no limit. */
+/** The last-copy rule (I13) for the eviction of an unresponsive member. With `prefer: data`, the wait has no limit. */
 export const blocksSilentLastCopy = (situation: Assessment, member: MemberFacts): readonly SafetyBlock[] => {
   const { policy, facts, observation } = situation;
   const wait = waitFor(situation, member);
@@ -91,6 +93,6 @@ export const blocksRebuildOfLastCopy = (situation: Assessment): readonly SafetyB
     : [withOverride(blockedBy('I13', `${last.reason}, so the rebuild waits`, null, last.untilMs), 'failover')];
 };
 
-/** Whether the member is within its wait for a silent last copy. */
+/** Whether the member is within its wait for a last copy. */
 export const isAwaitedLastCopy = (situation: Assessment, member: MemberFacts): boolean =>
   blocksSilentLastCopy(situation, member).some(({ code }) => code === 'awaited');

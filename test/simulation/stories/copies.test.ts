@@ -119,6 +119,36 @@ describe('silent members that hold the last copy', () => {
   });
 });
 
+describe('a member that responds wrongly and holds the last copy', () => {
+  const fleet = { ...DEFAULTS, resyncMs: 45_000 };
+  const afterCrash = (more = {}) => [crash(1), processFault({ kind: 'zombie', goodIn10: 0, ...more })(3, 4)];
+
+  it('keeps its data if it recovers within the wait', async () => {
+    // The repair comes between two invocations, which can be two minutes later.
+    const policy = { restart: true, lastCopyWaitMs: 180_000 };
+    const played = await play(4, { ...fleet, policy, healAtMs: at(30) }, afterCrash());
+    expect(destructionsOf(played)).not.toContain('kill i-3');
+    expect(played.users.lostShare).toBe(0);
+  });
+
+  it('is paged for, and evicted when the wait ends', async () => {
+    const played = await play(2, fleet, afterCrash());
+    expect(pagesOf(played)[0]?.atMs).toBeLessThan(at(24));
+    expect(secondOf(played, 'kill i-3')).toBeGreaterThan(64);
+    expect(secondOf(played, 'kill i-3')).toBeLessThan(72);
+  });
+
+  it('is evicted as soon as its host shows that it is out of memory', async () => {
+    const played = await play(2, fleet, afterCrash({ isExhausted: true }));
+    expect(secondOf(played, 'kill i-3')).toBeLessThan(20);
+  });
+
+  it('is kept with prefer: data', async () => {
+    const played = await play(3, { ...fleet, policy: { restart: true, prefer: 'data' } }, afterCrash());
+    expect(destructionsOf(played)).not.toContain('kill i-3');
+  });
+});
+
 it.each<readonly [string, Partial<Script>, readonly Trouble[]]>([
   ['without backups', { backupCount: 0 }, []],
   ['with unread counts', { hidesEntryCounts: true, hidesBackupCount: true }, []],

@@ -305,7 +305,15 @@ const STORIES: readonly (readonly [string, Partial<Fleet>, readonly Trouble[]])[
   ],
   [
     'a member that joined before the others left may hold sessions, however long ago that was',
-    { nodes: 3, bootMs: 5_000, heartbeatMs: 300_000, resyncMs: 12_000, seed: 26, failover: 'tell' },
+    {
+      nodes: 3,
+      bootMs: 5_000,
+      heartbeatMs: 300_000,
+      resyncMs: 12_000,
+      seed: 26,
+      failover: 'tell',
+      policy: { lastCopyWaitMs: 0 },
+    },
     [
       { ...STRAIN, at: at(103), on: 'member', node: 2, delayMs: NEVER, lastsMs: 40_000 },
       { at: at(139), what: 'node', node: 3, fault: { kind: 'zombie', goodIn10: 4 } },
@@ -381,7 +389,10 @@ export const FOUND: readonly Story[] = [
   wideStory(
     'a loss counts for backup sync before its second member list',
     { nodes: 5, policy: { prefer: 'data' }, ssmMs: [6_000, 6_000], ticksRarely: true },
-    [processFault({ kind: 'zombie', goodIn10: 0 })(4, 20), processFault({ kind: 'zombie', goodIn10: 0 })(3, 124)],
+    [
+      processFault({ kind: 'zombie', goodIn10: 0, isExhausted: true })(4, 20),
+      processFault({ kind: 'zombie', goodIn10: 0, isExhausted: true })(3, 124),
+    ],
   ),
   ordinaryStory(
     'a member in a crash loop stays out although another is down',

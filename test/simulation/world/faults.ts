@@ -15,7 +15,7 @@ export type Fault =
   | { readonly kind: 'waves'; readonly pauseMs: number; readonly everyMs: number }
   | { readonly kind: 'hang' }
   /** The process closes connections, and answers only `goodIn10` out of ten probes. */
-  | { readonly kind: 'zombie'; readonly goodIn10: number }
+  | { readonly kind: 'zombie'; readonly goodIn10: number; readonly isExhausted?: true }
   /** The process crashes. systemd starts it again only with `Size.restartsAlways`. */
   | { readonly kind: 'kill' }
   /** Like `kill`, but the JVM exits with 0, so systemd reports the same as after a stop. */

@@ -188,6 +188,8 @@ const impatience = (truth: Truth, node: Node): Violation | null => {
     // its fault impossible to measure.
     return null;
   }
+  // A JVM that is out of memory has no tolerance (docs/how-it-works.md).
+  if (node.process === 'zombie' && node.isExhausted) return null;
   // A hung member that its peers have dropped gets the shorter fault tolerance, because it would run outside the
   // cluster even if it recovered.
   const isDropped = node.process === 'hung' && !truth.isListed(node);

@@ -46,6 +46,7 @@ const succeeded = (detail: string): CommandStatus => ({ status: 'succeeded', det
 /** What ask-host.sh prints. */
 const serviceOf = (node: Node, { countsRestarts = true, isUnitOneshot = false }: Size, nowMs: number): string => {
   const restarts = countsRestarts ? ` restarts=${node.restartCount}` : '';
+  if (node.process === 'zombie' && node.isExhausted) return 'exhausted';
   if (nowMs >= node.spawnedAtMs) return `running age=${Math.floor((nowMs - node.spawnedAtMs) / 1_000)}${restarts}`;
   if (isUnitOneshot) return 'unknown';
   if (nowMs >= node.returnsFromMs) return `starting${restarts}`;

@@ -37,6 +37,8 @@ export interface Node {
   isAlone: boolean;
   /** How many of ten probes a zombie answers. */
   goodIn10: number;
+  /** A zombie's host can tell from the JVM's counters that it is out of memory. */
+  isExhausted?: boolean;
   /** Since when the member has been unhealthy; `null` while it is healthy or booting for the first time. */
   badSinceMs: number | null;
   /** The start and end of each past unhealthy period. */

@@ -489,6 +489,7 @@ export class Nodes {
         break;
       case 'zombie':
         node.goodIn10 = fault.goodIn10;
+        node.isExhausted = fault.isExhausted === true;
         turn(node, 'zombie', nowMs);
         break;
       case 'offline':

@@ -152,7 +152,7 @@ describe('a failover kills an unreachable dropped member to protect an unstable 
   });
 });
 
-describe('a silent member is waited for after the loss of another', () => {
+describe('an unresponsive member is waited for after the loss of another', () => {
   const lost = assess({ 2: { 1: 'down' }, 3: { 1: 'hung' } }, { size: 5 });
   const resyncSince = (sinceMs: number): Change =>
     all(
@@ -172,7 +172,7 @@ describe('a silent member is waited for after the loss of another', () => {
       withInstances({}, { instances: [1, 2, 3, 4, 5].map((n) => instance(n, n === 3 ? { ec2State: 'stopped' } : {})) }),
     ],
     ['its JVM is out of memory', false, host({ isExhausted: true })],
-    ['it answers wrongly', false, node(3, { suspicion: { ...SUSPICION, evidence: 'fault' } })],
+    ['it answers wrongly', true, node(3, { suspicion: { ...SUSPICION, evidence: 'fault' } })],
     ['three copies were counted', false, counted(3)],
     ['two copies were counted', true, counted(2)],
     ['three were, but the fleet prefers data', true, all(counted(3), withPolicy({ prefer: 'data' }))],
