@@ -125,7 +125,7 @@ describe('a member that responds wrongly and holds the last copy', () => {
 
   it('keeps its data if it recovers within the wait', async () => {
     // The repair comes between two invocations, which can be two minutes later.
-    const policy = { restart: true, lastCopyWaitMs: 180_000 };
+    const policy = { restart: true, lastCopyWaitMs: 180_000 } as const;
     const played = await play(4, { ...fleet, policy, healAtMs: at(30) }, afterCrash());
     expect(destructionsOf(played)).not.toContain('kill i-3');
     expect(played.users.lostShare).toBe(0);
