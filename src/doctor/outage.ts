@@ -3,6 +3,7 @@
  * causes only, so without this it could pass a fleet whose requests all fail.
  */
 
+import type { Clock, StateStore } from '../controller/ports.ts';
 import { confirmedImpacts } from '../core/alerting/impact.ts';
 import { describeUsers } from '../text/claims.ts';
 import { statusBriefingOf } from '../views/briefing/briefing.ts';
@@ -10,6 +11,7 @@ import { type FleetStatus, isStale, statusOf } from '../views/status.ts';
 import { hasImpact } from '../views/status-report.ts';
 import type { Doctor } from './context.ts';
 import { quorate } from './fixes.ts';
+import { incidentIn } from './incident.ts';
 import { type Check, failed, notChecked, OUTAGE_CHECK, passed } from './report.ts';
 
 /** A deploy starts the controller and runs doctor at once, so doctor waits up to 15 s for the first tick. */
@@ -26,6 +28,26 @@ export const checkOutage = async (doctor: Doctor, signal: AbortSignal): Promise<
   }
 };
 
+/**
+ * Why a daily run must report nothing now; `null`: it may. Its checks would blame the configuration for the failure, and
+ * its message would come between the pages.
+ *
+ * @throws StoreUnavailable, StateUnreadable
+ */
+export const reasonToSkipDaily = async (
+  store: StateStore,
+  fleet: string,
+  clock: Pick<Clock, 'nowMs'>,
+): Promise<string | null> => {
+  const status = statusOf(fleet, await store.load(fleet), clock.nowMs());
+  return incidentIn(status.state, status.nowMs) ?? (hasOutage(status) ? 'the fleet has an outage' : null);
+};
+
+const hasOutage = (status: FleetStatus): boolean =>
+  status.state !== null &&
+  !isStale(status) &&
+  (hasImpact(status.state, status.nowMs) || ['failing', 'bypassed'].includes(statusBriefingOf(status).users.state));
+
 const checkOfStatus = (doctor: Doctor, status: FleetStatus): Check => {
   const { state, nowMs } = status;
   if (state === null) return notChecked('controller', 'the controller has not probed this fleet yet');
@@ -34,7 +56,7 @@ const checkOfStatus = (doctor: Doctor, status: FleetStatus): Check => {
     return failed('controller', 'the controller has not probed this fleet for minutes', fix);
   }
   const { problem, users } = statusBriefingOf(status);
-  if (hasImpact(state, nowMs) || users.state === 'failing' || users.state === 'bypassed') {
+  if (hasOutage(status)) {
     const facts = [problem?.title, describeUsers(users)].flatMap((text) => text ?? []);
     return failed(OUTAGE_CHECK, facts.join('; ') || 'the controller reports an outage', {
       fix: 'follow the advice of status',

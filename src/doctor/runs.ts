@@ -5,7 +5,7 @@ import { readingOf } from '../aws/sdk/call.ts';
 import { refreshBackupCount } from './backup-count.ts';
 import type { Doctor } from './context.ts';
 import { type Configuration, configurationOf } from './drift.ts';
-import { incidentIn } from './incident.ts';
+import { reasonToSkipDaily } from './outage.ts';
 import { record } from './record.ts';
 import type { DoctorReport } from './report.ts';
 import { DoctorRequest } from './request.ts';
@@ -66,9 +66,11 @@ export const runDaily = async (doctors: readonly Named[]): Promise<readonly stri
 
 const runDailyFor = async (doctor: Doctor): Promise<string> => {
   const { store, reporter, clock } = doctor.deps;
-  const incident = incidentIn((await store.load(doctor.fleet.name)).state, clock.nowMs());
-  if (incident !== null) return `skipped, because ${incident}`;
+  const before = await reasonToSkipDaily(store, doctor.fleet.name, clock);
+  if (before !== null) return `skipped, because ${before}`;
   const [report] = await Promise.all([runChecks(doctor, 'daily'), refreshBackupCount(doctor)]);
-  if (report.incident === null) await record(store, report, reporter.advise);
+  const after = report.incident ?? (await reasonToSkipDaily(store, doctor.fleet.name, clock));
+  if (after !== null) return `skipped, because ${after}`;
+  await record(store, report, reporter.advise);
   return report.verdict;
 };

@@ -20,7 +20,7 @@ export const auditFleets = async (): Promise<readonly string[]> => {
     const { advise } = createReporter({ fleet, settings, clients, clock: systemClock, log });
     const sources = { fleet, clients, store, stage, nowMs: systemClock.nowMs() };
     try {
-      return await auditDaily(sources, async (advice) => await advise?.(advice));
+      return await auditDaily(sources, systemClock, async (advice) => await advise?.(advice));
     } catch (error) {
       // No retry is needed, because the audit runs again tomorrow.
       if (error instanceof QuorateError) return `${fleet.name}: ${error.message}`;

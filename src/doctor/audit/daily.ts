@@ -1,7 +1,8 @@
 /** The daily audit. Operators are notified of each new finding once. */
 import * as v from 'valibot';
-import type { Advice } from '../../controller/ports.ts';
+import type { Advice, Clock } from '../../controller/ports.ts';
 import { parseJson } from '../../text/parse-json.ts';
+import { reasonToSkipDaily } from '../outage.ts';
 import { type AuditReport, auditOf, hasGaps } from './audit.ts';
 import { describeCost } from './costs.ts';
 import type { AuditFinding } from './evaluate.ts';
@@ -18,10 +19,16 @@ const NotifiedFindings = v.array(v.string());
  * @returns a summary for the log
  * @throws QuorateError when the notification fails
  */
-export const auditDaily = async (sources: AuditSources, advise: (advice: Advice) => Promise<void>): Promise<string> => {
+export const auditDaily = async (
+  sources: AuditSources,
+  clock: Pick<Clock, 'nowMs'>,
+  advise: (advice: Advice) => Promise<void>,
+): Promise<string> => {
   const { name } = sources.fleet;
   const report = auditOf(await readFacts(sources));
   if (!report.isGroupRead) return `${name}: the group could not be read`;
+  const reason = await reasonToSkipDaily(sources.store, name, clock);
+  if (reason !== null) return `${name}: skipped, because ${reason}`;
   const { notes } = sources.store;
   const known = await readNotifiedFindings(sources);
   const all = [...report.findings, ...report.recommendations];

@@ -6,7 +6,7 @@ import { attributes, goodAudit, groupWith, outputOf, targetGroup } from '../../s
 import { GOOD_FACTS, GOOD_HOST } from '../../support/audit/fleet.ts';
 import { useWire } from '../../support/aws/use-wire.ts';
 import { xmlError } from '../../support/aws/wire-server.ts';
-import { quorate, T0 } from '../../support/core/observations.ts';
+import { quorate, T0, withActiveGroup } from '../../support/core/observations.ts';
 import { MemoryStore } from '../../support/fakes/memory-store.ts';
 
 /** A fleet that has taken every step to the recommended set-up except the profile `fast`, and so gets no advice. */
@@ -31,7 +31,7 @@ describe('the daily audit', () => {
     const notifications: Advice[] = [];
     const fleet = { ...GOOD_FACTS.fleet, policy: { ...GOOD_FACTS.fleet.policy, restartMajority: true as const } };
     const sources = { fleet, clients: clients(), store, stage: 'prod', nowMs: T0 };
-    await auditDaily(sources, async (advice) => {
+    await auditDaily(sources, { nowMs: () => T0 }, async (advice) => {
       notifications.push(advice);
       await Promise.resolve();
     });
@@ -80,6 +80,14 @@ describe('the daily audit', () => {
       expect.stringMatching(/^deregistration delay: /),
       expect.stringMatching(/^health check type: .* Worsens: .*threads are stuck/),
     ]);
+  });
+
+  it('keeps a new finding for a day without an incident', async () => {
+    answer({ ListCommandInvocations: slowHeartbeat });
+    store.put(GOOD_FACTS.fleet.name, { state: withActiveGroup(quorate(), { cluster: 'QuorumLost' }) });
+    expect(await audit()).toEqual([]);
+    store.put(GOOD_FACTS.fleet.name, { state: quorate() });
+    expect(await audit()).toHaveLength(1);
   });
 
   it('notifies again when a fixed finding returns, but not after an incomplete read', async () => {

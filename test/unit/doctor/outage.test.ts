@@ -3,9 +3,10 @@ import { expect, it } from 'vitest';
 import type { Instance } from '../../../src/core/model/observed/inventory.ts';
 import { INITIAL_STATE, type State } from '../../../src/core/model/state.ts';
 import type { Doctor } from '../../../src/doctor/context.ts';
-import { checkOutage } from '../../../src/doctor/outage.ts';
+import { checkOutage, reasonToSkipDaily } from '../../../src/doctor/outage.ts';
 import { FLEET } from '../../support/aws/wire-fleet.ts';
 import * as w from '../../support/core/observations.ts';
+import { MemoryStore } from '../../support/fakes/memory-store.ts';
 
 const { T0, HEALTHY_THREE } = w;
 
@@ -51,6 +52,14 @@ it.each<[string, w.Scene, RegExp]>([
   const { state, nowMs } = w.play([{ fromMs: T0 + 1_000, scene }], T0 + 30_000, { state: HEALTHY, policy }).at(-1)!;
 
   expect(await examine(() => state, nowMs)).toMatch(expected);
+
+  const store = new MemoryStore();
+  store.put(FLEET.name, { state });
+  const skipsDailyAt = async (atMs: number) =>
+    (await reasonToSkipDaily(store, FLEET.name, { nowMs: () => atMs })) !== null;
+  expect(await skipsDailyAt(nowMs)).toBe(expected.source.startsWith('^failed'));
+  // The daily run must report a controller that has stopped, whatever it saw last.
+  expect(await skipsDailyAt(nowMs + 600_000)).toBe(false);
 });
 
 const BOOTING: w.Scene = {
