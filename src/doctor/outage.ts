@@ -40,13 +40,9 @@ export const reasonToSkipDaily = async (
   clock: Pick<Clock, 'nowMs'>,
 ): Promise<string | null> => {
   const status = statusOf(fleet, await store.load(fleet), clock.nowMs());
-  return incidentIn(status.state, status.nowMs) ?? (hasOutage(status) ? 'the fleet has an outage' : null);
+  const isFailing = !isStale(status) && ['failing', 'bypassed'].includes(statusBriefingOf(status).users.state);
+  return incidentIn(status.state, status.nowMs) ?? (isFailing ? 'requests are failing' : null);
 };
-
-const hasOutage = (status: FleetStatus): boolean =>
-  status.state !== null &&
-  !isStale(status) &&
-  (hasImpact(status.state, status.nowMs) || ['failing', 'bypassed'].includes(statusBriefingOf(status).users.state));
 
 const checkOfStatus = (doctor: Doctor, status: FleetStatus): Check => {
   const { state, nowMs } = status;
@@ -56,7 +52,7 @@ const checkOfStatus = (doctor: Doctor, status: FleetStatus): Check => {
     return failed('controller', 'the controller has not probed this fleet for minutes', fix);
   }
   const { problem, users } = statusBriefingOf(status);
-  if (hasOutage(status)) {
+  if (hasImpact(state, nowMs) || users.state === 'failing' || users.state === 'bypassed') {
     const facts = [problem?.title, describeUsers(users)].flatMap((text) => text ?? []);
     return failed(OUTAGE_CHECK, facts.join('; ') || 'the controller reports an outage', {
       fix: 'follow the advice of status',
