@@ -211,7 +211,7 @@ export const fleetSchema = block({
   prefer: v.pipe(
     v.optional(oneOf(['data', 'mitigation']), 'mitigation'),
     v.description(
-      'What to do when several members fail together, or one fails before backups are back in sync. With mitigation, Quorate evicts them after at most policy.lastCopyWait, and the data that only they hold is lost. With data, it pages and waits without a limit.',
+      'What to do when several members fail together, or one fails before backups are back in sync. With mitigation, Quorate evicts them after policy.lastCopyWait, and the data that only they hold is lost. With data, it pages and waits without a limit.',
     ),
   ),
   failover: v.pipe(

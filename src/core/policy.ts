@@ -86,7 +86,7 @@ export interface Policy {
    * rule, I4).
    */
   readonly safetyDeadlineMs: number;
-  /** How long an unresponsive member that may hold the last copy of some data gets to return, from its first failed probe (I13). */
+  /** How long an unresponsive member that may hold the last copy of some data must fail without a break before it is evicted (I13). */
   readonly lastCopyWaitMs: number;
   /** Graceful replacement: how long the spare may take to become a healthy cluster member. */
   readonly spareDeadlineMs: number;

@@ -68,8 +68,10 @@ export const backupsAfter = (
 };
 
 /** Since when new backups could be made. Hazelcast makes none while a member fails. */
-const workingSince = ({ sinceMs }: Resync, { nodes, core }: Pick<Membership, 'nodes' | 'core'>): number =>
-  Math.max(sinceMs, ...core.map((id) => nodes[id]?.worksSinceMs ?? 0));
+const workingSince = (
+  { sinceMs, resumedAtMs = sinceMs }: Resync,
+  { nodes, core }: Pick<Membership, 'nodes' | 'core'>,
+): number => Math.max(resumedAtMs, ...core.map((id) => nodes[id]?.worksSinceMs ?? 0));
 
 /**
  * Whether a planned removal stops waiting for new backups. The time that they need grows with the data, so the deadline
@@ -212,7 +214,10 @@ const resyncAfter = (
   // The last member of a larger cluster reports "in sync" although it has no backup at all.
   if (listed.size < Math.min(2, seats.length)) return resync;
   const safeRounds = answersSince(answers, core, resync.sinceMs, nowMs);
-  return safeRounds >= SAFE_ANSWERS ? null : { ...resync, safeRounds };
+  if (safeRounds >= SAFE_ANSWERS) return null;
+  const members = Object.keys(nodes).filter((id) => nodes[id]?.listedSinceMs !== null);
+  const resumedAtMs = workingSince(resync, { nodes, core: members });
+  return { ...resync, safeRounds, ...(resumedAtMs > resync.sinceMs && { resumedAtMs }) };
 };
 
 /**

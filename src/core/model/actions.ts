@@ -231,7 +231,7 @@ export interface SafetyBlock {
   readonly override?: Override;
   /**
    * Identifies special causes. `kept`: the instance is protected by the tag `quorate:keep-until`. `detached`: an
-   * operator has taken the instance out of the group. `awaited`: a silent last copy gets time to return. `syncing`:
+   * operator has taken the instance out of the group. `awaited`: a last copy gets time to return. `syncing`:
    * all members are healthy, and their backups are getting back in sync.
    */
   readonly code?: 'kept' | 'detached' | 'awaited' | 'syncing';

@@ -138,6 +138,12 @@ describe('a member that responds wrongly and holds the last copy', () => {
     expect(secondOf(played, 'kill i-3')).toBeLessThan(72);
   });
 
+  it.each([1, 2, 3])('gets the whole wait although it recovers briefly (seed %i)', async (seed) => {
+    const policy = { restart: true, lastCopyWaitMs: 600_000 } as const;
+    const played = await play(3, { ...fleet, policy, seed }, afterCrash({ goodIn10: 4 }));
+    expect(destructionsOf(played)).not.toContain('kill i-3');
+  });
+
   it('is evicted as soon as its host shows that it is out of memory', async () => {
     const played = await play(2, fleet, afterCrash({ isExhausted: true }));
     expect(secondOf(played, 'kill i-3')).toBeLessThan(20);

@@ -63,6 +63,8 @@ const Resync = v.looseObject({
   sinceMs: Ms,
   /** How often every cluster member has reported its backups in sync since. */
   safeRounds: v.number(),
+  /** When a member last became healthy since. It is kept here because that member forgets it when it fails again. */
+  resumedAtMs: v.exactOptional(Ms),
 });
 export type Resync = DataOf<typeof Resync>;
 
