@@ -254,6 +254,8 @@ const witnessed = (
   { instanceId, facts }: Member,
   finding: Finding,
 ): Finding | null => {
+  // The host's report outweighs a peer's read, because a JVM without memory still serves some reads between collections.
+  if (facts.process === 'outOfMemory') return finding;
   const { kind } = finding;
   const { failedFor, peers } = facts.probes;
   const { streaks = {}, owed = {} } = activeGroupState(state).nodes[instanceId] ?? {};

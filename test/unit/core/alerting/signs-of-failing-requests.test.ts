@@ -111,6 +111,9 @@ describe('the sign at the owners of data', () => {
   const unreadable = answers(3, { judgement: { says: 'unreadable', cause: '', remedy: '' } });
   const partlyStalled = answers(3, { judgement: { ...STALLED.judgement, isPartial: true } });
   const unhealthy = thirdInstance({ target: 'unhealthy' });
+  const exhausted = state({
+    asked: [{ instanceId: 'i-3', address: w.addressOf(3), askedAtMs: T0, commandId: null, isExhausted: true }],
+  });
   const silentToOne = answers(3, SILENT, ['probe-a']);
   const peers =
     (answer: 'ok' | 'silent'): Change =>
@@ -164,6 +167,7 @@ describe('the sign at the owners of data', () => {
     ['a late reply follows the stall of another', 'none', all(earlier('partlyStalled', 2), slow(3, 3_000))],
     ['the late reply is an old one', 'none', all(earlier('partlyStalled', 3), slow(3, 3_000, T0 - 1_000))],
     ['peers reach a silent member', 'none', all(answers(3, SILENT), peers('ok'))],
+    ['peers reach one that is out of memory', 'silent i-3', all(answers(3, SILENT), peers('ok'), exhausted)],
     ['peers and one prober miss a member', 'cut i-3', all(silentToOne, peers('silent'))],
     [
       'the only prober misses an unhealthy target',
