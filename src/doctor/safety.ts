@@ -112,7 +112,10 @@ const blocksAgainst = (fleet: Fleet, situation: Assessment, instanceId: Instance
   // The `detect` checks verify that the canary can connect.
   const steady = { isUnstable: false, servesReads: fleet.member.canary !== null };
   const members = new Map(
-    [...situation.facts.members].map(([id, facts]) => [id, { ...facts, ...(id === instanceId ? failing : steady) }]),
+    [...situation.facts.members].map(([id, facts]) => [
+      id,
+      { ...facts, isReliable: facts.isHealthy, ...(id === instanceId ? failing : steady) },
+    ]),
   );
   const supposed = { ...situation, facts: { ...situation.facts, members } };
   return [

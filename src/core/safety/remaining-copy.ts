@@ -18,7 +18,7 @@ interface RemainingCopy {
   readonly otherLoss: string | null;
 }
 
-/** @param responding members that still respond, and so keep their copies although they are not healthy */
+/** @param responding members that still respond, and so keep their copies although they are not reliable */
 export const remainingCopy = (
   { facts, state, policy }: Assessment,
   member: MemberFacts,
@@ -26,8 +26,10 @@ export const remainingCopy = (
 ): RemainingCopy => {
   const { instanceId } = member;
   const { synced } = facts.cluster;
-  const hasFailed = ({ name, isIntact, isSameProcess }: SyncedMember): boolean =>
-    !(isIntact || (isSameProcess && responding.includes(name))) || state.evictions.some(isSame({ instanceId: name }));
+  const hasCopies = ({ name, isIntact, isSameProcess }: SyncedMember): boolean =>
+    (isIntact && facts.members.get(name)?.isReliable !== false) || (isSameProcess && responding.includes(name));
+  const hasFailed = (each: SyncedMember): boolean =>
+    !hasCopies(each) || state.evictions.some(isSame({ instanceId: each.name }));
   // Copies on departing instances count only where waiting would save nothing: the member is silent, outside the
   // cluster, or is to hand its data over because it departs too. The sooner it goes, the more time new backups have.
   const isWorthKeeping = member.isResponsive && member.isListed && !(member.isDeparting && member.isHealthy);

@@ -60,7 +60,7 @@ const waitFor = (
   const { answer, otherLoss } = remainingCopy(situation, member);
   // The backup record is empty until backups were first confirmed in sync.
   const failing = [...situation.facts.members.values()].find(
-    (other) => other !== member && other.isListed && !other.isHealthy,
+    (other) => other !== member && other.isListed && !other.isReliable,
   );
   const risk = otherLoss ?? (failing && `${failing.instanceId} is not healthy either`);
   const isAlone = !failing && isResyncAssumed(situation.policy, activeGroupState(situation.state), suspicion.sinceMs);

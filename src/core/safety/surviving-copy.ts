@@ -29,9 +29,11 @@ const doubtAboutCopies = (situation: Assessment, victim: MemberFacts): string | 
   const { policy, state, facts } = situation;
   if (policy.restartMajority !== true || policy.prefer === 'data') return 'the fleets file does not allow it';
   const { synced } = facts.cluster;
-  const failed = synced.filter(({ isIntact }) => !isIntact).length;
+  // `doubtAboutSurvivors` checks that they are steady.
+  const survivors = synced.filter(({ isIntact }) => isIntact).map(({ name }) => name);
+  const failed = synced.length - survivors.length;
   const { copies } = backupsOf(activeGroupState(state));
-  const { answer } = remainingCopy(situation, victim);
+  const { answer } = remainingCopy(situation, victim, survivors);
   if (answer === 'no')
     return `${failed} of ${synced.length} members have failed since backups were last in sync, and an entry is stored on only ${copies}`;
   // A member that has joined since the count may be configured to keep fewer backups.

@@ -119,6 +119,13 @@ describe('silent members that hold the last copy', () => {
   });
 });
 
+it.each([2, 4, 6])('a silent member keeps its wait while a peer recovers only briefly (seed %i)', async (seed) => {
+  const flapping = processFault({ kind: 'zombie', goodIn10: 4 });
+  const played = await play(3, { ...DEFAULTS, seed }, [pause(45)(1), flapping(3, 1)]);
+  expect(destructionsOf(played)).not.toContain('kill i-1');
+  expect(played.users.lostShare).toBe(0);
+});
+
 describe('a member that responds wrongly and holds the last copy', () => {
   const fleet = { ...DEFAULTS, resyncMs: 45_000 };
   const afterCrash = (more = {}) => [crash(1), processFault({ kind: 'zombie', goodIn10: 0, ...more })(3, 4)];

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { Policy } from '../../../src/core/policy.ts';
 import { safetyChecks } from '../../../src/doctor/safety.ts';
 import { FLEET } from '../../support/aws/wire-fleet.ts';
-import { inSync, instance, POLICY, play, type Scene, T0, works } from '../../support/core/observations.ts';
+import { hung, inSync, instance, POLICY, play, type Scene, T0, works } from '../../support/core/observations.ts';
 import { evaluateScene } from '../../support/evaluation.ts';
 
 const sceneOf = (size: number, sight: typeof works): Scene => {
@@ -22,13 +22,20 @@ const unsynced: typeof works = (...lists) => ({
 interface Setup {
   readonly policy?: Partial<Policy>;
   readonly canary?: null;
+  /** Member 2 hangs for this long, until a second before the checks. */
+  readonly pauseMs?: number;
 }
 
 /** Returns doctor's checks after the controller has monitored the fleet for `seconds`. */
 const checksAfter = (seconds: number, scene: Scene, setup: Setup = {}): readonly string[] => {
   const policy = { ...POLICY, ...setup.policy };
   const nowMs = T0 + seconds * 1_000;
-  const state = play([{ fromMs: T0, scene }], nowMs - 1_000, { policy }).at(-1)?.state ?? null;
+  const pause = [
+    { fromMs: nowMs - 1_000 - (setup.pauseMs ?? 0), scene: { ...scene, sights: { ...scene.sights, 2: hung } } },
+    { fromMs: nowMs - 1_000, scene },
+  ];
+  const state =
+    play([{ fromMs: T0, scene }, ...(setup.pauseMs ? pause : [])], nowMs - 1_000, { policy }).at(-1)?.state ?? null;
   const member = { ...FLEET.member, canary: setup.canary === null ? null : 'canary' };
   const subject = {
     fleet: { ...FLEET, member },
@@ -51,6 +58,7 @@ it.each<[string, number, Scene, Setup, RegExp]>([
   ['a limit of 0', 30, sceneOf(3, inSync), { policy: { fleetKillsMax: 0 } }, /^failed safety:I9/],
   ['members that cannot report on backups, at first', 30, sceneOf(3, works), {}, /^ok .*for now.*I13/],
   ['members that cannot report on backups, later', 610, sceneOf(3, works), {}, /^ok .* allow/],
+  ['a member that has just paused', 610, sceneOf(3, inSync), { pauseMs: 5_000 }, /^ok /],
   ['backups that never get in sync', 610, sceneOf(3, unsynced), {}, /^failed safety:I13/],
 ])('judges %s', (...[, seconds, scene, setup, expected]) => {
   expect(checksAfter(seconds, scene, setup)).toEqual([expect.stringMatching(expected)]);

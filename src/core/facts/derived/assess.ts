@@ -10,7 +10,7 @@ import type { InstanceId } from '../../model/observed/identity.ts';
 import { passedSelfTest, type UnservedData } from '../../model/observed/probes.ts';
 import { isEmptyAfterCrashes } from '../../model/restarts.ts';
 import { activeGroupState, hostOf } from '../../model/state.ts';
-import type { MemberState } from '../../model/stored/group.ts';
+import { hasRecentFailures, type MemberState } from '../../model/stored/group.ts';
 import { factsOfGroup } from '../compute.ts';
 import type { BasicFacts } from '../facts.ts';
 import { graceEndOf } from '../grace.ts';
@@ -83,6 +83,7 @@ const memberFacts = (
   const { nowMs, rounds, inventory } = observation;
   const { condition, worksSinceMs } = memory;
   const isInMajority = cluster.core.includes(instanceId);
+  const isHealthy = isInMajority && node?.suspicion === null;
   const isListed = isPossiblyListed(basic.membership);
   const failingProbers = Object.keys(memory.streaks).length;
   const instance = instanceIn(observation, instanceId);
@@ -105,7 +106,8 @@ const memberFacts = (
     condition,
     suspicion,
     isResponsive: node?.isResponsive === true,
-    isHealthy: isInMajority && node?.suspicion === null,
+    isHealthy,
+    isReliable: isHealthy && !hasRecentFailures(memory),
     // A member that one prober cannot reach may be in an isolated zone.
     countsForQuorumAtMs:
       isInMajority && failingProbers === 0 && worksSinceMs !== null && !isEmptyAfterCrashes(state, instanceId)

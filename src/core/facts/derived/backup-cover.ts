@@ -56,7 +56,7 @@ export const syncedMembers = (
     const member = members.get(name);
     // Copies may have moved to a successor at the same address, so its failure is a further loss.
     const hasSuccessor = !isSameProcess && uuidSinceMs !== refusedAtMs;
-    const hasFailedTwice = hasSuccessor && member?.isListed === true && !member.isHealthy;
+    const hasFailedTwice = hasSuccessor && member?.isListed === true && !member.isReliable;
     return {
       ...(group && !hasFailedTwice && { group }),
       name,

@@ -18,11 +18,10 @@ export interface MemberFacts extends BasicFacts, Pick<Diagnosis, 'instanceId' | 
    * rule (I13) protects the data of such a member.
    */
   readonly isResponsive: boolean;
-  /**
-   * The member is in the majority partition and is not suspected of failing in this tick, so its copies of the data
-   * count as available.
-   */
+  /** The member is in the majority partition and is not suspected of failing in this tick. */
   readonly isHealthy: boolean;
+  /** The member is healthy, and does not fail on and off (docs/adr/0011), so its copies of the data count as available. */
+  readonly isReliable: boolean;
   /**
    * The time from which the member counts towards quorum: when it will have passed all probers' checks for the fault
    * tolerance. It is `null` if the member cannot count, for example because it is failing or outside the majority

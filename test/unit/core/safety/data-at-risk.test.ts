@@ -188,6 +188,22 @@ describe('an unresponsive member is waited for after the loss of another', () =>
   });
 });
 
+describe('a hung member is waited for while a peer is healthy', () => {
+  const alone = assess({ 3: { 1: 'hung' } }, { size: 5 });
+  const debt = { failedMs: 5_000, faultMs: 5_000, sinceMs: NOW_MS, owedMs: 5_000, atMs: NOW_MS };
+  const flapping = memory(2, { worksSinceMs: NOW_MS, owed: { 'probe-a': debt } });
+
+  it.each<[string, boolean, Change]>([
+    ['and has made up for a brief pause', false, memory(2, { worksSinceMs: NOW_MS - 3_000 })],
+    ['only in this tick', true, flapping],
+    ['only in this tick, and backups were never in sync', true, all(flapping, withBackups({ members: [] }))],
+    ['only in this tick, and two copies were counted', true, all(flapping, counted(2))],
+    ['only in this tick, and three copies were counted', false, all(flapping, counted(3))],
+  ])('%s: %s', (_, waits, change) => {
+    expect(evictionBlocks(change(alone)).includes('I13')).toBe(waits);
+  });
+});
+
 it.each([
   ['still answers nothing', true, hung],
   ['now answers, but is stalled', false, stalled],
