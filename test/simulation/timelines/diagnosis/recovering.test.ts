@@ -24,10 +24,11 @@ const until = (
   state: State,
   [fromS, toS]: readonly [number, number],
   shown: (s: number) => w.Scene,
+  policy = POLICY,
 ): (StepResult & { readonly s: number }) | null => {
   let current = state;
   for (let s = fromS; s <= toS; s += 1) {
-    const decision = step(POLICY, current, w.observationAt(atS(s), shown(s)));
+    const decision = step(policy, current, w.observationAt(atS(s), shown(s)));
     if (decision.plan.kind === 'act') return { ...decision, s };
     current = decision.state;
   }
@@ -46,7 +47,7 @@ const renamed = (uuid: string, more: Partial<ProbeResponses> = {}): ProbeRespons
 describe('a member that responds every other second', () => {
   const fickle = (s: number): w.Scene => withVictim(s % 2 === 0 ? w.hung : OK);
 
-  it('is registered again when it was about to be evicted, and does not delay other evictions', () => {
+  it('is registered again when it was about to be evicted, and delays other evictions only by the last-copy wait', () => {
     const scene = (sights: Readonly<Record<number, ProbeResponses>>): w.Scene => ({
       sights: Object.fromEntries(ALL.map((n) => [n, sights[n] ?? w.works(...ALL)])),
     });
@@ -57,8 +58,15 @@ describe('a member that responds every other second', () => {
       scene({ 3: s % 2 === 0 ? w.hung : w.works(...ALL), ...(s > 60 ? { 5: w.zombie } : {}) });
     const back = until(begun.state, [40, 60], shown)!;
     expect(w.actionKindsOf(back.plan)).toEqual(['register']);
-    const other = until({ ...back.state, aside: [] }, [back.s + 1, 120], shown);
-    expect(inFlightOf(other!.state)?.instanceId).toBe('i-5');
+    const evictions = [0, 60_000].map((lastCopyWaitMs) => {
+      const other = until({ ...back.state, aside: [] }, [back.s + 1, 180], shown, { ...POLICY, lastCopyWaitMs });
+      return [inFlightOf(other!.state)?.instanceId, other!.s];
+    });
+    // Member 5 fails from second 61, and wrong responses have a tolerance of 5 s.
+    expect(evictions).toEqual([
+      ['i-5', 66],
+      ['i-5', 121],
+    ]);
   });
 
   it('is replaced gracefully when an operator requests it in a second in which it responds', () => {
