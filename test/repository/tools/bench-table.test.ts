@@ -168,11 +168,9 @@ describe('the table', () => {
     expect(linesOf(page, fault)[1]?.at(-1)).toBe(expected);
   });
 
-  it('does not mix a first recovery with one that lasted', () => {
-    const [older] = cell('long-gc', 'defaults', [{}], { recoveredAtMs: 158_000 });
-    const [, newer] = cell('long-gc', 'defaults', [{}, {}], { recoveredAtMs: 158_000, allServingAtMs: 330_000 });
-    expect(linesOf(pageOf(reportOf([older!])), 'Long pause')[1]?.[0]).toBe('138 †');
-    expect(linesOf(pageOf(reportOf([older!, newer!])), 'Long pause')[1]?.[0]).toBe('310 †');
+  it('times the recovery that lasted, and not the first', () => {
+    const runs = cell('long-gc', 'defaults', [{}], { recoveredAtMs: 158_000, allServingAtMs: 330_000 });
+    expect(linesOf(pageOf(reportOf(runs)), 'Long pause')[1]?.[0]).toBe('310');
   });
 
   it('widens the tie of single runs with the members that fail', () => {

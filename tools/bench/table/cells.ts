@@ -35,14 +35,8 @@ const stillFails = ({ isLasting }: Row, { impact }: ScenarioResult): boolean =>
   impact?.outageMs === null || (isLasting === true && (impact?.calmMs ?? 0) < SETTLE_S * 1_000);
 
 const recoverySOf = (row: Row, result: ScenarioResult): number => {
-  const { recoveredAtMs, allServingAtMs = recoveredAtMs, faultAtMs } = result;
+  const { allServingAtMs = null, faultAtMs } = result;
   return allServingAtMs === null || stillFails(row, result) ? Infinity : (allServingAtMs - (faultAtMs ?? 0)) / 1_000;
-};
-
-/** Older runs have only the first recovery, which may not have lasted. A range must not mix the two measures. */
-const recoveryRangeOf = (row: Row, results: readonly ScenarioResult[]): Range => {
-  const newer = results.filter(({ allServingAtMs }) => allServingAtMs !== undefined);
-  return rangeOf((newer.length > 0 ? newer : results).map((result) => recoverySOf(row, result)));
 };
 
 /** @returns `undefined` when the cell has not been measured */
@@ -60,7 +54,10 @@ export const cellOf = (runs: readonly PlayedRun[], row: Row, column: Column): Ce
     // The impact counts from when the fault is complete, but a JVM fails requests while its Metaspace is still filling.
     failed: rangeOf(results.map(({ calls }) => calls.failed)),
     isUnmitigated: results.some((result) => stillFails(row, result)),
-    recoveryS: findScenario(row.scenario)?.latentMs === undefined ? recoveryRangeOf(row, results) : null,
+    recoveryS:
+      findScenario(row.scenario)?.latentMs === undefined
+        ? rangeOf(results.map((each) => recoverySOf(row, each)))
+        : null,
     needlessKills: kills.length === 0 ? null : rangeOf(kills),
   };
 };

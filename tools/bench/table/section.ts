@@ -35,9 +35,8 @@ const pausesOf = ({ results }: Cell): string => {
   return lengths.length === 0 ? '' : `, paused for ${lengths.join(', ')} s`;
 };
 
-const recoveryOf = ({ results, recoveryS, needlessKills }: Cell): string => {
-  const mark = results.every(({ killed }) => killed) ? '' : ' †';
-  const time = (recoveryS === null ? 'does not apply' : describeRange(recoveryS)) + mark;
+const recoveryOf = ({ recoveryS, needlessKills }: Cell): string => {
+  const time = recoveryS === null ? 'does not apply' : describeRange(recoveryS);
   if (needlessKills === null) return time;
   const kills = `${describeRange(needlessKills)} needless kill${needlessKills.most === 1 ? '' : 's'}`;
   return needlessKills.most === 0 ? time : `${time}, **${kills}**`;
@@ -73,8 +72,6 @@ const comparison = (runs: Runs, rows: readonly Row[]): readonly string[] => [
   '### Seconds until all members serve again',
   '',
   'A recovery counts only if it lasted until the run ended; *never* means that none did. A kill or termination is needless if the member had no fault, or one that ends by itself.',
-  '',
-  'A † marks a cell with a run whose fault was not timed against the health check. Such a run has only its first recovery and no count of kills, so it counts only if the cell has no other.',
   '',
   ...table(
     headsOf(COLUMNS),
