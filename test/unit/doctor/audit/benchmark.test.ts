@@ -51,6 +51,8 @@ const EARLY_ENDS = new Map([
   // ended. A worst case cannot count on that, because such a JVM may keep sending heartbeats.
   [74_785, 0.18],
   [68_348, 0.17],
+  // Stuck threads, with the defaults: Auto Scaling terminated the stuck member early. The worst case has it go last.
+  [346_185, 0.27],
 ]);
 /** The stored runs that outlast the prediction: their outage in ms, and the prediction in s. docs/audit.md states them. */
 const LATE_ENDS = new Map([
