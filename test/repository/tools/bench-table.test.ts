@@ -153,6 +153,7 @@ describe('the table', () => {
     [failing(300), failing(400), 'tie'],
     [failing(300), failing(401), '**worse**'],
     [failing(3_000), [{ failed: 10, loggedOut: 1 }], '**worse**'],
+    [failing(3_000), [{ failed: 10, outageMs: null }], 'tie'],
   ])('compares %j with tuning and %j with Quorate: %s', (tuned, own, verdict) => {
     const page = pageOf(reportOf(cell('long-gc', 'tuned', tuned), cell('long-gc', 'recommended', own)));
     expect(linesOf(page, 'Long pause')[0]?.at(-1)).toBe(verdict);
@@ -189,6 +190,16 @@ describe('the table', () => {
       calls: { total: 6_000, failed: 134, perSecond: 60 },
     });
     expect(linesOf(pageOf(reportOf(runs)), 'Out of Metaspace')[0]?.[1]).toBe('134');
+  });
+
+  it('shows lost writes, which do not change the verdict', () => {
+    const runs = [cell('link-cut', 'tuned', failing(300), { lostWrites: 39 }), cell('link-cut', 'recommended', [{}])];
+    expect(linesOf(pageOf(reportOf(...runs)), 'Cut link')[0]?.slice(1)).toEqual([
+      '**39 writes lost**, 300+',
+      '1,234+',
+      '**worse**',
+    ]);
+    expect(chartOf(runs.flat())).toContain('39 writes lost');
   });
 
   it('shows how long each pause took', () => {
@@ -250,6 +261,7 @@ describe('the table', () => {
     ['busy-hang', { loggedOut: 1 }, {}, ['Busy hang: 1 users logged out against 0']],
     ['busy-hang', { outageMs: null }, {}, ['Busy hang: not mitigated']],
     ['busy-hang', {}, { wronglyKilled: 1 }, ['Busy hang: a member was wrongly killed']],
+    ['busy-hang', {}, { lostWrites: 2 }, ['Busy hang: 2 acknowledged writes were lost']],
     [
       'quorum-loss',
       { failed: 1 },

@@ -16,6 +16,8 @@ export interface Cell {
   readonly results: readonly ScenarioResult[];
   /** Users who lost their session, or could not read it at the end. */
   readonly loggedOut: Range;
+  /** Acknowledged writes that a later read did not show. */
+  readonly lostWrites: Range;
   readonly failed: Range;
   /** Requests still failed at the end of a run. */
   readonly isUnmitigated: boolean;
@@ -51,6 +53,7 @@ export const cellOf = (runs: readonly PlayedRun[], row: Row, column: Column): Ce
   return {
     results,
     loggedOut: rangeOf(impacts.map(({ loggedOut, lockedOut }) => loggedOut + lockedOut)),
+    lostWrites: rangeOf(results.map(({ lostWrites = 0 }) => lostWrites)),
     // The impact counts from when the fault is complete, but a JVM fails requests while its Metaspace is still filling.
     failed: rangeOf(results.map(({ calls }) => calls.failed)),
     isUnmitigated: results.some((result) => stillFails(row, result)),

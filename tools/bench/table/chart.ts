@@ -4,7 +4,7 @@
  */
 import { thousands } from '../figures.ts';
 import type { PlayedRun } from '../report.ts';
-import { type Cell, cellOf } from './cells.ts';
+import { type Cell, cellOf, type Range } from './cells.ts';
 import { type Verdict, verdictOf } from './goal.ts';
 import { COLUMNS, ROWS, SET_UP, TUNED } from './layout.ts';
 
@@ -54,10 +54,13 @@ const bar = (column: number, [x, y]: readonly [number, number], width: number, l
   `<rect x="${x}" y="${y}" width="${width}" height="${BAR_HEIGHT}" fill="${FILLS[column]}"/>` +
   text(x + width + 6, y + BASELINE, label);
 
-const labelOf = ({ failed, isUnmitigated, loggedOut }: Cell): string => {
+const lossOf = ({ mean, most }: Range, what: string): string | null =>
+  most === 0 ? null : `<tspan dx="8" ${WARNING}>${Math.max(1, Math.round(mean))} ${what}</tspan>`;
+
+/** A label has room for only the worse kind of loss. */
+const labelOf = ({ failed, isUnmitigated, loggedOut, lostWrites }: Cell): string => {
   const count = thousands(Math.round(failed.mean)) + (isUnmitigated ? ', not ended' : '');
-  const users = Math.max(1, Math.round(loggedOut.mean));
-  return loggedOut.most === 0 ? count : `${count}<tspan dx="8" ${WARNING}>${users} logged out</tspan>`;
+  return count + (lossOf(loggedOut, 'logged out') ?? lossOf(lostWrites, 'writes lost') ?? '');
 };
 
 /** Each fault has its own linear scale. One that fits the longest outage would hide the differences in all others. */

@@ -28,16 +28,21 @@ const compare = (own: Range, other: Range, margin: number): Verdict => {
   return own.most + margin < other.least ? 'better' : 'tie';
 };
 
-/** Users logged out decide, and then failed requests. A single run has no range, so it gets a margin. */
+/**
+ * Users logged out decide, and then failed requests. A single run has no range, so it gets a margin. A count that was
+ * still rising at the end is only a lower limit, so it cannot make Quorate better.
+ */
 export const verdictOf = ({ victims = 1 }: Row, own: Cell, tuned: Cell): Verdict => {
   const byUsers = compare(own.loggedOut, tuned.loggedOut, 0);
   const isSingle = own.results.length === 1 || tuned.results.length === 1;
-  return byUsers === 'tie' ? compare(own.failed, tuned.failed, isSingle ? victims * PHASE_REQUESTS : 0) : byUsers;
+  const failed = own.isUnmitigated ? { ...own.failed, most: Infinity } : own.failed;
+  return byUsers === 'tie' ? compare(failed, tuned.failed, isSingle ? victims * PHASE_REQUESTS : 0) : byUsers;
 };
 
-const harmIn = ({ wronglyKilled, sessions, railsBroken }: ScenarioResult): readonly string[] => [
+const harmIn = ({ wronglyKilled, sessions, lostWrites, railsBroken }: ScenarioResult): readonly string[] => [
   ...(wronglyKilled > 0 ? ['a member was wrongly killed'] : []),
   ...(sessions.lost > 0 ? [`${sessions.lost} sessions with a live copy were lost`] : []),
+  ...(lostWrites === undefined ? [] : [`${lostWrites} acknowledged writes were lost`]),
   ...railsBroken.map((rule) => `safety rule ${rule} was violated`),
 ];
 

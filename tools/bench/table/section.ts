@@ -4,7 +4,7 @@ import { PRODUCTION } from '../../../lab/run/conditions.ts';
 import { table } from '../figures.ts';
 import { keyOf } from '../plan.ts';
 import { type PlayedRun, type Report, runsOf, type Session } from '../report.ts';
-import { type Cell, cellOf, describeRange } from './cells.ts';
+import { type Cell, cellOf, describeRange, type Range } from './cells.ts';
 import { PHASE_REQUESTS, verdictOf } from './goal.ts';
 import {
   COLUMNS,
@@ -24,10 +24,15 @@ import {
 
 type Runs = readonly PlayedRun[];
 
-const costOf = ({ loggedOut, failed, isUnmitigated }: Cell): string => {
-  const requests = describeRange(failed) + (isUnmitigated ? '+' : '');
-  return loggedOut.most === 0 ? requests : `**${describeRange(loggedOut)} logged out**, ${requests}`;
-};
+const lossOf = (count: Range, what: string): readonly string[] =>
+  count.most === 0 ? [] : [`**${describeRange(count)} ${what}**`];
+
+const costOf = ({ loggedOut, lostWrites, failed, isUnmitigated }: Cell): string =>
+  [
+    ...lossOf(loggedOut, 'logged out'),
+    ...lossOf(lostWrites, 'writes lost'),
+    describeRange(failed) + (isUnmitigated ? '+' : ''),
+  ].join(', ');
 
 /** The length of a cell's pauses, which differs from run to run. */
 const pausesOf = ({ results }: Cell): string => {
@@ -60,14 +65,14 @@ const verdictIn = (runs: Runs, row: Row): string => {
 };
 
 const comparison = (runs: Runs, rows: readonly Row[]): readonly string[] => [
-  'Each cell has the users who were logged out, if any, and the **failed requests**. Several runs are shown as their mean and range. A + means that requests still failed at the end, and a user whose session was unreadable then counts as logged out.',
+  'Each cell has the **failed requests**, after any users who were logged out and any acknowledged writes that a later read did not show. Several runs are shown as their mean and range. A + means that requests still failed at the end, and a user whose session was unreadable then counts as logged out.',
   '',
   ...table(
     [...headsOf(COLUMNS), 'Against tuning'],
     rows.map((row) => [...lineOf(runs, row, COLUMNS, (cell) => costOf(cell) + pausesOf(cell)), verdictIn(runs, row)]),
   ),
   '',
-  `Users logged out decide the last column, and then failed requests. Ranges that overlap are a tie. For a single run, so is a difference of up to ${PHASE_REQUESTS} requests for each member that fails, because the timing of the health check causes that much. [Tuning](tuning.md#what-the-benchmark-shows) explains the results.`,
+  `Users logged out decide the last column, and then failed requests; lost writes do not. Ranges that overlap are a tie. For a single run, so is a difference of up to ${PHASE_REQUESTS} requests for each member that fails, because the timing of the health check causes that much. A count with a + cannot make Quorate better. [Tuning](tuning.md#what-the-benchmark-shows) explains the results.`,
   '',
   '### Seconds until all members serve again',
   '',
