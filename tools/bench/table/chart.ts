@@ -102,7 +102,7 @@ const comparisonsOf = (runs: readonly PlayedRun[]): readonly Comparison[] =>
     return { fault: row.fault, cells, verdict: verdictOf(row, own, tuned), difference };
   });
 
-const TITLE = 'Failed requests and users logged out';
+const TITLE = 'Failed requests, logouts and lost writes';
 
 export const chartOf = (runs: readonly PlayedRun[]): string => {
   const all = comparisonsOf(runs);

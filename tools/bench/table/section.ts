@@ -43,7 +43,8 @@ const pausesOf = ({ results }: Cell): string => {
 const recoveryOf = ({ recoveryS, needlessKills }: Cell): string => {
   const time = recoveryS === null ? 'does not apply' : describeRange(recoveryS);
   if (needlessKills === null) return time;
-  const kills = `${describeRange(needlessKills)} needless kill${needlessKills.most === 1 ? '' : 's'}`;
+  const count = describeRange(needlessKills);
+  const kills = `${count} needless kill${count === '1' ? '' : 's'}`;
   return needlessKills.most === 0 ? time : `${time}, **${kills}**`;
 };
 
@@ -65,14 +66,14 @@ const verdictIn = (runs: Runs, row: Row): string => {
 };
 
 const comparison = (runs: Runs, rows: readonly Row[]): readonly string[] => [
-  'Each cell has the **failed requests**, after any users who were logged out and any acknowledged writes that a later read did not show. Several runs are shown as their mean and range. A + means that requests still failed at the end, and a user whose session was unreadable then counts as logged out.',
+  'Each cell has the **failed requests**, after any users who were logged out and any acknowledged writes that a later read did not show. Several runs are shown as their mean and range. A + means that requests still failed [at the end](#method), and a user whose session was unreadable then counts as logged out.',
   '',
   ...table(
     [...headsOf(COLUMNS), 'Against tuning'],
     rows.map((row) => [...lineOf(runs, row, COLUMNS, (cell) => costOf(cell) + pausesOf(cell)), verdictIn(runs, row)]),
   ),
   '',
-  `Users logged out decide the last column, and then failed requests; lost writes do not. Ranges that overlap are a tie. For a single run, so is a difference of up to ${PHASE_REQUESTS} requests for each member that fails, because the timing of the health check causes that much. A count with a + cannot make Quorate better. [Tuning](tuning.md#what-the-benchmark-shows) explains the results.`,
+  `Users logged out decide the last column, and then failed requests; lost writes do not. Ranges that overlap are a tie. For a single run, so is a difference of up to ${PHASE_REQUESTS} requests for each member that fails, because the timing of the health check causes that much. A + rules out a win for Quorate, but not for tuning. [Tuning](tuning.md#what-the-benchmark-shows) explains the results.`,
   '',
   '### Seconds until all members serve again',
   '',
