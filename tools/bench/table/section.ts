@@ -73,7 +73,7 @@ const comparison = (runs: Runs, rows: readonly Row[]): readonly string[] => [
     rows.map((row) => [...lineOf(runs, row, COLUMNS, (cell) => costOf(cell) + pausesOf(cell)), verdictIn(runs, row)]),
   ),
   '',
-  `Users logged out decide the last column, and then failed requests; lost writes do not. Ranges that overlap are a tie. For a single run, so is a difference of up to ${PHASE_REQUESTS} requests for each member that fails, because the timing of the health check causes that much. A + rules out a win for Quorate, but not for tuning. [Tuning](tuning.md#what-the-benchmark-shows) explains the results.`,
+  `Users logged out decide the last column, and then failed requests; lost writes do not. Ranges that overlap are a tie. For a single run, so is a difference of up to ${PHASE_REQUESTS} requests for each member that fails, because the timing of the health check causes that much. A count with a + cannot win for Quorate, but can for tuning. [Tuning](tuning.md#what-the-benchmark-shows) explains the results.`,
   '',
   '### Seconds until all members serve again',
   '',
