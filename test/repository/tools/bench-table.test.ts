@@ -12,7 +12,7 @@ import { type PlayedRun, type Report, readReport, runsOf } from '../../../tools/
 import { labOptionsOf } from '../../../tools/bench/runs.ts';
 import { describeRange } from '../../../tools/bench/table/cells.ts';
 import { chartOf } from '../../../tools/bench/table/chart.ts';
-import { hasIntendedPause } from '../../../tools/bench/table/layout.ts';
+import { hasIntendedPause, ROWS, rowOf } from '../../../tools/bench/table/layout.ts';
 import { unmet } from '../../../tools/bench/verdict.ts';
 import { MACHINE, remediated, report } from './results.ts';
 
@@ -141,7 +141,12 @@ describe('the table', () => {
         cell('hung-member', 'recommended', failing(100, 130, 220)),
       ),
     );
-    expect(linesOf(page, 'Hang')[0]).toEqual(['not measured', '**21 logged out**, 1,234+', '150 (100-220)', 'better']);
+    expect(linesOf(page, 'Hang')[0]).toEqual([
+      'not measured',
+      '**21 logged out**, 1,234, still failing',
+      '150 (100-220)',
+      'better',
+    ]);
     expect(page).toContain('rest on 4 of the 91 planned runs');
     expect(page).toContain('commit abc1234');
   });
@@ -153,7 +158,13 @@ describe('the table', () => {
     [failing(300), failing(400), 'tie'],
     [failing(300), failing(401), '**worse**'],
     [failing(3_000), [{ failed: 10, loggedOut: 1 }], '**worse**'],
-    [failing(3_000), [{ failed: 10, outageMs: null }], 'tie'],
+    [failing(3_000), [{ failed: 10, outageMs: null }], 'undecided'],
+    [[{ failed: 3_000, loggedOut: 9 }], [{ failed: 10, outageMs: null }], 'undecided'],
+    [[{ failed: 300, outageMs: null }], failing(300), 'undecided'],
+    [[{ failed: 300, outageMs: null }], failing(401), '**worse**'],
+    [failing(300), [{ failed: 401, outageMs: null }], '**worse**'],
+    [failing(3_000, 3_000), [{ failed: 10 }, { failed: 10, loggedOut: 1 }], 'tie'],
+    [[{ failed: 10 }, { failed: 10, loggedOut: 1 }], failing(3_000, 3_000), 'tie'],
   ])('compares %j with tuning and %j with Quorate: %s', (tuned, own, verdict) => {
     const page = pageOf(reportOf(cell('long-gc', 'tuned', tuned), cell('long-gc', 'recommended', own)));
     expect(linesOf(page, 'Long pause')[0]?.at(-1)).toBe(verdict);
@@ -192,14 +203,66 @@ describe('the table', () => {
     expect(linesOf(pageOf(reportOf(runs)), 'Out of Metaspace')[0]?.[1]).toBe('134');
   });
 
-  it('shows lost writes, which do not change the verdict', () => {
-    const runs = [cell('link-cut', 'tuned', failing(300), { lostWrites: 39 }), cell('link-cut', 'recommended', [{}])];
-    expect(linesOf(pageOf(reportOf(...runs)), 'Cut link')[0]?.slice(1)).toEqual([
-      '**39 writes lost**, 300+',
-      '1,234+',
-      '**worse**',
+  it('does not count the requests that failed before the fault', () => {
+    const runs = cell('packet-loss', 'tuned', [{ failed: 113, calmMs: 60_000 }], {
+      calls: { total: 6_000, failed: 134, perSecond: 60 },
+    });
+    expect(linesOf(pageOf(reportOf(runs)), 'Packet loss')[0]?.[1]).toBe('113');
+  });
+
+  it.each([
+    [{ lostWrites: 39 }, {}, 0, 'better, at the price of more failed requests'],
+    [{}, { lostWrites: 1 }, 0, '**worse**'],
+    [{ lostWrites: 2 }, {}, 3, '**worse**'],
+    [{ lostWrites: 4 }, {}, 3, 'better, at the price of more failed requests'],
+  ])('ranks lost writes with logouts: tuning %j, Quorate %j and %i logouts', (tuned, own, loggedOut, verdict) => {
+    const runs = [
+      cell('hung-member', 'tuned', failing(300), tuned),
+      cell('hung-member', 'recommended', [{ failed: 1_000, loggedOut }], own),
+    ];
+    expect(linesOf(pageOf(reportOf(...runs)), 'Hang')[0]?.at(-1)).toBe(verdict);
+  });
+
+  it('shows lost writes, and how many runs were still failing, in both tables and in the chart', () => {
+    const runs = [
+      cell('packet-loss', 'tuned', failing(300), { lostWrites: 39 }),
+      cell('packet-loss', 'recommended', [{}, { calmMs: 60_000 }]),
+    ];
+    const [costs, times] = linesOf(pageOf(reportOf(...runs)), 'Packet loss');
+    expect(costs?.slice(1)).toEqual([
+      '**39 writes lost**, 300, still failing',
+      '1,234, still failing in 1 of 2 runs',
+      'undecided',
     ]);
-    expect(chartOf(runs.flat())).toContain('39 writes lost');
+    expect(times?.slice(1)).toEqual(['never, still failing', 'never, still failing in 1 of 2 runs']);
+    expect(chartOf(runs.flat())).toMatch(/Undecided.*39 writes lost.*1,234, still failing in 1 of 2 runs/s);
+  });
+
+  it.each([
+    [
+      100,
+      1,
+      0,
+      ['better, at the price of a needless kill in "Host offline for 6 s"', 'tie, at the price of a needless kill'],
+    ],
+    [300, 1, 0, ['tie', 'tie, at the price of a needless kill']],
+    [100, 1, 1, ['better', 'tie']],
+    [100, 0, 0, ['better', 'tie']],
+  ])('names the price of %i failed requests, if a blip has %i kills against %i', (failed, own, tuned, verdicts) => {
+    const runs = [
+      cell('host-vanishes', 'tuned', failing(300)),
+      cell('host-vanishes', 'recommended', failing(failed)),
+      cell('network-blip', 'tuned', [{}], { killed: { faulty: tuned, healthy: 0 } }),
+      cell('network-blip', 'recommended', [{}], { killed: { faulty: own, healthy: 0 } }),
+    ];
+    const page = pageOf(reportOf(...runs));
+    expect(['Host vanishes', 'Host offline for 6 s'].map((fault) => linesOf(page, fault)[0]?.at(-1))).toEqual(verdicts);
+    expect(chartOf(runs.flat()).includes('price: a needless kill in')).toBe(verdicts[0]?.includes('price'));
+  });
+
+  it('compares each fault only with transient faults of the table', () => {
+    const similar = ROWS.flatMap(({ resembles = [] }) => resembles);
+    expect(similar.filter((scenario) => !rowOf(scenario)?.isTransient)).toEqual([]);
   });
 
   it('shows how long each pause took', () => {
@@ -224,7 +287,7 @@ describe('the table', () => {
   });
 
   it.each([
-    [9_000, ['1,234+', 'never']],
+    [9_000, ['1,234, still failing', 'never, still failing']],
     [60_000, ['1,234', '42']],
   ])('ends a lasting fault only after a calm minute: %i ms give %j', (calmMs, expected) => {
     const runs = cell('repeated-pauses', 'tuned', [{ calmMs }], {
@@ -288,10 +351,13 @@ describe('the table', () => {
 });
 
 describe('the chart', () => {
-  const barsOf = (...runs: PlayedRun[][]) =>
-    [...chartOf(runs.flat()).matchAll(/^<rect x="\d+" y="\d+" width="(\d+)"[^>]*><text[^>]*>(.*)<\/text>/gm)].map(
+  const allBarsOf = (runs: PlayedRun[][]) =>
+    [...chartOf(runs.flat()).matchAll(/^<rect x="\d+" y="\d+" width="(\d+)"[^>]*><text[^>]*>(.*?)<\/text>/gm)].map(
       ([, width, label]) => [Number(width), label?.replaceAll(/<[^>]*>/g, ' ').trim()],
     );
+  /** Each fault has three bars of failed requests, and then three of time. */
+  const barsOf = (...runs: PlayedRun[][]) => allBarsOf(runs).filter((_, at) => at % 6 < 3);
+  const timesOf = (...runs: PlayedRun[][]) => allBarsOf(runs).filter((_, at) => at % 6 >= 3);
 
   it('draws all three columns in proportion, and marks logouts and an outage that lasted', () => {
     expect(
@@ -301,13 +367,32 @@ describe('the chart', () => {
         cell('hung-member', 'recommended', failing(200, 400)),
       ),
     ).toEqual([
-      [210, '10,500'],
-      [420, '21,000, not ended 4 logged out'],
-      [6, '300'],
+      [60, '10,500'],
+      [120, '21,000, still failing 4 of 60 users logged out'],
+      [2, '300'],
     ]);
   });
 
-  it('draws losses as well as wins, and names the ties', () => {
+  it('draws the time until all members serve again, also for a tie', () => {
+    expect(
+      timesOf(
+        cell('long-gc', 'defaults', [{}]),
+        cell('long-gc', 'tuned', [{}], { allServingAtMs: 320_000 }),
+        cell('long-gc', 'recommended', [{}], { allServingAtMs: 62_000, killed: { faulty: 1, healthy: 0 } }),
+      ),
+    ).toEqual([
+      [60, 'over 360 s'],
+      [50, '300 s'],
+      [7, '42 s 1 needless kill'],
+    ]);
+  });
+
+  it('states its units, and how many users and requests there are', () => {
+    const runs = [cell('hung-member', 'tuned', [{}]), cell('hung-member', 'recommended', [{}])];
+    expect(chartOf(runs.flat())).toMatch(/60 users send 60 requests a second.*Failed requests.*3,600 a minute/s);
+  });
+
+  it('draws losses and ties as well as wins', () => {
     const runs = Object.entries({ 'hung-member': 500, 'long-gc': 310, 'stuck-member': 100 }).flatMap(([name, own]) => [
       ...cell(name, 'tuned', failing(300)),
       ...cell(name, 'recommended', failing(own)),
@@ -319,8 +404,11 @@ describe('the chart', () => {
       'not measured',
       '300',
       '500',
+      'not measured',
+      '300',
+      '310',
     ]);
-    expect(chartOf(runs)).toMatch(/Better.*1 of 3.*Stuck threads.*Worse.*1 of 3.*Hang.*A tie.*1 of 3.*Long pause/s);
+    expect(chartOf(runs)).toMatch(/better.*1 of 3.*Stuck threads.*worse.*1 of 3.*Hang.*A tie.*1 of 3.*Long pause/s);
   });
 
   it('leaves out a fault that lacks a column', () => {

@@ -18,9 +18,11 @@ export interface Cell {
   readonly loggedOut: Range;
   /** Acknowledged writes that a later read did not show. */
   readonly lostWrites: Range;
+  /** The sum of `loggedOut` and `lostWrites` in each run. */
+  readonly losses: Range;
   readonly failed: Range;
-  /** Requests still failed at the end of a run. */
-  readonly isUnmitigated: boolean;
+  /** The number of runs in which requests still failed at the end. */
+  readonly stillFailingRuns: number;
   /** Seconds until all members served again; `Infinity`: not within the run. `null` for a fault that is announced or slow. */
   readonly recoveryS: Range | null;
   /** `null`: no run has counted them. */
@@ -41,28 +43,43 @@ const recoverySOf = (row: Row, result: ScenarioResult): number => {
   return allServingAtMs === null || stillFails(row, result) ? Infinity : (allServingAtMs - (faultAtMs ?? 0)) / 1_000;
 };
 
+const loggedOutIn = ({ impact }: ScenarioResult): number => (impact?.loggedOut ?? 0) + (impact?.lockedOut ?? 0);
+
+const lostWritesIn = ({ lostWrites = 0 }: ScenarioResult): number => lostWrites;
+
+/** The impact counts from the time of the fault. Where that time is too late, only the whole run includes all failures. */
+const failedIn = ({ isTimedLate }: Row, { calls, impact }: ScenarioResult): number =>
+  isTimedLate || impact === undefined ? calls.failed : impact.failed;
+
 /** @returns `undefined` when the cell has not been measured */
 export const cellOf = (runs: readonly PlayedRun[], row: Row, column: Column): Cell | undefined => {
   const results = runs
     .filter((run) => run.scenario === row.scenario)
     .filter((run) => run.controller === column.controller && run.settings === column.settings)
     .flatMap(({ result }) => result ?? []);
-  const impacts = results.flatMap(({ impact }) => impact ?? []);
-  if (impacts.length === 0) return undefined;
+  if (results.every(({ impact }) => impact === undefined)) return undefined;
   const kills = results.flatMap(({ killed }) => (killed ? killed.healthy + (row.isTransient ? killed.faulty : 0) : []));
   return {
     results,
-    loggedOut: rangeOf(impacts.map(({ loggedOut, lockedOut }) => loggedOut + lockedOut)),
-    lostWrites: rangeOf(results.map(({ lostWrites = 0 }) => lostWrites)),
-    // The impact counts from when the fault is complete, but a JVM fails requests while its Metaspace is still filling.
-    failed: rangeOf(results.map(({ calls }) => calls.failed)),
-    isUnmitigated: results.some((result) => stillFails(row, result)),
+    loggedOut: rangeOf(results.map(loggedOutIn)),
+    lostWrites: rangeOf(results.map(lostWritesIn)),
+    losses: rangeOf(results.map((result) => loggedOutIn(result) + lostWritesIn(result))),
+    failed: rangeOf(results.map((result) => failedIn(row, result))),
+    stillFailingRuns: results.filter((result) => stillFails(row, result)).length,
     recoveryS:
       findScenario(row.scenario)?.latentMs === undefined
         ? rangeOf(results.map((each) => recoverySOf(row, each)))
         : null,
     needlessKills: kills.length === 0 ? null : rangeOf(kills),
   };
+};
+
+export const isStillFailing = ({ stillFailingRuns }: Cell): boolean => stillFailingRuns > 0;
+
+/** The words that follow every figure of a cell whose runs have not all ended; '' if they have. */
+export const stillFailingSuffix = ({ stillFailingRuns, results }: Cell): string => {
+  if (stillFailingRuns === 0) return '';
+  return `, still failing${stillFailingRuns < results.length ? ` in ${stillFailingRuns} of ${results.length} runs` : ''}`;
 };
 
 const whole = (value: number): string => (value === Infinity ? 'never' : thousands(Math.round(value)));

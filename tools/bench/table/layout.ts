@@ -8,6 +8,8 @@ export const SETTLE_S = 60;
 export interface Row {
   readonly fault: string;
   readonly scenario: string;
+  /** Explains the fault's name in the chart, which has room for about 32 characters. */
+  readonly gist: string;
   readonly what: string;
   /** The result depends much on the timing of the health check, so the cell has a run for each of `PHASES`. */
   readonly isRepeated?: true;
@@ -15,6 +17,10 @@ export interface Row {
   readonly isTransient?: true;
   /** The fault lasts, and has calm periods. So no run ends early, and only `SETTLE_S` without a failure show its end. */
   readonly isLasting?: true;
+  /** The lab records the time at which the fault is complete, although requests fail while it builds up. */
+  readonly isTimedLate?: true;
+  /** The scenarios of transient faults that begin with the same symptom. Acting sooner here risks a needless kill there. */
+  readonly resembles?: readonly string[];
   /** Hazelcast settings that help against this fault alone. Every column but the defaults gets them. */
   readonly javaOptions?: readonly string[];
   /** How many members the fault hits, if more than one. */
@@ -29,16 +35,21 @@ export const PHASES: readonly number[] = [3 / 6, 1 / 6, 5 / 6];
 /** The master then expels one end of a cut link, after three rounds of heartbeats without a new complaint. */
 const RESOLVES_CUTS = 'hazelcast.partial.member.disconnection.resolution.heartbeat.count=3';
 
+const PAUSES: readonly string[] = ['long-gc', 'medium-gc'];
+
 export const ROWS: readonly Row[] = [
   {
     fault: 'Hang',
     scenario: 'hung-member',
+    gist: 'One JVM freezes for good',
+    resembles: PAUSES,
     isRepeated: true,
     what: 'One JVM stops for good, with its connections open.',
   },
   {
     fault: 'Long pause',
     scenario: 'long-gc',
+    gist: 'A garbage collection of 20 s',
     isRepeated: true,
     isTransient: true,
     pauseMs: 20_000,
@@ -47,28 +58,35 @@ export const ROWS: readonly Row[] = [
   {
     fault: 'Out of Metaspace',
     scenario: 'metaspace-zombie',
+    gist: 'One JVM runs out of memory',
+    isTimedLate: true,
     isRepeated: true,
     what: 'One JVM fills its Metaspace within seconds, and keeps trying to load classes.',
   },
   {
     fault: 'Slow leak',
     scenario: 'leaking-member',
+    gist: 'Memory fills over 8 minutes',
     what: 'The same over 8 min. It is watched for 8 min longer. The deregistration delay is 10 s in all columns.',
   },
   {
     fault: 'Stuck threads',
     scenario: 'stuck-member',
+    gist: 'A deadlock in one member',
     what: "All of one member's partition threads block. It still sends heartbeats.",
   },
   {
     fault: 'Host vanishes',
     scenario: 'host-vanishes',
+    gist: 'One host goes offline for good',
+    resembles: ['network-blip'],
     isRepeated: true,
     what: 'All packets to and from one host are dropped, including those of SSM.',
   },
   {
     fault: 'Two of three lost',
     scenario: 'quorum-loss',
+    gist: 'Two JVMs freeze for good',
     victims: 2,
     isRepeated: true,
     what: 'Two JVMs hang, including the master. Quorate has an empty standby group.',
@@ -76,23 +94,28 @@ export const ROWS: readonly Row[] = [
   {
     fault: 'Total loss',
     scenario: 'total-loss-restart',
+    gist: 'All three JVMs crash',
     victims: 3,
     what: 'All three JVMs are killed. There is no standby group and no session snapshot. Except with the defaults, systemd restarts them, not Quorate.',
   },
   {
     fault: 'Two Spot notices',
     scenario: 'spot-two',
+    gist: 'EC2 reclaims two instances',
     victims: 2,
     what: 'EC2 terminates two instances after a notice of 2 min, which are watched in addition.',
   },
   {
     fault: 'Busy hang',
     scenario: 'busy-hang',
+    gist: 'One JVM freezes with a busy core',
+    resembles: PAUSES,
     what: 'One JVM waits for good for a thread that keeps a core busy.',
   },
   {
     fault: 'Pause of 12 s',
     scenario: 'medium-gc',
+    gist: 'A shorter garbage collection',
     isTransient: true,
     pauseMs: 12_000,
     what: 'One JVM runs a real full garbage collection of about 12 s. Users also log in and out.',
@@ -100,12 +123,14 @@ export const ROWS: readonly Row[] = [
   {
     fault: 'Host offline for 6 s',
     scenario: 'network-blip',
+    gist: 'The host returns by itself',
     isTransient: true,
     what: 'All packets to and from one host are dropped for 6 s. Users also log in and out.',
   },
   {
     fault: 'Links down for 6 s',
     scenario: 'all-links-blip',
+    gist: 'No member reaches another',
     victims: 3,
     isTransient: true,
     what: 'All packets between the members are dropped for 6 s. Users also log in and out.',
@@ -113,12 +138,15 @@ export const ROWS: readonly Row[] = [
   {
     fault: 'Repeated pauses',
     scenario: 'repeated-pauses',
+    gist: 'One JVM stops for 6 s of every 15',
+    resembles: PAUSES,
     isLasting: true,
     what: 'One JVM runs a real full garbage collection of about 6 s every 15 s.',
   },
   {
     fault: 'Packet loss',
     scenario: 'packet-loss',
+    gist: 'One host loses 30 % of packets',
     isLasting: true,
     isRepeated: true,
     what: 'One host loses 30 % of its packets in each direction.',
@@ -126,6 +154,8 @@ export const ROWS: readonly Row[] = [
   {
     fault: 'Cut link',
     scenario: 'link-cut',
+    gist: 'Two members lose contact',
+    resembles: ['all-links-blip'],
     isLasting: true,
     javaOptions: [`-D${RESOLVES_CUTS}`],
     what: `Two members cannot reach each other, but the master reaches both. Except with the defaults, Hazelcast has \`${RESOLVES_CUTS}\`, which is not among the recommended settings.`,
@@ -133,6 +163,7 @@ export const ROWS: readonly Row[] = [
   {
     fault: 'Request pools fill',
     scenario: 'pools-fill',
+    gist: 'Threads block, server by server',
     isLasting: true,
     victims: 3,
     what: "Tomcat's 200 request threads block on one server after another, a minute apart. The application uses Spring Session, and its health check needs one of those threads.",

@@ -4,8 +4,8 @@ import { PRODUCTION } from '../../../lab/run/conditions.ts';
 import { table } from '../figures.ts';
 import { keyOf } from '../plan.ts';
 import { type PlayedRun, type Report, runsOf, type Session } from '../report.ts';
-import { type Cell, cellOf, describeRange, type Range } from './cells.ts';
-import { PHASE_REQUESTS, verdictOf } from './goal.ts';
+import { type Cell, cellOf, describeRange, type Range, stillFailingSuffix } from './cells.ts';
+import { comparisonOf, VERDICT_RULE, verdictOf } from './comparison.ts';
 import {
   COLUMNS,
   type Column,
@@ -19,7 +19,6 @@ import {
   STARTER,
   STARTER_ROWS,
   TABLE_RUNS,
-  TUNED,
 } from './layout.ts';
 
 type Runs = readonly PlayedRun[];
@@ -27,11 +26,11 @@ type Runs = readonly PlayedRun[];
 const lossOf = (count: Range, what: string): readonly string[] =>
   count.most === 0 ? [] : [`**${describeRange(count)} ${what}**`];
 
-const costOf = ({ loggedOut, lostWrites, failed, isUnmitigated }: Cell): string =>
+const costOf = (cell: Cell): string =>
   [
-    ...lossOf(loggedOut, 'logged out'),
-    ...lossOf(lostWrites, 'writes lost'),
-    describeRange(failed) + (isUnmitigated ? '+' : ''),
+    ...lossOf(cell.loggedOut, 'logged out'),
+    ...lossOf(cell.lostWrites, 'writes lost'),
+    describeRange(cell.failed) + stillFailingSuffix(cell),
   ].join(', ');
 
 /** The length of a cell's pauses, which differs from run to run. */
@@ -40,8 +39,9 @@ const pausesOf = ({ results }: Cell): string => {
   return lengths.length === 0 ? '' : `, paused for ${lengths.join(', ')} s`;
 };
 
-const recoveryOf = ({ recoveryS, needlessKills }: Cell): string => {
-  const time = recoveryS === null ? 'does not apply' : describeRange(recoveryS);
+const recoveryOf = (cell: Cell): string => {
+  const { recoveryS, needlessKills } = cell;
+  const time = (recoveryS === null ? 'does not apply' : describeRange(recoveryS)) + stillFailingSuffix(cell);
   if (needlessKills === null) return time;
   const count = describeRange(needlessKills);
   const kills = `${count} needless kill${count === '1' ? '' : 's'}`;
@@ -60,20 +60,23 @@ const measured = (runs: Runs, rows: readonly Row[], columns: readonly Column[]):
   rows.filter((row) => columns.some((column) => cellOf(runs, row, column)));
 
 const verdictIn = (runs: Runs, row: Row): string => {
-  const [own, tuned] = [SET_UP, TUNED].map((column) => cellOf(runs, row, column));
-  const verdict = own && tuned ? verdictOf(row, own, tuned) : '';
-  return verdict === 'worse' ? '**worse**' : verdict;
+  const compared = comparisonOf(runs, row);
+  if (compared === undefined) return '';
+  const verdict = compared.verdict === 'worse' ? '**worse**' : compared.verdict;
+  return compared.prices.length === 0 ? verdict : `${verdict}, at the price of ${compared.prices.join(' and ')}`;
 };
 
 const comparison = (runs: Runs, rows: readonly Row[]): readonly string[] => [
-  'Each cell has the **failed requests**, after any users who were logged out and any acknowledged writes that a later read did not show. Several runs are shown as their mean and range. A + means that requests still failed [at the end](#method), and a user whose session was unreadable then counts as logged out.',
+  'Each cell has the **failed requests**, after any users who were logged out and any acknowledged writes that a later read did not show. Several runs are shown as their mean and range. *Still failing* means that requests still failed in the last minute of a run, so the count is a lower limit. A user whose session was unreadable at the end counts as logged out.',
   '',
   ...table(
     [...headsOf(COLUMNS), 'Against tuning'],
     rows.map((row) => [...lineOf(runs, row, COLUMNS, (cell) => costOf(cell) + pausesOf(cell)), verdictIn(runs, row)]),
   ),
   '',
-  `Users logged out decide the last column, and then failed requests; lost writes do not. Ranges that overlap are a tie. For a single run, so is a difference of up to ${PHASE_REQUESTS} requests for each member that fails, because the timing of the health check causes that much. A count with a + cannot win for Quorate, but can for tuning. [Tuning](tuning.md#what-the-benchmark-shows) explains the results.`,
+  '[Tuning](tuning.md#what-the-benchmark-shows) explains the results.',
+  '',
+  ...VERDICT_RULE,
   '',
   '### Seconds until all members serve again',
   '',
@@ -109,7 +112,7 @@ const lagging = (runs: Runs): readonly string[] =>
       '',
       '### A slower load balancer',
       '',
-      `The tables assume that a deregistered target gets requests for another ${PRODUCTION.deregistrationLagMs / 1_000} s. With ${SLOW_LAG_S} s, a hang with the recommended set-up fails ${costOf(slow)} requests instead of ${costOf(usual)} (${verdictOf(row, slow, usual)}).`,
+      `The tables assume that a deregistered target gets requests for another ${PRODUCTION.deregistrationLagMs / 1_000} s. With ${SLOW_LAG_S} s, the failed requests of a hang with the recommended set-up are ${costOf(slow)} instead of ${costOf(usual)} (${verdictOf(row, slow, usual)}).`,
     ];
   });
 
