@@ -21,6 +21,7 @@ import {
   type Report,
   readReport,
   runsOf,
+  runsSince,
   type Startup,
   writeReport,
 } from './bench/report.ts';
@@ -70,8 +71,8 @@ const benchSize = async (options: Options, before: readonly Report[]): Promise<n
   return sizeGoals(measured).every(({ isMet }) => isMet) ? 0 : 1;
 };
 
-const isPartial = ({ only, sections, controllers }: Options): boolean =>
-  only.length + sections.length + controllers.length > 0;
+const isPartial = ({ only, sections, controllers, settings }: Options): boolean =>
+  only.length + sections.length + controllers.length + settings.length > 0;
 
 const measureImport = async (): Promise<Startup> => {
   await prepare();
@@ -115,7 +116,8 @@ const isTableComplete = (report: Report): boolean => {
 
 const planOf = (options: Options, before: readonly Report[], played: readonly PlayedRun[]): readonly PlannedRun[] => {
   const isOnlyMerging = options.from.length > 0 && !options.missing && !isPartial(options);
-  return isOnlyMerging ? [] : remainingOf(options, before.flatMap(runsOf), played);
+  const earlier = before.flatMap((report) => runsSince(report, options.sinceMs));
+  return isOnlyMerging ? [] : remainingOf(options, earlier, played);
 };
 
 const tellPlan = (plan: readonly PlannedRun[]): void => {

@@ -3,7 +3,7 @@ import { parseArgs } from 'node:util';
 import { CONTROLLERS, type Controller } from '../../lab/run/controllers.ts';
 import { findScenario, SCENARIOS } from '../../lab/scenarios/all.ts';
 import { SECTIONS, type Section } from './plan.ts';
-import { WATCH_S } from './table/layout.ts';
+import { SETTINGS, type Settings, WATCH_S } from './table/layout.ts';
 
 export const USAGE = `npm run bench -- [OPTION]...
 Measures the comparison table, startup and the recorder, and writes docs/benchmarks.md and its chart. A part is printed instead.
@@ -14,10 +14,12 @@ Exit 1 when a goal was not met. To fill the table, or to resume: npm run bench -
   --section NAME    play only that: ${SECTIONS.join(', ')}
   --only SCENARIO   play only that: its row of the table, if it has one (npm run lab -- list)
   --controller WHO  play only that: ${CONTROLLERS.join(', ')}
+  --settings NAME   play only that, of the table: ${SETTINGS.join(', ')}
   --publish         add to the runs that the page is made of, and write it after each run
   --json FILE       write all that was measured
   --from FILE       take the runs of such a file, newest last; play only what is named
   --missing         play only what --publish or --from has no result of
+  --since TIME      as --missing, but also replace results from before that date or time (ISO 8601, UTC)
   --limit N         stop after N runs
   --watch S         watch each run of the table for at most S seconds (default ${WATCH_S}); shorter runs cannot be published
   --recorder        measure only the recorder and reports; needs no lab
@@ -35,6 +37,7 @@ export interface Options {
   readonly only: readonly string[];
   readonly sections: readonly Section[];
   readonly controllers: readonly Controller[];
+  readonly settings: readonly Settings[];
   readonly recorder: boolean;
   readonly size: boolean;
   readonly soak: boolean;
@@ -42,6 +45,8 @@ export interface Options {
   readonly test: boolean;
   /** Runs only what has no result in any earlier report. */
   readonly missing: boolean;
+  /** Earlier results count only if their benchmark began at or after this time, in ms since the epoch. */
+  readonly sinceMs: number;
   /** Only prints the planned runs. */
   readonly plan: boolean;
   /** Adds to the published runs, and writes the page even if some runs are missing. */
@@ -62,6 +67,8 @@ export const readOptions = (argv: readonly string[]): Options => {
       only: { type: 'string', multiple: true, default: [] },
       section: { type: 'string', multiple: true, default: [] },
       controller: { type: 'string', multiple: true, default: [] },
+      settings: { type: 'string', multiple: true, default: [] },
+      since: { type: 'string' },
       missing: { type: 'boolean', default: false },
       recorder: { type: 'boolean', default: false },
       size: { type: 'boolean', default: false },
@@ -82,7 +89,7 @@ export const readOptions = (argv: readonly string[]): Options => {
     const names = SCENARIOS.map(({ name }) => name).join(', ');
     throw new Error(`--only ${unknown}: there are ${names}`);
   }
-  const { section, controller, json, runs, limit, watch: _, ...others } = values;
+  const { section, controller, settings, since, json, runs, limit, watch: _, ...others } = values;
   return {
     ...others,
     json,
@@ -91,6 +98,9 @@ export const readOptions = (argv: readonly string[]): Options => {
     watchS,
     sections: section.map((name) => oneOf(SECTIONS, name, '--section')),
     controllers: controller.map((name) => oneOf(CONTROLLERS, name, '--controller')),
+    settings: settings.map((name) => oneOf(SETTINGS, name, '--settings')),
+    missing: values.missing || since !== undefined,
+    sinceMs: since === undefined ? 0 : pastTimeOf(since, '--since'),
   };
 };
 
@@ -100,6 +110,13 @@ const countOf = (text: string, option: string): number => {
   return count;
 };
 
+/** A time in the future is refused, because the benchmark would take its own results for outdated when it resumes. */
+const pastTimeOf = (text: string, option: string): number => {
+  const atMs = /^\d{4}-\d\d-\d\d(T[\d:.]+Z)?$/.test(text) ? Date.parse(text) : Number.NaN;
+  if (atMs <= Date.now()) return atMs;
+  throw new Error(`${option} ${text}: a past date or time, such as 2026-11-23 or 2026-11-23T10:00Z`);
+};
+
 const oneOf = <Name extends string>(names: readonly Name[], requested: string, option: string): Name => {
   const name = names.find((each) => each === requested);
   if (name === undefined) throw new Error(`${option} ${requested}: there are ${names.join(', ')}`);
@@ -107,11 +124,12 @@ const oneOf = <Name extends string>(names: readonly Name[], requested: string, o
 };
 
 /** The command that repeats the benchmark, without machine-specific paths. */
-export const commandOf = ({ runs, only, sections, controllers, watchS }: Options): string =>
+export const commandOf = ({ runs, only, sections, controllers, settings, watchS }: Options): string =>
   [
     `npm run bench -- --runs ${runs}`,
     ...sections.map((name) => `--section ${name}`),
     ...only.map((name) => `--only ${name}`),
     ...controllers.map((name) => `--controller ${name}`),
+    ...settings.map((name) => `--settings ${name}`),
     ...(watchS === WATCH_S ? [] : [`--watch ${watchS}`]),
   ].join(' ');

@@ -139,6 +139,8 @@ export interface RunSelection {
   readonly sections: readonly Section[];
   /** The controllers to run with; all if empty. */
   readonly controllers: readonly Controller[];
+  /** The settings of the table's runs. If any is given, no run outside the table is selected. */
+  readonly settings?: readonly Settings[];
   /** How long a run of the table is observed, in seconds. Defaults to `WATCH_S`. */
   readonly watchS?: number;
 }
@@ -163,7 +165,7 @@ const testRuns = ({ runs, only, sections, controllers }: RunSelection): readonly
  * section includes it.
  */
 export const planRuns = (selection: RunSelection): readonly PlannedRun[] => {
-  const { only, sections, controllers, watchS = WATCH_S } = selection;
+  const { only, sections, controllers, settings = [], watchS = WATCH_S } = selection;
   const hasTable = sections.length === 0 || sections.includes('table');
   const wanted = [...(hasTable ? tableRuns(watchS) : []), ...testRuns(selection)]
     .filter(({ scenario }) => only.length === 0 || only.includes(scenario))
@@ -171,7 +173,10 @@ export const planRuns = (selection: RunSelection): readonly PlannedRun[] => {
   const named = only
     .flatMap((name) => beside(name, controllers))
     .filter((run) => !wanted.some((each) => each.scenario === run.scenario && each.controller === run.controller));
-  return [...new Map([...wanted, ...named].map((run) => [keyOf(run), run])).values()];
+  const selected = [...wanted, ...named].filter(
+    (run) => settings.length === 0 || settings.some((each) => each === run.settings),
+  );
+  return [...new Map(selected.map((run) => [keyOf(run), run])).values()];
 };
 
 /**

@@ -137,3 +137,7 @@ export const merge = (before: readonly Report[], now: Report): Report => {
 
 export const runsOf = ({ sessions }: Pick<Report, 'sessions'>): readonly PlayedRun[] =>
   sessions.flatMap(({ runs }) => runs);
+
+/** The runs of the benchmarks that began at or after the given time, in ms since the epoch. */
+export const runsSince = ({ sessions }: Report, sinceMs: number): readonly PlayedRun[] =>
+  runsOf({ sessions: sessions.filter(({ machine }) => Date.parse(machine.date) >= sinceMs) });

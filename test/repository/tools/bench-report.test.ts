@@ -153,6 +153,10 @@ describe('the options', () => {
     ['--only', 'unheard-of', /--only unheard-of: there are .*hung-member/],
     ['--section', 'unheard-of', /--section unheard-of: there are goal, eager/],
     ['--controller', 'unheard-of', /--controller unheard-of: there are .*aws-only/],
+    ['--settings', 'unheard-of', /--settings unheard-of: there are defaults, tuned/],
+    ['--since', '5', /--since 5: a past date or time/],
+    ['--since', '2026-13-01', /--since 2026-13-01: a past date or time/],
+    ['--since', '2999-01-01', /--since 2999-01-01: a past date or time/],
     ['--runs', '0', /--runs 0: 1 or more/],
   ])('reject %s %s and list the allowed values', (option, value, message) => {
     expect(() => readOptions([option, value])).toThrow(message);

@@ -8,7 +8,7 @@ import { readOptions } from '../../../tools/bench/options.ts';
 import { pageOf } from '../../../tools/bench/page.ts';
 import { keyOf, type PlannedRun, planRuns, remainingOf } from '../../../tools/bench/plan.ts';
 import { CHART, PAGE, RUNS } from '../../../tools/bench/published.ts';
-import { type PlayedRun, type Report, readReport, runsOf } from '../../../tools/bench/report.ts';
+import { merge, type PlayedRun, type Report, readReport, runsOf, runsSince } from '../../../tools/bench/report.ts';
 import { labOptionsOf } from '../../../tools/bench/runs.ts';
 import { describeRange } from '../../../tools/bench/table/cells.ts';
 import { chartOf } from '../../../tools/bench/table/chart.ts';
@@ -47,8 +47,8 @@ const linesOf = (page: string, fault: string) =>
     .map((line) => line.slice(2, -2).split(' | ').slice(1));
 
 describe('the plan of the table', () => {
-  it('has 91 runnable runs, all under production conditions', () => {
-    expect(new Set(PLAN.map(keyOf)).size).toBe(91);
+  it('has 99 runnable runs, all under production conditions', () => {
+    expect(new Set(PLAN.map(keyOf)).size).toBe(99);
     for (const run of PLAN) {
       expect(findScenario(run.scenario)).toBeDefined();
       expect(refusalOf(run.scenario, run.controller)).toBeNull();
@@ -66,6 +66,8 @@ describe('the plan of the table', () => {
     expect(optionsOf('link-cut').map((each) => [each.settleMs, javaOptionsOf(each).includes('disconnection')])).toEqual(
       [
         [undefined, false],
+        [undefined, true],
+        [undefined, true],
         [undefined, true],
         [undefined, true],
       ],
@@ -120,6 +122,32 @@ describe('the plan of the table', () => {
     expect(kept.slice(1).map(({ settings }) => settings)).toEqual(['tuned', 'recommended', 'defaults']);
   });
 
+  it('gives each run of a cell its own phase', () => {
+    const runs = PLAN.filter(({ scenario, settings }) => scenario === 'packet-loss' && settings === 'recommended');
+    expect(runs.map((run) => labOptionsOf(run).checkPhase)).toEqual([3 / 6, 1 / 6, 5 / 6, 2 / 6, 4 / 6]);
+  });
+
+  it('measures cells of one column again across interruptions, and keeps all other runs with their commit', () => {
+    const options = readOptions(
+      '--only hung-member --only packet-loss --settings recommended --since 2026-11-24'.split(' '),
+    );
+    const machine = { ...MACHINE, date: '2026-11-24T09:00:00.000Z', commit: 'def5678' };
+    let stored = reportOf(PLAN.map((run) => played(run)));
+    const remaining = () => remainingOf(options, runsSince(stored, options.sinceMs), []);
+
+    for (let left = 8; left > 0; left -= 1) {
+      expect(remaining()).toHaveLength(left);
+      const sessions = [{ command: 'npm run bench', machine, runs: [played(remaining()[0]!, { failed: 7 })] }];
+      stored = merge([stored], report([], { sessions }));
+    }
+
+    expect(remaining()).toEqual([]);
+    expect(stored.sessions[0]?.machine).toEqual(MACHINE);
+    expect(stored.sessions[0]?.runs).toHaveLength(PLAN.length - 8);
+    expect(linesOf(pageOf(stored), 'Hang')[0]?.slice(0, 3)).toEqual(['1,234', '1,234', '7']);
+    expect(pageOf(stored)).toMatch(/^- abc1234: Long pause, .*\n- def5678: Hang, Packet loss$/m);
+  });
+
   it('tries a run without a result once more, and then gives up', () => {
     const options = readOptions([]);
     const failed = PLAN.map((run) => ({ ...run, result: null, why: 'it ended with code 1' }));
@@ -147,7 +175,7 @@ describe('the table', () => {
       '150 (100-220)',
       'better',
     ]);
-    expect(page).toContain('rest on 4 of the 91 planned runs');
+    expect(page).toContain('rest on 4 of the 99 planned runs');
     expect(page).toContain('commit abc1234');
   });
 

@@ -11,8 +11,10 @@ export interface Row {
   /** Explains the fault's name in the chart, which has room for about 32 characters. */
   readonly gist: string;
   readonly what: string;
-  /** The result depends much on the timing of the health check, so the cell has a run for each of `PHASES`. */
+  /** The result depends much on the timing of the health check, so each cell has `REPEATED_RUNS` runs. */
   readonly isRepeated?: true;
+  /** How many runs the recommended set-up gets, if it needs more than the other columns. At most one for each of `PHASES`. */
+  readonly setUpRuns?: number;
   /** The fault ends by itself, so killing its member is needless. */
   readonly isTransient?: true;
   /** The fault lasts, and has calm periods. So no run ends early, and only `SETTLE_S` without a failure show its end. */
@@ -29,8 +31,9 @@ export interface Row {
   readonly pauseMs?: number;
 }
 
-/** Evenly spaced phases of the health check interval, by seed. A cell with a single run has the middle one. */
-export const PHASES: readonly number[] = [3 / 6, 1 / 6, 5 / 6];
+/** Phases of the health check interval, by seed. One run has the middle one, three are evenly spaced, and two more lie between. */
+export const PHASES: readonly number[] = [3 / 6, 1 / 6, 5 / 6, 2 / 6, 4 / 6];
+const REPEATED_RUNS = 3;
 
 /** The master then expels one end of a cut link, after three rounds of heartbeats without a new complaint. */
 const RESOLVES_CUTS = 'hazelcast.partial.member.disconnection.resolution.heartbeat.count=3';
@@ -138,6 +141,7 @@ export const ROWS: readonly Row[] = [
   {
     fault: 'Repeated pauses',
     scenario: 'repeated-pauses',
+    setUpRuns: 3,
     gist: 'One JVM stops for 6 s of every 15',
     resembles: PAUSES,
     isLasting: true,
@@ -146,6 +150,7 @@ export const ROWS: readonly Row[] = [
   {
     fault: 'Packet loss',
     scenario: 'packet-loss',
+    setUpRuns: 5,
     gist: 'One host loses 30 % of packets',
     isLasting: true,
     isRepeated: true,
@@ -154,6 +159,7 @@ export const ROWS: readonly Row[] = [
   {
     fault: 'Cut link',
     scenario: 'link-cut',
+    setUpRuns: 3,
     gist: 'Two members lose contact',
     resembles: ['all-links-blip'],
     isLasting: true,
@@ -163,6 +169,7 @@ export const ROWS: readonly Row[] = [
   {
     fault: 'Request pools fill',
     scenario: 'pools-fill',
+    setUpRuns: 3,
     gist: 'Threads block, server by server',
     isLasting: true,
     victims: 3,
@@ -230,10 +237,21 @@ const runsOf = (rows: readonly Row[], columns: readonly Column[], seed: number):
     columns.map(({ controller, settings, profile }) => ({ scenario, controller, settings, profile, seed })),
   );
 
-const REPEATED_ROWS: readonly Row[] = ROWS.filter(({ isRepeated }) => isRepeated);
+const runCountOf = ({ isRepeated, setUpRuns }: Row, column: Column): number =>
+  (column === SET_UP ? setUpRuns : undefined) ?? (isRepeated ? REPEATED_RUNS : 1);
+
+const LATER_SEEDS: readonly number[] = PHASES.map((_, at) => at + 1).slice(1);
 
 const repetitionsOf = (columns: readonly Column[]): readonly TableRun[] =>
-  PHASES.slice(1).flatMap((_, at) => runsOf(REPEATED_ROWS, columns, at + 2));
+  LATER_SEEDS.flatMap((seed) =>
+    ROWS.flatMap((row) =>
+      runsOf(
+        [row],
+        columns.filter((column) => seed <= runCountOf(row, column)),
+        seed,
+      ),
+    ),
+  );
 
 /**
  * The order makes the most of an interrupted benchmark: first every cell, and then the repetitions that decide whether

@@ -23,7 +23,7 @@ export const METHOD: readonly string[] = [
   '',
   `\`npm run bench -- --section table\` ends a run ${SETTLE_S} s after recovery. While requests fail, or a dropped member responds and could merge, it continues for up to ${WATCH_S} s.`,
   `The last ${ROWS.filter(({ isLasting }) => isLasting).length} faults fail requests intermittently, so every run of them lasts ${WATCH_S} s. They count as ended if no request fails in the last ${SETTLE_S} s.`,
-  'Three members of Hazelcast 5.7, with their REST API on, keep the sessions. 60 users send 60 requests a second with a timeout of 2 s. The runs of a cell inject the fault at evenly spaced times between two health checks.',
+  'Three members of Hazelcast 5.7, with their REST API on, keep the sessions. 60 users send 60 requests a second with a timeout of 2 s. The runs of a cell inject the fault at different times, spread between two health checks.',
   'Failed requests count from the fault. For Out of Metaspace they count from the start of the run, because the lab records only when Metaspace is full, and requests fail before that.',
   "Hazelcast's metrics are on, as by default, except in runs without Quorate that predate commit 51de854c.",
   `A run is repeated if its single garbage collection misses the intended length by over ${100 * PAUSE_DEVIATION_MAX} %. The length is unknown if the member is killed meanwhile.`,

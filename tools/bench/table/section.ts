@@ -132,6 +132,16 @@ const commitsOf = (sessions: readonly Session[]): string => {
   return commits.size === 0 ? '' : `, with Quorate at commit ${[...commits].join()}`;
 };
 
+/** Names the faults of each commit, once the recommended set-up has been measured at several. */
+const faultsByCommit = (sessions: readonly Session[]): readonly string[] => {
+  const byCommit = Map.groupBy(sessions, ({ machine }) => machine.commit ?? 'unknown');
+  const lines = [...byCommit].flatMap(([commit, some]) => {
+    const faults = measured(runsOf({ sessions: some }), ROWS, [SET_UP]).map(({ fault }) => fault);
+    return faults.length === 0 ? [] : `- ${commit}: ${faults.join(', ')}`;
+  });
+  return lines.length < 2 ? [] : ['', 'The recommended set-up was measured at these commits:', '', ...lines];
+};
+
 const provenanceOf = (report: Report, runs: readonly PlayedRun[]): readonly string[] => {
   const sessions = report.sessions.filter((each) => each.runs.some((run) => runs.includes(run)));
   const machines = sessions.map(({ machine }) => machine);
@@ -165,5 +175,6 @@ export const tableSection = (report: Report): readonly string[] => {
     '',
     ...provenanceOf(report, runs),
     ...(runs.length < planned.size ? [`The tables rest on ${runs.length} of the ${planned.size} planned runs.`] : []),
+    ...faultsByCommit(report.sessions),
   ];
 };
