@@ -6,6 +6,7 @@ import { once } from './once.ts';
 
 /** The releases that must work with this version's CLI and functions. Add each new release. */
 export const RELEASE_COMMITS = {
+  '0.6.0': '10fe98e',
   '0.5.0': '7093773',
   '0.4.0': '7ec1b9a',
   '0.3.0': 'ed52cd0',
