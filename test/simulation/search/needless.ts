@@ -3,7 +3,7 @@ import { T0 } from '../../support/core/observations.ts';
 import { nameOf } from '../stories/line.ts';
 import type { Played } from '../world/drive.ts';
 import type { Done } from '../world/stage.ts';
-import type { World } from '../world/twin.ts';
+import { goneShareOf, type World } from '../world/twin.ts';
 import type { Finding } from './findings.ts';
 
 /** A failure of the twin excuses a page or an action for this long. It is the window of the users' judge. */
@@ -22,13 +22,20 @@ const hasSuffered = ({ users, truth }: World, toMs: number): boolean =>
 const isTerminating = ({ truth }: World, { act, atMs }: Done): boolean =>
   'target' in act && (truth.find(act.target.instanceId)?.terminatingSinceMs ?? Infinity) < atMs;
 
+/** Explains a finding, and excuses none. */
+const replacementsIn = (twin: World): string => {
+  const { length } = twin.truth.aws.replacements;
+  const lost = `${Math.round(100 * goneShareOf(twin))} % of the sessions`;
+  return length === 0 ? '' : `, where Auto Scaling replaces ${length} instances and loses ${lost}`;
+};
+
 export const needlessIn = (played: Played, twin: World): readonly Finding[] => {
   const finding = (rule: Finding['rule'], atMs: number, what: string): readonly Finding[] =>
     hasSuffered(twin, atMs)
       ? []
       : [{ rule, atMs, detail: `${Math.round((atMs - T0) / 1_000)} s: ${what}, while the twin serves every request` }];
   const [rejectedMs, twinMs] = [played.truth.load.rejectedMs, twin.truth.load.rejectedMs];
-  const detail = `${Math.round(rejectedMs / 1_000)} s of traffic is rejected; without Quorate, ${Math.round(twinMs / 1_000)} s`;
+  const detail = `${Math.round(rejectedMs / 1_000)} s of traffic is rejected; without Quorate, ${Math.round(twinMs / 1_000)} s${replacementsIn(twin)}`;
   return [
     ...played.messages
       .filter(({ kind }) => kind === 'page')
