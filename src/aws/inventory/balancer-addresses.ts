@@ -9,7 +9,7 @@
  * balancer depend on the addresses.
  */
 import { type EC2Client, paginateDescribeNetworkInterfaces } from '@aws-sdk/client-ec2';
-import type { ElasticLoadBalancingV2Client } from '@aws-sdk/client-elastic-load-balancing-v2';
+import type { ElasticLoadBalancingV2Client, TargetGroup } from '@aws-sdk/client-elastic-load-balancing-v2';
 import type { Clock } from '../../controller/ports.ts';
 import type { Address } from '../../core/model/observed/identity.ts';
 import { isTransient, pagesOf, recover } from '../sdk/call.ts';
@@ -30,6 +30,8 @@ interface Balancers {
   readonly checkTimeoutMs: number;
   /** The longest time from an unhealthy target's first passed check until it is healthy. */
   readonly checkRecoveryMs: number;
+  /** The longest time from the start of a target's errors until it is unhealthy. */
+  readonly checkDetectionMs: number;
 }
 
 /**
@@ -54,12 +56,15 @@ const readAddresses = async (
   const groups = await readTargetGroups(clients.balancing, targetGroupArns, abortSignal);
   const descriptions = groups.flatMap((group) => group.LoadBalancerArns ?? []).map(descriptionOf);
   const vpcs = groups.map((group) => group.VpcId ?? '').filter((vpc) => vpc !== '');
-  const checkTimeoutMs = 1_000 * Math.max(0, ...groups.map((group) => group.HealthCheckTimeoutSeconds ?? 0));
-  const recoveriesS = groups.map(
-    (group) => (group.HealthCheckIntervalSeconds ?? 0) * ((group.HealthyThresholdCount ?? 1) - 1),
-  );
-  const checkRecoveryMs = 1_000 * Math.max(0, ...recoveriesS);
-  if (descriptions.length === 0) return { addresses: [], hasNetworkBalancer: false, checkTimeoutMs, checkRecoveryMs };
+  const longestMs = (secondsOf: (group: TargetGroup) => number): number =>
+    1_000 * Math.max(0, ...groups.map(secondsOf));
+  const intervalOf = (group: TargetGroup): number => group.HealthCheckIntervalSeconds ?? 0;
+  const checks = {
+    checkTimeoutMs: longestMs((group) => group.HealthCheckTimeoutSeconds ?? 0),
+    checkRecoveryMs: longestMs((group) => intervalOf(group) * ((group.HealthyThresholdCount ?? 1) - 1)),
+    checkDetectionMs: longestMs((group) => intervalOf(group) * (group.UnhealthyThresholdCount ?? 0)),
+  };
+  if (descriptions.length === 0) return { addresses: [], hasNetworkBalancer: false, ...checks };
   const pages = await pagesOf(
     'ec2:DescribeNetworkInterfaces',
     paginateDescribeNetworkInterfaces(
@@ -80,8 +85,7 @@ const readAddresses = async (
   return {
     addresses: [...new Set(addresses)].toSorted(),
     hasNetworkBalancer: descriptions.some((each) => each.startsWith('ELB net/')),
-    checkTimeoutMs,
-    checkRecoveryMs,
+    ...checks,
   };
 };
 

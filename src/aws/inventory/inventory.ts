@@ -208,6 +208,7 @@ const readAll = async (
       balancers.checkTimeoutMs > 0 && {
         healthCheckTimeoutMs: balancers.checkTimeoutMs,
         healthCheckRecoveryMs: balancers.checkRecoveryMs,
+        healthCheckDetectionMs: balancers.checkDetectionMs,
       }),
     ...zonal,
     ...(why && { scaling: { group: fleet.group, region, ...(stack !== undefined && { stack }), ...why } }),

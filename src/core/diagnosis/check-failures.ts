@@ -1,6 +1,6 @@
 /** Times the failure of each member's application check, for its remedy (remediation/application/). */
 
-import { certainlyServes } from '../facts/serving.ts';
+import { answersWithError, certainlyServes } from '../facts/serving.ts';
 import type { MemberState } from '../model/stored/group.ts';
 import type { Policy } from '../policy.ts';
 import { STEADY_MS } from './degradation.ts';
@@ -10,8 +10,19 @@ import { failsApplication } from './symptoms.ts';
 /** A failure has ended when the check has passed for this share of a budget. An application may fail only most requests. */
 const ENDED_AFTER_BUDGETS = 1 / 3;
 
+/** A failure ends with its process, but the load balancer goes on counting it. Errors just before a crash are too brief. */
+const hasStoppedAfterErrors = ({ memory, facts }: ProbedNode, { failureBudgetMs }: Policy): boolean => {
+  const { isError = false, sinceMs = 0, seenAtMs = 0 } = memory.checkFailure ?? {};
+  const hasJustStopped = isError && seenAtMs < memory.uuidSinceMs && seenAtMs - sinceMs >= failureBudgetMs;
+  return (memory.hasStoppedAfterErrors ?? hasJustStopped) && !certainlyServes(facts);
+};
+
 export const withCheckFailure = (node: ProbedNode, policy: Policy, nowMs: number): MemberState => {
-  const { checkFailure: before, ...memory } = node.memory;
+  const { checkFailure: before, hasStoppedAfterErrors: _, ...others } = node.memory;
+  const memory: MemberState = {
+    ...others,
+    ...(hasStoppedAfterErrors(node, policy) && { hasStoppedAfterErrors: true }),
+  };
   const endsAfterMs = certainlyServes(node.facts)
     ? ENDED_AFTER_BUDGETS * policy.failureBudgetMs
     : Math.max(STEADY_MS, policy.blindGapMs);
@@ -21,6 +32,10 @@ export const withCheckFailure = (node: ProbedNode, policy: Policy, nowMs: number
   if (!failsApplication(node)) return { ...memory, ...(known && { checkFailure: known }) };
   const { traffic } = node.facts.serving;
   const idleSinceMs = { yes: undefined, no: known?.idleSinceMs ?? nowMs, unread: known?.idleSinceMs }[traffic];
-  const checkFailure = { sinceMs: known?.sinceMs ?? nowMs, seenAtMs: nowMs };
+  const checkFailure = {
+    sinceMs: known?.sinceMs ?? nowMs,
+    seenAtMs: nowMs,
+    ...(answersWithError(node.facts) && { isError: true as const }),
+  };
   return { ...memory, checkFailure: { ...checkFailure, ...(idleSinceMs !== undefined && { idleSinceMs }) } };
 };

@@ -75,6 +75,10 @@ export const possiblyFailsUsers = (facts: Served): boolean =>
 
 export const certainlyFailsUsers = (facts: Served): boolean => facts?.serving.application === 'failsUsers';
 
+/** The check is refused or gets an error. Somebody may have closed the page or its port on purpose. */
+export const answersWithError = ({ serving }: Pick<BasicFacts, 'serving'>): boolean =>
+  serving.errors.some((each) => each !== 'timeout');
+
 /** The check fails, and has passed in this group before. One that has never passed may only have a wrong path. */
 export const hasStoppedServing = (facts: Served, { usersFail }: Pick<GroupState, 'usersFail'>): boolean =>
   usersFail !== undefined && possiblyFailsUsers(facts);

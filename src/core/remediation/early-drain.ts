@@ -19,6 +19,7 @@ import { hasRecentFailures } from '../model/stored/group.ts';
 import { SYMPTOMS, stallsPeers } from '../model/symptoms.ts';
 import { blocksDeregistration } from '../safety/rules.ts';
 import { isAwaitedLastCopy } from '../safety/silent-member.ts';
+import { isLeftToBalancer } from './application/checks.ts';
 
 const PROBERS = 2;
 
@@ -69,7 +70,7 @@ const isSoleSuspect = (tick: PlanContext, node: Member, deregisterAfterMs: numbe
   const { instanceId, suspicion, facts } = node;
   // A stalled member (`stuck`) is not drained. Requests for its data hang whichever member receives them, so draining
   // it would not help.
-  if (suspicion === null || suspicion.evidence === 'stuck') return false;
+  if (suspicion === null || suspicion.evidence === 'stuck' || isLeftToBalancer(tick, node)) return false;
   const { streaks = {}, hasWorked = false } = activeGroupState(state).nodes[instanceId] ?? {};
   const failing = Object.values(streaks).filter(
     ({ sinceMs, quietSinceMs }) => quietSinceMs === null && startedAtMs - sinceMs >= deregisterAfterMs,

@@ -206,4 +206,17 @@ describe("the load balancer's addresses", () => {
 
     expect((await read()).mayRegisterSlowly).toBe(isSlow);
   });
+
+  it("include the longest times of the target groups' health checks", async () => {
+    const group = (intervalS: number, timeoutS: number, healthy: number, unhealthy: number) =>
+      `<member><HealthCheckIntervalSeconds>${intervalS}</HealthCheckIntervalSeconds><HealthCheckTimeoutSeconds>${timeoutS}</HealthCheckTimeoutSeconds><HealthyThresholdCount>${healthy}</HealthyThresholdCount><UnhealthyThresholdCount>${unhealthy}</UnhealthyThresholdCount></member>`;
+    const groups = `<TargetGroups>${group(30, 5, 5, 2)}${group(10, 8, 2, 7)}</TargetGroups>`;
+    answer({ DescribeTargetGroups: xml('DescribeTargetGroups', groups) });
+
+    expect(await read()).toMatchObject({
+      healthCheckTimeoutMs: 8_000,
+      healthCheckRecoveryMs: 120_000,
+      healthCheckDetectionMs: 70_000,
+    });
+  });
 });

@@ -7,7 +7,7 @@ import { applicationErrors, deployment, event, FAULTS, load, poolFills, threadFa
 import { actionsOf, endingOf, lastBlocksOf, play, secondOf } from '../stories/play.ts';
 import type { Played, Script } from '../world/drive.ts';
 import { at, type Trouble } from '../world/faults.ts';
-import { DEFAULT_CHECK, PRODUCTION, SET_UP } from '../world/fleet.ts';
+import { DEFAULT_CHECK, FASTEST_CHECK, PRODUCTION, SET_UP } from '../world/fleet.ts';
 import type { Stage } from '../world/stage.ts';
 
 const INIT = {
@@ -59,6 +59,16 @@ describe('a fleet without faults', () => {
       [load(1.05, 600), { at: at(67), what: 'patching', everyMs: 240_000 }],
     ],
     [
+      'is rebooted while its queues are still short of the timeout',
+      { nodes: 5, healthCheck: DEFAULT_CHECK, profile: 'fast', stopsGracefully: true },
+      [
+        load(0.6, 900),
+        { at: at(22), what: 'load', level: 1.05, queueMs: 10_000, lastsMs: 300_000 },
+        { at: at(71), what: 'load', level: 0.95, queueMs: 10_000, lastsMs: 300_000 },
+        { at: at(91), what: 'patching', everyMs: 240_000 },
+      ],
+    ],
+    [
       'is deployed while each new process needs 94 s to warm up',
       { healthCheck: DEFAULT_CHECK },
       [
@@ -100,6 +110,18 @@ describe('a fleet without faults', () => {
     expect([findings, stepsOf(played)]).toEqual([[], '']);
   });
 });
+
+it.each([
+  ['before', 20_000],
+  ['after', 65_000],
+])(
+  'a deployment that closes a page and stops its server %s the load balancer has noticed keeps its own pace',
+  async (_, drainMs) => {
+    const turn = deployment('closingPage', { drainMs, downMs: 2_000, bootMs: 40_000 });
+    const played = await watch(6, { healthCheck: DEFAULT_CHECK, policy: { restart: true } }, turn);
+    expect([played.truth.nodes[0]!.spawnedAtMs > at(), actionsOf(played)]).toEqual([true, []]);
+  },
+);
 
 it('a refresh that takes over ten minutes pages for no missing member while new ones join', async () => {
   const fleet = { nodes: 5, resyncMs: 45_000, healthCheck: DEFAULT_CHECK, stopsGracefully: true } as const;
@@ -151,6 +173,23 @@ describe('a check that answers with an error', () => {
     const notice = played.messages.find(({ text }) => /quorate keep .*i-2/.test(text));
     expect(at(secondOf(played, 'stop')) - notice!.atMs).toBeGreaterThan(299_000);
     expect(secondOf(played, 'stop')).toBeLessThan(340);
+  });
+
+  it.each([
+    ['its default check', DEFAULT_CHECK, 60],
+    ['a slower check, for a minute at most', { ...DEFAULT_CHECK, unhealthyCount: 10 }, 60],
+    ['a faster check, for the budget', FASTEST_CHECK, 30],
+  ])('is drained once the load balancer has had its time: %s', async (_, healthCheck, dueS) => {
+    const played = await watch(2, { ...INIT, healthCheck }, applicationErrors(2, 100, 0, 'probers'));
+    expect(secondOf(played, 'deregister')).toBeGreaterThanOrEqual(dueS - 3);
+    expect(secondOf(played, 'deregister')).toBeLessThan(dueS + 10);
+  });
+
+  it('does not delay the remedy for a crash that follows it', async () => {
+    const fleet = { healthCheck: DEFAULT_CHECK } as const;
+    const crashAfter = async (s: number) => await watch(1, fleet, applicationErrors(2, s), FAULTS.crash(2, s));
+    expect(actionsOf(await crashAfter(8), 'deregister')[0]).toBe('deregister i-2');
+    expect(secondOf(await crashAfter(20), 'replace')).toBeLessThan(40);
   });
 
   it('is left alone, without a page, once its instance is kept', async () => {

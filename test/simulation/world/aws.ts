@@ -290,6 +290,7 @@ export class Aws {
       ...(!size.lacksTargetHealth && { healthCheckTimeoutMs: truth.checkTimeoutMs({ side }) }),
       ...(size.healthCheck && {
         healthCheckRecoveryMs: size.healthCheck.intervalMs * (size.healthCheck.healthyCount - 1),
+        healthCheckDetectionMs: size.healthCheck.intervalMs * size.healthCheck.unhealthyCount,
       }),
       ...(size.isZonal && { isZonal: true }),
       groupTagged: !has('groupUntagged'),

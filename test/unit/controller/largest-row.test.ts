@@ -106,7 +106,8 @@ const worstState = (): State => {
           ...node,
           failingTime: Object.fromEntries(times),
           slowCheck: { isDue: true, result: 'failed', atMs: T0 - msOf('repeat') },
-          checkFailure: { sinceMs: T0 - msOf('check'), seenAtMs: T0, idleSinceMs: T0 - msOf('idle') },
+          checkFailure: { sinceMs: T0 - msOf('check'), seenAtMs: T0, isError: true, idleSinceMs: T0 - msOf('idle') },
+          hasStoppedAfterErrors: true,
           address,
           uuid,
           coreUuid: uuid,
@@ -194,9 +195,9 @@ describe('the row of a fleet', () => {
     const all = stateBytes + bytesOf(orders) + bytesOf(pause);
 
     expect(operators.every(({ by, reason }) => v.is(By, by) && v.is(Reason, reason))).toBe(true);
-    // The measured size is 344,032 bytes, below DynamoDB's limit of 400 KB.
-    expect(all).toBeLessThan(350_000);
-    expect(all).toBeGreaterThan(340_000);
+    // The measured size is 350,145 bytes, below DynamoDB's limit of 400 KB.
+    expect(all).toBeLessThan(355_000);
+    expect(all).toBeGreaterThan(345_000);
   });
 
   it('has room for a full action log', () => {

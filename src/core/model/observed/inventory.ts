@@ -148,6 +148,8 @@ export interface Inventory {
   readonly healthCheckTimeoutMs?: number;
   /** How long an unhealthy target of those groups must pass its checks to be healthy again. Absent in the same cases. */
   readonly healthCheckRecoveryMs?: number;
+  /** The longest time for which a target of those groups can fail its checks and stay healthy. Absent in the same cases. */
+  readonly healthCheckDetectionMs?: number;
   /** A target group is attached to the group, and exists. */
   readonly hasTargetGroup?: true;
   /**

@@ -20,6 +20,8 @@ export type SlowCheck = DataOf<typeof SlowCheck>;
 export const CheckFailure = v.looseObject({
   sinceMs: Ms,
   seenAtMs: Ms,
+  /** The last answer was an error or a refusal, and not a timeout. */
+  isError: OptionalTrue,
   /** Since when the load balancer has sent the member no requests. */
   idleSinceMs: v.exactOptional(Ms),
 });

@@ -322,6 +322,8 @@ const MemberState = v.looseObject({
   noTraffic: v.exactOptional(v.nullable(v.looseObject({ sinceMs: Ms, cause: v.string() }))),
   slowCheck: v.exactOptional(SlowCheck),
   checkFailure: v.exactOptional(CheckFailure),
+  /** The last process ended after its application check had answered with errors for a budget. No check has passed since. */
+  hasStoppedAfterErrors: OptionalTrue,
   /** The current process has not passed the application check yet. */
   isWarmingUp: OptionalTrue,
   /** By `Symptom`, what the member has spent of its budget. Absent: nothing. */

@@ -1,7 +1,9 @@
 /** What the members' application checks show together: who fails, whether most do, and whether the cause is load. */
 
 import { certainlyServes, possiblyFailsUsers } from '../../facts/serving.ts';
+import { isHealthyTarget } from '../../facts/targets.ts';
 import type { Assessment, Member } from '../../model/actions.ts';
+import { instanceIn } from '../../model/observation.ts';
 import { isSame } from '../../model/observed/identity.ts';
 import { activeGroupState } from '../../model/state.ts';
 import type { ApplicationRemedies, CheckFailure } from '../../model/stored/application.ts';
@@ -14,6 +16,8 @@ const BUDGETS = {
   steady: 1,
   /** 45 s: with the 30 s that spend the budget, a load balancer's default check has taken the target out by then. */
   balancer: 3,
+  /** 1 min: the longest wait for the load balancer to notice an error. Its default check needs that long. */
+  detection: 4,
   /** 1 min: how long a restarted member's check may still fail. */
   warmUp: 4,
   /** 2 min: the failover of a database is over by then. */
@@ -52,8 +56,14 @@ export const mostFailSinceMs = (tick: Assessment): number | null =>
 export const hasRecovered = (tick: Assessment, node: Member): boolean =>
   node.facts.membership === 'member' && certainlyServes(node.facts) && failureOf(tick, node) === undefined;
 
-/** The check is refused or gets an error. Somebody may have closed the page or its port on purpose. */
-export const answersWithError = ({ facts }: Member): boolean => facts.serving.errors.some((each) => each !== 'timeout');
+/**
+ * Whether a member that is down is left to the load balancer. A deployment closes the page before it stops a server,
+ * and relies on the load balancer's own thresholds from then on. A load balancer that fails open no longer heeds them.
+ */
+export const isLeftToBalancer = ({ state, observation }: Assessment, { instanceId, facts }: Member): boolean =>
+  activeGroupState(state).nodes[instanceId]?.hasStoppedAfterErrors === true &&
+  (facts.serving.traffic === 'no' ||
+    (facts.process === 'ended' && isHealthyTarget(instanceIn(observation, instanceId))));
 
 /** Whether another member is slow, fails or gets no traffic, so that the fleet may have no capacity to spare. */
 export const isPeerStrained = ({ nodes }: Assessment, node: Member): boolean =>

@@ -8,6 +8,7 @@
  * records, from which registrations.ts, restart.ts and replacement.ts plan the actions.
  */
 
+import { answersWithError } from '../../facts/serving.ts';
 import { hasTrafficLeft } from '../../group-by-tag.ts';
 import { blockedBy, type Member, type PlanContext, type SafetyBlock } from '../../model/actions.ts';
 import { isPaused } from '../../model/observation.ts';
@@ -17,7 +18,6 @@ import { activeGroupState, type State } from '../../model/state.ts';
 import type { ApplicationRemedies, ApplicationRemedy, RemedyStep } from '../../model/stored/application.ts';
 import { isHostFit } from '../restart-begin.ts';
 import {
-  answersWithError,
   doOthersFail,
   failingMembers,
   failureOf,
@@ -28,6 +28,7 @@ import {
   timeOf,
 } from './checks.ts';
 import {
+  awaitsBalancer,
   blocksStep,
   drainEndOf,
   isFleetReady,
@@ -285,9 +286,10 @@ const newDrain = (tick: PlanContext, remedies: ApplicationRemedies): readonly Ap
     .filter((each) => !isRestarting(state, each.instanceId) && failureOf(tick, each)?.seenAtMs === nowMs)
     .filter((each) => nowMs >= Math.max(sinceMsOf(each) + timeOf(tick, 'steady'), sharedWaitEndMs(tick)))
     .filter((each) => !isLeftAlone(tick, each) && (load === undefined || each.facts.serving.traffic === 'no'))
+    .filter((each) => !awaitsBalancer(tick, each))
     .toSorted((a, b) => unfitness(a) - unfitness(b) || sinceMsOf(a) - sinceMsOf(b) || rankOf(b) - rankOf(a));
   if (node === undefined) return [];
-  const isStuck = relapses.filter(isSame(node)).length >= RELAPSES_MAX && !answersWithError(node);
+  const isStuck = relapses.filter(isSame(node)).length >= RELAPSES_MAX && !answersWithError(node.facts);
   return [{ instanceId: node.instanceId, step: 'drain', sinceMs: nowMs, ...(isStuck && { isStuck }) }];
 };
 

@@ -1,6 +1,7 @@
 /** The steps that disturb a member whose application fails: which one is next, when it is due, what blocks it, and its start. */
 
 import { areBackupsInSync, backupsOf } from '../../diagnosis/backups.ts';
+import { answersWithError } from '../../facts/serving.ts';
 import { isHealthyTarget, lacksTargetHealth } from '../../facts/targets.ts';
 import { type Assessment, blockedBy, type Member, type PlanContext, type SafetyBlock } from '../../model/actions.ts';
 import { currentCountsOf } from '../../model/copies.ts';
@@ -19,7 +20,7 @@ import { blocksFor } from '../../safety/permit.ts';
 import { blocksTooManyRemedies, withTriedRemedy } from '../../safety/tried-remedies.ts';
 import { blocksGracefulReplacement, newReplacement } from '../replacement.ts';
 import { isHostFit, newRestart, wasRestarted } from '../restart-begin.ts';
-import { answersWithError, doOthersFail, failingMembers, failureOf, mostFailSinceMs, timeOf } from './checks.ts';
+import { doOthersFail, failingMembers, failureOf, mostFailSinceMs, timeOf } from './checks.ts';
 
 export type Step = 'restart' | 'spare';
 
@@ -38,7 +39,7 @@ export const stepAfterDrain = (tick: Assessment, node: Member): Step | null => {
 export const maySpareHelp = ({ nodes, observation }: Assessment): boolean =>
   !nodes
     .filter(({ facts }) => facts.isListed)
-    .every((node) => answersWithError(node) && isHealthyTarget(instanceIn(observation, node.instanceId)));
+    .every((node) => answersWithError(node.facts) && isHealthyTarget(instanceIn(observation, node.instanceId)));
 
 /** While several applications fail, a step rests on a guess. So it needs a cluster that can spare a member, and a counted copy of every map. */
 const mayGuess = ({ state, observation }: Assessment): boolean => {
@@ -61,6 +62,23 @@ export const isLeftAlone = ({ state, observation }: Assessment, { instanceId, fa
 /** Whether the member failed along with the one that a step has helped. */
 const followsHelpedStep = (tick: Assessment, node: Member): boolean =>
   (failureOf(tick, node)?.sinceMs ?? Infinity) <= (tick.state.applicationRemedies?.helped?.sinceMs ?? -Infinity);
+
+/**
+ * Whether the load balancer may yet take out a member whose error may be deliberate. A deployment waits for the load
+ * balancer's healthy threshold, which a target skips if it is registered again. So a deregistration would hurry the
+ * deployment, and take capacity away sooner than it has planned.
+ */
+export const awaitsBalancer = (tick: Assessment, node: Member): boolean => {
+  const { inventory } = tick.observation;
+  if (!inventory.ok || !answersWithError(node.facts) || !mayWaitFor(tick, node)) return false;
+  const { healthCheckDetectionMs = 0, readAtMs } = inventory.value;
+  const dueAtMs = (failureOf(tick, node)?.sinceMs ?? 0) + Math.min(healthCheckDetectionMs, timeOf(tick, 'detection'));
+  return isHealthyTarget(instanceIn(tick.observation, node.instanceId)) && readAtMs < dueAtMs;
+};
+
+/** Exhausted memory, or a failure that others share or have shared, is nothing that a deployment or a batch job causes. */
+const mayWaitFor = (tick: Assessment, node: Member): boolean =>
+  node.facts.process !== 'outOfMemory' && mostFailSinceMs(tick) === null && !followsHelpedStep(tick, node);
 
 /** Before this time, the failure of most checks may still be that of a dependency that returns by itself. */
 export const sharedWaitEndMs = (tick: Assessment): number =>
@@ -87,13 +105,8 @@ export const drainEndOf = (
   const atMs =
     idleSinceMs === Infinity ? Math.max(sinceMs + drainMs, unroutedMs) : Math.max(sinceMs, idleSinceMs + drainMs);
   const isHarmless = idleSinceMs !== Infinity || node.facts.serving.traffic === 'unread';
-  const mayWait =
-    isHarmless &&
-    isStuck !== true &&
-    node.facts.process !== 'outOfMemory' &&
-    mostFailSinceMs(tick) === null &&
-    !followsHelpedStep(tick, node);
-  const mayBeDeliberate = mayWait && (wasDeliberate ?? answersWithError(node));
+  const mayWait = isHarmless && isStuck !== true && mayWaitFor(tick, node);
+  const mayBeDeliberate = mayWait && (wasDeliberate ?? answersWithError(node.facts));
   // A check that still answers is not stuck. A batch job may delay it, and gets the same time as a deployment.
   const isBusy = mayWait && node.facts.serving.delay === 'late';
   const waitEndMs = mayBeDeliberate || isBusy ? sinceMs + timeOf(tick, 'deliberate') : sharedWaitEndMs(tick);

@@ -30,6 +30,7 @@ import { activeGroupState, evictionsOf, type State } from '../../model/state.ts'
 import { type Failover, PREPARING_PHASES } from '../../model/stored/failover.ts';
 import type { DeregisteredMember } from '../../model/stored/reversible-changes.ts';
 import { ownershipProblems } from '../../safety/ownership.ts';
+import { isLeftToBalancer } from '../application/checks.ts';
 import { isOutForRestart, isOutsideCluster, mayDrainForApplication, restartRecordOf } from '../deregistered.ts';
 import { areOthersHealthy, isStableAgain, mayDrainEarly } from '../early-drain.ts';
 
@@ -59,7 +60,8 @@ const claimOn = (
   // A member outside the cluster is deregistered only while the cluster can serve. Without quorum, the load balancer's
   // health check of that member is needed as evidence, and deregistering would end that check.
   if (!isOutsideCluster(tick, node) || !tick.facts.cluster.canServe) return null;
-  return node.isAlone === true ? 'alone' : 'outside';
+  if (node.isAlone === true) return 'alone';
+  return isLeftToBalancer(tick, node) ? null : 'outside';
 };
 
 /**
@@ -158,7 +160,7 @@ const reconcile = (tick: PlanContext, record: DeregisteredMember, isBusy: boolea
   if ((isBack(tick, node) || isBetterLeftIn(tick, node)) && !isBeingStopped && !isDegraded) {
     const isOurs = record.wasOut !== true && (record.isOut || record.deregistrations !== undefined);
     if (!isOurs) return { record: null };
-    return isBusy || isEvicted || isDamped(tick, node, record)
+    return isBusy || isEvicted || (isBack(tick, node) && isDamped(tick, node, record))
       ? { record }
       : {
           record,
