@@ -10,19 +10,20 @@ import { failsApplication } from './symptoms.ts';
 /** A failure has ended when the check has passed for this share of a budget. An application may fail only most requests. */
 const ENDED_AFTER_BUDGETS = 1 / 3;
 
-/** A failure ends with its process, but the load balancer goes on counting it. Errors just before a crash are too brief. */
-const hasStoppedAfterErrors = ({ memory, facts }: ProbedNode, { failureBudgetMs }: Policy): boolean => {
+/** A failure ends with its process, but the load balancer may go on counting it. Errors just before a crash are too brief. */
+const stopErrorsOf = (
+  { memory, facts }: ProbedNode,
+  { failureBudgetMs }: Policy,
+): Pick<MemberState, 'stopErrorsSinceMs'> => {
   const { isError = false, sinceMs = 0, seenAtMs = 0 } = memory.checkFailure ?? {};
   const hasJustStopped = isError && seenAtMs < memory.uuidSinceMs && seenAtMs - sinceMs >= failureBudgetMs;
-  return (memory.hasStoppedAfterErrors ?? hasJustStopped) && !certainlyServes(facts);
+  const stopErrorsSinceMs = memory.stopErrorsSinceMs ?? (hasJustStopped ? sinceMs : undefined);
+  return stopErrorsSinceMs === undefined || certainlyServes(facts) ? {} : { stopErrorsSinceMs };
 };
 
 export const withCheckFailure = (node: ProbedNode, policy: Policy, nowMs: number): MemberState => {
-  const { checkFailure: before, hasStoppedAfterErrors: _, ...others } = node.memory;
-  const memory: MemberState = {
-    ...others,
-    ...(hasStoppedAfterErrors(node, policy) && { hasStoppedAfterErrors: true }),
-  };
+  const { checkFailure: before, stopErrorsSinceMs: _, ...others } = node.memory;
+  const memory = { ...others, ...stopErrorsOf(node, policy) };
   const endsAfterMs = certainlyServes(node.facts)
     ? ENDED_AFTER_BUDGETS * policy.failureBudgetMs
     : Math.max(STEADY_MS, policy.blindGapMs);

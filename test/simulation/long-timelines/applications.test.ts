@@ -3,7 +3,16 @@
 import { describe, expect, it } from 'vitest';
 import { judge } from '../search/findings.ts';
 import { faultlessStory } from '../search/stories.ts';
-import { applicationErrors, deployment, event, FAULTS, load, poolFills, threadFault } from '../stories/faults.ts';
+import {
+  applicationErrors,
+  deployment,
+  event,
+  FAULTS,
+  load,
+  poolFills,
+  serviceFault,
+  threadFault,
+} from '../stories/faults.ts';
 import { actionsOf, endingOf, lastBlocksOf, play, secondOf } from '../stories/play.ts';
 import type { Played, Script } from '../world/drive.ts';
 import { at, type Trouble } from '../world/faults.ts';
@@ -45,6 +54,11 @@ describe('a fleet without faults', () => {
       'is deployed twice by closing its pages',
       INIT,
       [deployment('closingPage'), deployment('closingPage', { at: at(600) })],
+    ],
+    [
+      'is deployed by closing its pages, with ELB health checks',
+      { healthCheck: DEFAULT_CHECK, hasElbChecks: true, policy: { restart: true } },
+      [deployment('closingPage')],
     ],
     ['is deployed by halves', { ...RECOMMENDED, nodes: 4 }, [deployment('deregistering', { isByHalves: true })]],
     ['gets 10 % too much work', { ...INIT, healthCheck: DEFAULT_CHECK }, [load(1.1, 600), load(0.6, 780)]],
@@ -185,11 +199,30 @@ describe('a check that answers with an error', () => {
     expect(secondOf(played, 'deregister')).toBeLessThan(dueS + 10);
   });
 
-  it('does not delay the remedy for a crash that follows it', async () => {
-    const fleet = { healthCheck: DEFAULT_CHECK } as const;
-    const crashAfter = async (s: number) => await watch(1, fleet, applicationErrors(2, s), FAULTS.crash(2, s));
-    expect(actionsOf(await crashAfter(8), 'deregister')[0]).toBe('deregister i-2');
-    expect(secondOf(await crashAfter(20), 'replace')).toBeLessThan(40);
+  it('is drained although it comes in bursts that are too short for the load balancer', async () => {
+    const bursts = [0, 55, 110].map((fromS) => applicationErrors(2, 45, fromS, 'probers'));
+    const played = await watch(2.5, { ...INIT, healthCheck: DEFAULT_CHECK }, ...bursts);
+    expect(secondOf(played, 'deregister')).toBeLessThan(75);
+  });
+
+  it.each([
+    [8, 15],
+    [20, 70],
+    [55, 70],
+  ])('for %i s before a stop, unseen by the load balancer, gets no traffic after %i s', async (forS, outS) => {
+    const fleet = { ...INIT, healthCheck: { ...DEFAULT_CHECK, unhealthyCount: 10 } };
+    const stop = serviceFault('stop', 200_000)(2, forS);
+    const played = await watch(1.5, fleet, applicationErrors(2, forS, 0, 'probers'), stop);
+    expect(secondOf(played, 'deregister')).toBeLessThan(outS);
+  });
+
+  it.each([
+    ['the default check', DEFAULT_CHECK],
+    ['a check every 10 s', INIT.healthCheck],
+  ])('keeps its instance from ELB health checks while it gets its five minutes: %s', async (_, healthCheck) => {
+    const played = await watch(5, { ...INIT, healthCheck, hasElbChecks: true }, applicationErrors(2, 90));
+    expect(textOf(played)).toContain('quorate keep');
+    expect([played.truth.aws.replacements, actionsOf(played).at(-1)]).toEqual([[], 'unsuspend blue']);
   });
 
   it('is left alone, without a page, once its instance is kept', async () => {

@@ -107,7 +107,7 @@ const worstState = (): State => {
           failingTime: Object.fromEntries(times),
           slowCheck: { isDue: true, result: 'failed', atMs: T0 - msOf('repeat') },
           checkFailure: { sinceMs: T0 - msOf('check'), seenAtMs: T0, isError: true, idleSinceMs: T0 - msOf('idle') },
-          hasStoppedAfterErrors: true,
+          stopErrorsSinceMs: T0 - msOf('stop'),
           address,
           uuid,
           coreUuid: uuid,

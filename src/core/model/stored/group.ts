@@ -322,8 +322,8 @@ const MemberState = v.looseObject({
   noTraffic: v.exactOptional(v.nullable(v.looseObject({ sinceMs: Ms, cause: v.string() }))),
   slowCheck: v.exactOptional(SlowCheck),
   checkFailure: v.exactOptional(CheckFailure),
-  /** The last process ended after its application check had answered with errors for a budget. No check has passed since. */
-  hasStoppedAfterErrors: OptionalTrue,
+  /** When the errors began with which the last process had answered its check for a budget before it ended. Absent once a check passes. */
+  stopErrorsSinceMs: v.exactOptional(Ms),
   /** The current process has not passed the application check yet. */
   isWarmingUp: OptionalTrue,
   /** By `Symptom`, what the member has spent of its budget. Absent: nothing. */

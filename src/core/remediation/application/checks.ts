@@ -57,13 +57,27 @@ export const hasRecovered = (tick: Assessment, node: Member): boolean =>
   node.facts.membership === 'member' && certainlyServes(node.facts) && failureOf(tick, node) === undefined;
 
 /**
- * Whether a member that is down is left to the load balancer. A deployment closes the page before it stops a server,
- * and relies on the load balancer's own thresholds from then on. A load balancer that fails open no longer heeds them.
+ * Whether the load balancer may yet take a healthy target out for the errors that began at this time. With ELB health
+ * checks nothing waits for that, because Auto Scaling would then terminate the instance.
  */
-export const isLeftToBalancer = ({ state, observation }: Assessment, { instanceId, facts }: Member): boolean =>
-  activeGroupState(state).nodes[instanceId]?.hasStoppedAfterErrors === true &&
-  (facts.serving.traffic === 'no' ||
-    (facts.process === 'ended' && isHealthyTarget(instanceIn(observation, instanceId))));
+export const mayBalancerNotice = (tick: Assessment, { instanceId }: Member, sinceMs: number): boolean => {
+  const { inventory } = tick.observation;
+  if (!inventory.ok || inventory.value.isCheckedByBalancer === true) return false;
+  const { healthCheckDetectionMs = 0, readAtMs } = inventory.value;
+  const dueAtMs = sinceMs + Math.min(healthCheckDetectionMs, timeOf(tick, 'detection'));
+  return isHealthyTarget(instanceIn(tick.observation, instanceId)) && readAtMs < dueAtMs;
+};
+
+/**
+ * Whether a member that is down is left to the load balancer. A deployment closes the page before it stops a server,
+ * and relies on the load balancer's own thresholds from then on.
+ */
+export const isLeftToBalancer = (tick: Assessment, node: Member): boolean => {
+  const { stopErrorsSinceMs } = activeGroupState(tick.state).nodes[node.instanceId] ?? {};
+  const { serving, process } = node.facts;
+  if (stopErrorsSinceMs === undefined) return false;
+  return serving.traffic === 'no' || (process === 'ended' && mayBalancerNotice(tick, node, stopErrorsSinceMs));
+};
 
 /** Whether another member is slow, fails or gets no traffic, so that the fleet may have no capacity to spare. */
 export const isPeerStrained = ({ nodes }: Assessment, node: Member): boolean =>

@@ -20,7 +20,7 @@ import { blocksFor } from '../../safety/permit.ts';
 import { blocksTooManyRemedies, withTriedRemedy } from '../../safety/tried-remedies.ts';
 import { blocksGracefulReplacement, newReplacement } from '../replacement.ts';
 import { isHostFit, newRestart, wasRestarted } from '../restart-begin.ts';
-import { doOthersFail, failingMembers, failureOf, mostFailSinceMs, timeOf } from './checks.ts';
+import { doOthersFail, failingMembers, failureOf, mayBalancerNotice, mostFailSinceMs, timeOf } from './checks.ts';
 
 export type Step = 'restart' | 'spare';
 
@@ -68,13 +68,11 @@ const followsHelpedStep = (tick: Assessment, node: Member): boolean =>
  * balancer's healthy threshold, which a target skips if it is registered again. So a deregistration would hurry the
  * deployment, and take capacity away sooner than it has planned.
  */
-export const awaitsBalancer = (tick: Assessment, node: Member): boolean => {
-  const { inventory } = tick.observation;
-  if (!inventory.ok || !answersWithError(node.facts) || !mayWaitFor(tick, node)) return false;
-  const { healthCheckDetectionMs = 0, readAtMs } = inventory.value;
-  const dueAtMs = (failureOf(tick, node)?.sinceMs ?? 0) + Math.min(healthCheckDetectionMs, timeOf(tick, 'detection'));
-  return isHealthyTarget(instanceIn(tick.observation, node.instanceId)) && readAtMs < dueAtMs;
-};
+export const awaitsBalancer = (tick: Assessment, node: Member): boolean =>
+  answersWithError(node.facts) &&
+  mayWaitFor(tick, node) &&
+  // The time runs from the first error that spent the budget, so that errors in bursts do not renew it.
+  mayBalancerNotice(tick, node, node.degraded?.sinceMs ?? 0);
 
 /** Exhausted memory, or a failure that others share or have shared, is nothing that a deployment or a batch job causes. */
 const mayWaitFor = (tick: Assessment, node: Member): boolean =>

@@ -16,6 +16,7 @@ import { possiblyFailsUsers } from '../../facts/serving.ts';
 import { isUnhealthyTarget } from '../../facts/targets.ts';
 import { hasTrafficLeft } from '../../group-by-tag.ts';
 import type { PlanContext } from '../../model/actions.ts';
+import { applicationRemediesOf } from '../../model/application-remedies.ts';
 import { clusterHasQuorum, type Diagnosis } from '../../model/diagnosis.ts';
 import { isSame } from '../../model/observed/identity.ts';
 import type { Instance, Inventory } from '../../model/observed/inventory.ts';
@@ -162,6 +163,8 @@ const protectsMembers = (tick: PlanContext, { instances }: Inventory, failing: r
     responsive.some(isBusy) ||
     // A member that is already leaving counts as the first of several. Its load has moved to those that stay.
     (responsive.some(hasServed) && isShortOfMember(tick, instances)) ||
+    // Operators have been told of a restart or a spare, and may keep the instance instead.
+    applicationRemediesOf(state).some(({ mayBeDeliberate, next }) => mayBeDeliberate && next !== undefined) ||
     // A restart takes the member out of service from its kill until its target is healthy again.
     restartsAwaitingTarget(state).length > 0 ||
     state.evictions.some((each) => isAboutToRestart(tick, each)) ||
