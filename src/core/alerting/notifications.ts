@@ -9,7 +9,7 @@ import type { Incident, NotificationState } from '../model/stored/history.ts';
 import { listActions, tellOfActions } from './action-news.ts';
 import { impactOf } from './impact.ts';
 import type { Message } from './message.ts';
-import { GAP_MS, isOngoing } from './outage.ts';
+import { doMostFail, GAP_MS, isOngoing, MOST_FAIL } from './outage.ts';
 import { type Level, type Problem, rankOf, type Situation, situationOf } from './problem.ts';
 import { problemsOf } from './problems.ts';
 import { healthOf } from './recovery.ts';
@@ -29,7 +29,8 @@ interface Telling {
  * @returns that state with a record of what was sent, and the message to send now
  */
 export const tellPeople = (state: State, pause: Pause | null, commands: readonly OperatorCommand[] = []): Telling => {
-  const ofIncident = tellOfIncident(situationOf(withTimers(situationOf(state, pause)), pause));
+  const sent = tellOfIncident(situationOf(withTimers(situationOf(state, pause)), pause));
+  const ofIncident = { ...sent, state: withMostFail(situationOf(sent.state, pause)) };
   if (ofIncident.message !== null) return ofIncident;
   const told = tellOfActions(situationOf(ofIncident.state, pause), commands);
   if (told.message !== null) return told;
@@ -53,6 +54,14 @@ const withTimers = ({ state, summary: { holds = [], outage }, told, nowMs }: Sit
   },
 });
 
+/** A page also stands for the failure of most requests in the minute after it. */
+const withMostFail = ({ state, summary, told, nowMs }: Situation): State =>
+  nowMs - (told.pagedAtMs ?? -Infinity) < GAP_MS &&
+  doMostFail(summary.outage, nowMs) &&
+  !told.topics.includes(MOST_FAIL)
+    ? { ...state, told: { ...told, topics: [...told.topics, MOST_FAIL] } }
+    : state;
+
 /** The keys of the problems that belong to an outage. */
 const OUTAGE_KEYS: readonly string[] = [
   'no quorum',
@@ -63,6 +72,7 @@ const OUTAGE_KEYS: readonly string[] = [
   'unrouted',
   'unrouted page',
   'users',
+  MOST_FAIL,
 ];
 
 /** Once an outage is over, its problems are news again, even if the fleet has not recovered in between. */

@@ -163,6 +163,17 @@ export const isPageOverdue = ({ sinceMs, isRecurring, affected }: Outage, nowMs:
   (isRecurring !== true ||
     confirmedMsOf(affected.filter(({ fromMs }) => nowMs - fromMs < MINUTE_MS)) >= ALERT_TIMES.outagePageMs);
 
+/** The topic that records that a page stands for the failure of most requests. */
+export const MOST_FAIL = 'most fail';
+
+export const doMostFail = (outage: Outage | undefined, nowMs: number): boolean =>
+  outage?.failing?.atMs === nowMs && outage.failing.share > 0.5;
+
+/** Whether most requests fail, and over half of those of the last minute have. */
+export const doMostKeepFailing = (outage: Outage, nowMs: number): boolean =>
+  doMostFail(outage, nowMs) &&
+  confirmedMsOf(outage.affected.filter(({ fromMs }) => nowMs - fromMs < MINUTE_MS)) > MINUTE_MS / 2;
+
 /** Whether the last tick saw a sign, however brief, during an outage or soon after one. */
 export const isFailingAgain = ({ signs = [], outage, atMs = 0 }: Partial<Summary>): boolean =>
   signs.length > 0 && atMs - (outage?.seenAtMs ?? -Infinity) < GAP_MS;

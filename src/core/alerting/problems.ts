@@ -18,7 +18,7 @@ import { culpritOf, isBeingRemedied, remediedMembersOf, stallingMembersOf } from
 import { impactOf, isOutage, visibleAmong } from './impact.ts';
 import { failoverFailureOf } from './incident.ts';
 import { memberProblemsOf } from './member-problems.ts';
-import { GAP_MS, isPageOverdue } from './outage.ts';
+import { doMostKeepFailing, GAP_MS, isPageOverdue, MOST_FAIL } from './outage.ts';
 import { isRemediating, stuckRestartsOf } from './planned-restart.ts';
 import { type Problem, rankOf, type Section, type Situation } from './problem.ts';
 import { progressOf } from './progress.ts';
@@ -128,6 +128,7 @@ const outage = (situation: Situation, impacts: readonly Impact[]): Problem | nul
     (!lacksQuorum || told.topics.includes('no quorum'));
   const key = `page ${sinceMs}`;
   if (told.topics.includes(key)) return { ...about, level: 'page', keys: [key] };
+  if (isDue && hasOutgrownPage(situation)) return { ...about, level: 'page', keys: [key, 'users'], isWorse: true };
   if (isDue) return { ...about, level: 'page', keys: (told.pagedAtMs ?? 0) >= sinceMs ? [] : [key, 'users'] };
   if (nowMs < notifyAtMs) return { ...about, level: 'quiet', keys: [] };
   // The message announces the eviction of a single suspect, so a routine eviction sends only it and the closing one.
@@ -136,6 +137,16 @@ const outage = (situation: Situation, impacts: readonly Impact[]): Problem | nul
   const keys = [`outage ${sinceMs}`, 'requests', ...(isAnnounced && !lacksQuorum ? ['eviction'] : [])];
   return { ...about, level: 'notice', keys: (told.atMs ?? 0) >= sinceMs ? [] : keys };
 };
+
+/** Whether most requests keep failing, and the last page was about something else, at a time when they did not. */
+const hasOutgrownPage = ({ summary: { outage }, told: { pagedAtMs = 0, topics }, nowMs }: Situation): boolean =>
+  outage !== undefined &&
+  pagedAtMs >= outage.sinceMs &&
+  nowMs - pagedAtMs >= GAP_MS &&
+  !topics.includes(MOST_FAIL) &&
+  // A page about lost quorum has announced this already.
+  !topics.includes('no quorum') &&
+  doMostKeepFailing(outage, nowMs);
 
 const requestsSectionOf = (situation: Situation): Section => {
   if (situation.summary.areTargetsUnreached) return 'targets-unreachable';

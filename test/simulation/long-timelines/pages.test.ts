@@ -7,7 +7,15 @@ import { activeGroupState } from '../../../src/core/model/state.ts';
 import { briefingOf } from '../../../src/views/briefing/briefing.ts';
 import { writeMessage } from '../../../src/views/message.ts';
 import { T0 } from '../../support/core/observations.ts';
-import { command, FAULTS, failingAction, paused, putInStandby, threadFault } from '../stories/faults.ts';
+import {
+  applicationErrors,
+  command,
+  FAULTS,
+  failingAction,
+  paused,
+  putInStandby,
+  threadFault,
+} from '../stories/faults.ts';
 import { play } from '../stories/play.ts';
 import { expectTranscript, kindsOf, sentAt } from '../stories/transcript.ts';
 import type { Script } from '../world/drive.ts';
@@ -108,4 +116,17 @@ it('a retained group is named in the closing message and in a reminder', async (
   expect(writeMessage(report, reminded.message!, '--fleet api').text).toContain(RETIRE);
   expect(writeMessage(report, { ...report.message!, state }, '--fleet api').text).toContain(RETIRE);
   expect(briefingOf(state, null).step?.command).toBe('retire --reason "..."');
+});
+
+it('an outage that has paged for lost sessions pages again, once, when most requests begin to fail', async () => {
+  const fleet = { ...TELL, nodes: 5, policy: { leavesDegraded: true }, quietFromMs: at(300) } as const;
+  const everywhere: Trouble = { at: at(90), what: 'application', seenBy: 'everyone', lastsMs: 100_000 };
+  // The errors of one member keep the first outage going.
+  const faults = [FAULTS.crash(2), FAULTS.crash(3), applicationErrors(1, 200, 0, 'probers'), everywhere];
+  const { messages } = await play(3.5, fleet, faults);
+
+  expect(messages.filter(({ kind }) => kind === 'page').map(({ subject }) => subject)).toEqual([
+    expect.stringContaining('sessions were lost'),
+    expect.stringContaining('application check has failed'),
+  ]);
 });
