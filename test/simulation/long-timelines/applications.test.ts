@@ -111,6 +111,24 @@ describe('a fleet without faults', () => {
       [{ at: at(), what: 'busy', nodes: [1], pageMs: 2_700, capacity: 0.8, lastsMs: 200_000 }],
     ],
     [
+      'has a weak instance, which the load balancer takes out again and again',
+      { nodes: 5, healthCheck: FASTEST_CHECK },
+      [
+        { at: at(20), what: 'scaleOut', size: 7 },
+        { at: at(111), what: 'load', level: 0.95, queueMs: 10_000, lastsMs: 600_000 },
+        { at: at(206), what: 'busy', nodes: [1], pageMs: 600, capacity: 0.6, lastsMs: 600_000 },
+        threadFault({ on: 'member', delayMs: 800, lastsMs: 600_000 })(2, 206),
+      ],
+    ],
+    [
+      'has a weak instance, and no capacity to spare',
+      { nodes: 5, healthCheck: DEFAULT_CHECK },
+      [
+        { at: at(60), what: 'load', level: 0.95, queueMs: 6_000, lastsMs: 900_000 },
+        { at: at(94), what: 'busy', nodes: [2], pageMs: 0, capacity: 0.6, lastsMs: 900_000 },
+      ],
+    ],
+    [
       'needs a rebooted server while that warms up',
       { healthCheck: { intervalMs: 5_000, healthyCount: 2, unhealthyCount: 2 } },
       [

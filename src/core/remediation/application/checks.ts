@@ -1,6 +1,6 @@
 /** What the members' application checks show together: who fails, whether most do, and whether the cause is load. */
 
-import { certainlyServes, possiblyFailsUsers } from '../../facts/serving.ts';
+import { answersWithError, certainlyServes, possiblyFailsUsers } from '../../facts/serving.ts';
 import { isHealthyTarget } from '../../facts/targets.ts';
 import type { Assessment, Member } from '../../model/actions.ts';
 import { instanceIn } from '../../model/observation.ts';
@@ -56,8 +56,11 @@ export const mostFailSinceMs = (tick: Assessment): number | null =>
 export const hasRecovered = (tick: Assessment, node: Member): boolean =>
   node.facts.membership === 'member' && certainlyServes(node.facts) && failureOf(tick, node) === undefined;
 
+/** A check that answers, with an error or too late, is not stuck. A deployment or the member's own work may be the cause. */
+export const stillAnswers = ({ facts }: Member): boolean => answersWithError(facts) || facts.serving.delay === 'late';
+
 /**
- * Whether the load balancer may yet take a healthy target out for the errors that began at this time. With ELB health
+ * Whether the load balancer may yet take a healthy target out for the failures that began at this time. With ELB health
  * checks nothing waits for that, because Auto Scaling would then terminate the instance.
  */
 export const mayBalancerNotice = (tick: Assessment, { instanceId }: Member, sinceMs: number): boolean => {

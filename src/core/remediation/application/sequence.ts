@@ -8,7 +8,6 @@
  * records, from which registrations.ts, restart.ts and replacement.ts plan the actions.
  */
 
-import { answersWithError } from '../../facts/serving.ts';
 import { hasTrafficLeft } from '../../group-by-tag.ts';
 import { blockedBy, type Member, type PlanContext, type SafetyBlock } from '../../model/actions.ts';
 import { isPaused } from '../../model/observation.ts';
@@ -25,6 +24,7 @@ import {
   isPeerStrained,
   loadAfter,
   mostFailSinceMs,
+  stillAnswers,
   timeOf,
 } from './checks.ts';
 import {
@@ -289,7 +289,7 @@ const newDrain = (tick: PlanContext, remedies: ApplicationRemedies): readonly Ap
     .filter((each) => !awaitsBalancer(tick, each))
     .toSorted((a, b) => unfitness(a) - unfitness(b) || sinceMsOf(a) - sinceMsOf(b) || rankOf(b) - rankOf(a));
   if (node === undefined) return [];
-  const isStuck = relapses.filter(isSame(node)).length >= RELAPSES_MAX && !answersWithError(node.facts);
+  const isStuck = relapses.filter(isSame(node)).length >= RELAPSES_MAX && !stillAnswers(node);
   return [{ instanceId: node.instanceId, step: 'drain', sinceMs: nowMs, ...(isStuck && { isStuck }) }];
 };
 

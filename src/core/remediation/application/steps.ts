@@ -20,7 +20,15 @@ import { blocksFor } from '../../safety/permit.ts';
 import { blocksTooManyRemedies, withTriedRemedy } from '../../safety/tried-remedies.ts';
 import { blocksGracefulReplacement, newReplacement } from '../replacement.ts';
 import { isHostFit, newRestart, wasRestarted } from '../restart-begin.ts';
-import { doOthersFail, failingMembers, failureOf, mayBalancerNotice, mostFailSinceMs, timeOf } from './checks.ts';
+import {
+  doOthersFail,
+  failingMembers,
+  failureOf,
+  mayBalancerNotice,
+  mostFailSinceMs,
+  stillAnswers,
+  timeOf,
+} from './checks.ts';
 
 export type Step = 'restart' | 'spare';
 
@@ -64,14 +72,13 @@ const followsHelpedStep = (tick: Assessment, node: Member): boolean =>
   (failureOf(tick, node)?.sinceMs ?? Infinity) <= (tick.state.applicationRemedies?.helped?.sinceMs ?? -Infinity);
 
 /**
- * Whether the load balancer may yet take out a member whose error may be deliberate. A deployment waits for the load
- * balancer's healthy threshold, which a target skips if it is registered again. So a deregistration would hurry the
- * deployment, and take capacity away sooner than it has planned.
+ * Whether the load balancer may yet take out a member whose check still answers. A target that is registered again skips
+ * the healthy threshold. That would hurry a deployment, or send a busy member its requests before its queue is empty.
  */
 export const awaitsBalancer = (tick: Assessment, node: Member): boolean =>
-  answersWithError(node.facts) &&
+  stillAnswers(node) &&
   mayWaitFor(tick, node) &&
-  // The time runs from the first error that spent the budget, so that errors in bursts do not renew it.
+  // The time runs from the first failure that spent the budget, so that bursts do not renew it.
   mayBalancerNotice(tick, node, node.degraded?.sinceMs ?? 0);
 
 /** Exhausted memory, or a failure that others share or have shared, is nothing that a deployment or a batch job causes. */
