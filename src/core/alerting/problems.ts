@@ -139,14 +139,14 @@ const outage = (situation: Situation, impacts: readonly Impact[]): Problem | nul
 };
 
 /** Whether most requests keep failing, and the last page was about something else, at a time when they did not. */
-const hasOutgrownPage = ({ summary: { outage }, told: { pagedAtMs = 0, topics }, nowMs }: Situation): boolean =>
-  outage !== undefined &&
-  pagedAtMs >= outage.sinceMs &&
+const hasOutgrownPage = ({ summary, told: { pagedAtMs = 0, topics }, nowMs }: Situation): boolean =>
+  summary.outage !== undefined &&
+  pagedAtMs >= summary.outage.sinceMs &&
   nowMs - pagedAtMs >= GAP_MS &&
   !topics.includes(MOST_FAIL) &&
   // A page about lost quorum has announced this already.
   !topics.includes('no quorum') &&
-  doMostKeepFailing(outage, nowMs);
+  doMostKeepFailing(summary.outage, nowMs);
 
 const requestsSectionOf = (situation: Situation): Section => {
   if (situation.summary.areTargetsUnreached) return 'targets-unreachable';

@@ -195,7 +195,7 @@ describe('the row of a fleet', () => {
     const all = stateBytes + bytesOf(orders) + bytesOf(pause);
 
     expect(operators.every(({ by, reason }) => v.is(By, by) && v.is(Reason, reason))).toBe(true);
-    // The measured size is 350,145 bytes, below DynamoDB's limit of 400 KB.
+    // The measured size is 351,477 bytes, below DynamoDB's limit of 400 KB.
     expect(all).toBeLessThan(355_000);
     expect(all).toBeGreaterThan(345_000);
   });

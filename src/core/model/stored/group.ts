@@ -322,7 +322,7 @@ const MemberState = v.looseObject({
   noTraffic: v.exactOptional(v.nullable(v.looseObject({ sinceMs: Ms, cause: v.string() }))),
   slowCheck: v.exactOptional(SlowCheck),
   checkFailure: v.exactOptional(CheckFailure),
-  /** When the errors began with which the last process had answered its check for a budget before it ended. Absent once a check passes. */
+  /** The last process ended after its check had answered with errors for a budget, since this time. A passed check clears it. */
   stopErrorsSinceMs: v.exactOptional(Ms),
   /** The current process has not passed the application check yet. */
   isWarmingUp: OptionalTrue,
