@@ -9,7 +9,7 @@ import type { Incident, NotificationState } from '../model/stored/history.ts';
 import { listActions, tellOfActions } from './action-news.ts';
 import { impactOf } from './impact.ts';
 import type { Message } from './message.ts';
-import { doMostFail, GAP_MS, isOngoing, MOST_FAIL } from './outage.ts';
+import { doMostFail, GAP_MS, haveMostFailedLately, isOngoing, MOST_FAIL } from './outage.ts';
 import { type Level, type Problem, rankOf, type Situation, situationOf } from './problem.ts';
 import { problemsOf } from './problems.ts';
 import { healthOf } from './recovery.ts';
@@ -54,13 +54,14 @@ const withTimers = ({ state, summary: { holds = [], outage }, told, nowMs }: Sit
   },
 });
 
-/** A page also stands for the failure of most requests in the minute after it. */
-const withMostFail = ({ state, summary, told, nowMs }: Situation): State =>
-  nowMs - (told.pagedAtMs ?? -Infinity) < GAP_MS &&
-  doMostFail(summary.outage, nowMs) &&
-  !told.topics.includes(MOST_FAIL)
-    ? { ...state, told: { ...told, topics: [...told.topics, MOST_FAIL] } }
-    : state;
+/** A page also stands for the failure of most requests in the minute after it, until that failure is over. */
+const withMostFail = ({ state, summary: { outage }, told, nowMs }: Situation): State => {
+  const others = told.topics.filter((key) => key !== MOST_FAIL);
+  const wasTold = others.length < told.topics.length;
+  const isJustPaged = nowMs - (told.pagedAtMs ?? -Infinity) < GAP_MS;
+  const isTold = (isJustPaged && doMostFail(outage, nowMs)) || (wasTold && haveMostFailedLately(outage, nowMs));
+  return isTold === wasTold ? state : { ...state, told: { ...told, topics: isTold ? [...others, MOST_FAIL] : others } };
+};
 
 /** The keys of the problems that belong to an outage. */
 const OUTAGE_KEYS: readonly string[] = [

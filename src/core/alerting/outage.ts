@@ -174,6 +174,10 @@ export const doMostKeepFailing = (outage: Outage, nowMs: number): boolean =>
   doMostFail(outage, nowMs) &&
   confirmedMsOf(outage.affected.filter(({ fromMs }) => nowMs - fromMs < MINUTE_MS)) > MINUTE_MS / 2;
 
+/** Whether most requests may have failed at some time in the last minute. Only then is time confirmed. */
+export const haveMostFailedLately = (outage: Outage | undefined, nowMs: number): boolean =>
+  confirmedMsOf((outage?.affected ?? []).filter(({ fromMs }) => nowMs - fromMs < GAP_MS + SLICE_MS)) > 0;
+
 /** Whether the last tick saw a sign, however brief, during an outage or soon after one. */
 export const isFailingAgain = ({ signs = [], outage, atMs = 0 }: Partial<Summary>): boolean =>
   signs.length > 0 && atMs - (outage?.seenAtMs ?? -Infinity) < GAP_MS;

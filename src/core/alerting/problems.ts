@@ -145,7 +145,7 @@ const hasOutgrownPage = ({ summary, told: { pagedAtMs = 0, topics }, nowMs }: Si
   nowMs - pagedAtMs >= GAP_MS &&
   !topics.includes(MOST_FAIL) &&
   // A page about lost quorum has announced this already.
-  !topics.includes('no quorum') &&
+  impactOf(summary, 'quorum') === undefined &&
   doMostKeepFailing(summary.outage, nowMs);
 
 const requestsSectionOf = (situation: Situation): Section => {

@@ -10,6 +10,7 @@ import { T0 } from '../../support/core/observations.ts';
 import {
   applicationErrors,
   command,
+  event,
   FAULTS,
   failingAction,
   paused,
@@ -118,15 +119,30 @@ it('a retained group is named in the closing message and in a reminder', async (
   expect(briefingOf(state, null).step?.command).toBe('retire --reason "..."');
 });
 
-it('an outage that has paged for lost sessions pages again, once, when most requests begin to fail', async () => {
-  const fleet = { ...TELL, nodes: 5, policy: { leavesDegraded: true }, quietFromMs: at(300) } as const;
-  const everywhere: Trouble = { at: at(90), what: 'application', seenBy: 'everyone', lastsMs: 100_000 };
-  // The errors of one member keep the first outage going.
-  const faults = [FAULTS.crash(2), FAULTS.crash(3), applicationErrors(1, 200, 0, 'probers'), everywhere];
-  const { messages } = await play(3.5, fleet, faults);
+const errorsEverywhere = (fromS: number, forS: number): Trouble => ({
+  at: at(fromS),
+  what: 'application',
+  seenBy: 'everyone',
+  lastsMs: forS * 1_000,
+});
+const wakeUp = event(40, ({ truth }) => {
+  for (const node of truth.nodes) if (node.process === 'hung') node.process = 'up';
+});
 
-  expect(messages.filter(({ kind }) => kind === 'page').map(({ subject }) => subject)).toEqual([
-    expect.stringContaining('sessions were lost'),
+it.each<[string, number, readonly Trouble[]]>([
+  ['two crashes', 5, [FAULTS.crash(2), FAULTS.crash(3)]],
+  ['two crashes and a blip', 5, [FAULTS.crash(2), FAULTS.crash(3), errorsEverywhere(45, 4)]],
+  ['two hangs', 5, [FAULTS.hang(2), FAULTS.hang(3)]],
+  ['a loss of quorum that ended', 3, [FAULTS.hang(2), FAULTS.hang(3), wakeUp]],
+])('an outage that has paged for %s pages again, once, when most requests begin to fail', async (_, nodes, first) => {
+  const fleet = { ...TELL, nodes, policy: { leavesDegraded: true }, quietFromMs: at(420) } as const;
+  // The errors of one member keep the first outage going.
+  const faults = [...first, applicationErrors(1, 420, 0, 'probers'), errorsEverywhere(240, 150)];
+  const { messages } = await play(6, fleet, faults);
+
+  const pages = messages.filter(({ kind }) => kind === 'page');
+  expect(pages[0]?.atMs).toBeLessThan(at(180));
+  expect(pages.filter(({ atMs }) => atMs > at(180)).map(({ subject }) => subject)).toEqual([
     expect.stringContaining('application check has failed'),
   ]);
 });
