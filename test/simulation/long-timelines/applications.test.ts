@@ -253,6 +253,18 @@ describe('a check that answers with an error', () => {
     expect([stepsOf(played), pagesOf(played)]).toEqual(['', []]);
   });
 
+  it('keeps a kept instance from ELB health checks', async () => {
+    const kept: Trouble = { at: at(100), what: 'kept', nodes: [1], lastsMs: 600_000 };
+    const played = await watch(8, { ...INIT, hasElbChecks: true }, applicationErrors(2, 450), kept);
+    expect([played.truth.aws.replacements, actionsOf(played).at(-1)]).toEqual([[], 'unsuspend blue']);
+  });
+
+  it('is left to the load balancer after an earlier blip too', async () => {
+    const closing = deployment('closingPage', { at: at(70), downMs: 2_000, bootMs: 40_000 });
+    const fleet = { healthCheck: DEFAULT_CHECK, policy: { restart: true } };
+    expect(actionsOf(await watch(3, fleet, applicationErrors(1, 12), closing), 'deregister')).toEqual([]);
+  });
+
   it('gets only its budget if the member cannot be taken out of traffic', async () => {
     const refused: Trouble = { at: at(), what: 'answer', act: 'deregister', as: 'failed', times: Infinity };
     const played = await watch(

@@ -76,10 +76,14 @@ const followsHelpedStep = (tick: Assessment, node: Member): boolean =>
  * the healthy threshold. That would hurry a deployment, or send a busy member its requests before its queue is empty.
  */
 export const awaitsBalancer = (tick: Assessment, node: Member): boolean =>
-  stillAnswers(node) &&
-  mayWaitFor(tick, node) &&
-  // The time runs from the first failure that spent the budget, so that bursts do not renew it.
-  mayBalancerNotice(tick, node, node.degraded?.sinceMs ?? 0);
+  stillAnswers(node) && mayWaitFor(tick, node) && mayBalancerNotice(tick, node, waitStartOf(tick, node));
+
+/** Bursts that have spent the budget do not renew the wait, and a blip that has not does not shorten it. */
+const waitStartOf = (tick: Assessment, node: Member): number => {
+  const { sinceMs = 0, exhaustedAtMs = 0 } = node.degraded ?? {};
+  const currentMs = failureOf(tick, node)?.sinceMs ?? 0;
+  return exhaustedAtMs < currentMs ? sinceMs : currentMs;
+};
 
 /** Exhausted memory, or a failure that others share or have shared, is nothing that a deployment or a batch job causes. */
 const mayWaitFor = (tick: Assessment, node: Member): boolean =>

@@ -165,6 +165,7 @@ const protectsMembers = (tick: PlanContext, { instances }: Inventory, failing: r
     (responsive.some(hasServed) && isShortOfMember(tick, instances)) ||
     // Operators have been told of a restart or a spare, and may keep the instance instead.
     applicationRemediesOf(state).some(({ mayBeDeliberate, next }) => mayBeDeliberate && next !== undefined) ||
+    failing.some(({ kept }) => kept !== undefined) ||
     // A restart takes the member out of service from its kill until its target is healthy again.
     restartsAwaitingTarget(state).length > 0 ||
     state.evictions.some((each) => isAboutToRestart(tick, each)) ||
