@@ -297,13 +297,14 @@ export const OUTAGES = {
   'health-checks-resumed': (situation) => {
     const { scaling } = situation.summary;
     const where = scaling && shell`--auto-scaling-group-name ${scaling.group} --region ${scaling.region}`;
+    const suspend = 'autoscaling suspend-processes --scaling-processes HealthCheck ReplaceUnhealthy';
     return {
       title: 'resumed Auto Scaling health checks',
       why: ['checks keep failing on several members, and Quorate has no remedy left', ...diagnosesOf(situation)],
       risk: 'Auto Scaling will now replace every unhealthy target, with its sessions',
       step: {
-        ...check('suspend ReplaceUnhealthy if these members hold data that you need'),
-        ...(where && { aws: awsCommand('autoscaling suspend-processes --scaling-processes ReplaceUnhealthy', where) }),
+        ...check('suspend the health checks if these members hold data that you need'),
+        ...(where && { aws: awsCommand(suspend, where) }),
       },
     };
   },
