@@ -13,7 +13,7 @@ export interface Memory {
 
 const MEMORY_FIELDS = ['watcherMemory', 'proberMemory'] as const;
 
-/** Steps, so that a fleet can grow somewhat without a new deployment. docs/deploy.md, "Memory", has the measurements. */
+/** Steps, so that a fleet can grow somewhat without a new deployment. */
 const STEPS: readonly (readonly [membersUpTo: number, memory: Memory])[] = [
   [20, DEFAULT_MEMORY],
   [50, { watcherMemory: 256, proberMemory: 1_024 }],

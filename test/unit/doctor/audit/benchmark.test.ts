@@ -45,7 +45,7 @@ const settingsOf = ({ controller, settings }: Column, result: ScenarioResult): R
 
 /** A measured outage must be at least this share of the prediction, or the prediction says little. */
 const LEAST_SHARE = 0.5;
-/** The stored runs that miss that share, by their outage in ms. docs/audit.md states them. */
+/** The stored runs that miss that share, by their outage in ms. */
 const EARLY_ENDS = new Map([
   // Out of Metaspace, with the defaults: the peers dropped the member before Auto Scaling's deregistration delay had
   // ended. A worst case cannot count on that, because such a JVM may keep sending heartbeats.
@@ -54,7 +54,7 @@ const EARLY_ENDS = new Map([
   // Stuck threads, with the defaults: Auto Scaling terminated the stuck member early. The worst case has it go last.
   [346_185, 0.27],
 ]);
-/** The stored runs that outlast the prediction: their outage in ms, and the prediction in s. docs/audit.md states them. */
+/** The stored runs that outlast the prediction: their outage in ms, and the prediction in s. */
 const LATE_ENDS = new Map([
   // Out of Metaspace and stuck threads, with the recommended set-up.
   [6_054, 6],
