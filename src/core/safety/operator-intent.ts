@@ -6,7 +6,7 @@
 
 import { ONE_MEMBER_PER_INSTANCE } from '../diagnosis/neighbour.ts';
 import { standingOf } from '../facts/instance.ts';
-import { type Assessment, blockedBy, type SafetyBlock, withOverride } from '../model/actions.ts';
+import { type Assessment, blockedBy, blockedUnlessEvicted, type SafetyBlock, withOverride } from '../model/actions.ts';
 import { instanceIn, isPaused, type Observation } from '../model/observation.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
 import { activeGroupState, type State } from '../model/state.ts';
@@ -63,6 +63,14 @@ export const blocksKept = (inventory: Observation['inventory'], instanceId: Inst
   const { kept } = instance;
   const block = blockedBy('I5', `${instanceId} is kept (${kept.reason})`, instanceId, kept.untilMs);
   return [{ ...block, code: 'kept' }];
+};
+
+/** An instance that somebody has detached or put in Standby is theirs, for example to debug it. */
+export const blocksSetAside = (observation: Observation, instanceId: InstanceId): readonly SafetyBlock[] => {
+  const instance = instanceIn(observation, instanceId);
+  return instance !== undefined && standingOf(instance) === 'setAside'
+    ? [blockedUnlessEvicted('I5', `${instanceId} was taken out of service (${instance.lifecycle})`, instanceId)]
+    : [];
 };
 
 /**

@@ -31,7 +31,7 @@ import { blocksForeignOrKept, blocksGroupWithTraffic } from './group.ts';
 import { blocksHandover } from './handover.ts';
 import { blocksWithoutBackups } from './last-copy.ts';
 import { blocksLastTarget } from './last-target.ts';
-import { blocksKept, blocksReplacement, blocksSharedInstance } from './operator-intent.ts';
+import { blocksKept, blocksReplacement, blocksSetAside, blocksSharedInstance } from './operator-intent.ts';
 import { blocksForeignTarget } from './ownership.ts';
 import { blocksQuorumLoss, type Removal } from './quorum.ts';
 import { blocksOverRateLimit } from './rate-limit.ts';
@@ -57,6 +57,8 @@ const unlessCommanded =
 const owned: Rule = (situation, { instanceId }) => blocksForeignTarget(situation, instanceId);
 /** The instance must not be protected by the tag `quorate:keep-until` (operator control, I5). */
 const notKept: Rule = ({ observation }, { instanceId }) => blocksKept(observation.inventory, instanceId);
+/** Nobody may have detached the instance or put it in Standby (operator control, I5). */
+const notSetAside = unlessCommanded(({ observation }, { instanceId }) => blocksSetAside(observation, instanceId));
 /** Nobody else may be changing the Auto Scaling group (operator control, I5). */
 const groupUndisturbed: Rule = (situation, { instanceId }) => blocksReplacement(situation, instanceId);
 /**
@@ -107,6 +109,7 @@ const REMOVAL: readonly Rule[] = [
 ];
 const EVICTION: readonly Rule[] = [
   ...REMOVAL,
+  notSetAside,
   unlessCommanded(blocksUnfenceableGhost), // quorum protection (I3)
   unlessCommanded(blocksUselessKill), // operator control (I5): the process is gone, and a replacement is blocked
   unlessCommanded(blocksDroppedMember), // last copy (I13)
@@ -144,7 +147,7 @@ const DEGRADED: readonly Rule[] = [
 ];
 /** A process that has closed its port during Quorate's own stop is not restarting, so it gets no restart grace (I15). */
 const HUNG_STOP: readonly Rule[] = [owned, ...UNDER_WAY, gateIfResponsive];
-const MAJORITY: readonly Rule[] = [blocksOverRateLimit, owned, notKept, blocksWithoutSurvivingCopy];
+const MAJORITY: readonly Rule[] = [blocksOverRateLimit, owned, notKept, notSetAside, blocksWithoutSurvivingCopy];
 const ISOLATION: readonly Rule[] = [owned, notKept, rechecked, gateOfIsolation];
 const IN_FAILOVER: readonly Rule[] = [owned, notKept, rechecked, gateInFailover];
 
