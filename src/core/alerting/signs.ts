@@ -371,8 +371,8 @@ const routedTargets = (situation: Assessment, inventory: Inventory): readonly In
   const { nodes } = activeGroupState(state);
   const served = staying.filter(({ instanceId }) => nodes[instanceId]?.hasWorked);
   const isUnnoticed = (each: Instance): boolean => {
-    const { failingSinceMs, unservedSinceMs } = nodes[each.instanceId] ?? {};
-    const isRecent = observation.nowMs - (failingSinceMs ?? unservedSinceMs ?? 0) < AVOIDED_MS;
+    const { failingSinceMs, unservedSinceMs, checkFailure } = nodes[each.instanceId] ?? {};
+    const isRecent = observation.nowMs - (failingSinceMs ?? unservedSinceMs ?? checkFailure?.sinceMs ?? 0) < AVOIDED_MS;
     return !serving.includes(each) && isRecent;
   };
   const stillFailing = staying.filter((each) => isUnreadTarget(each) && wasFailingRequests(summary?.signs, each));

@@ -7,6 +7,7 @@
  */
 
 import { isListedByAny } from '../facts/membership.ts';
+import { awaitsRepeat } from '../facts/serving.ts';
 import { isCheckedTarget } from '../facts/targets.ts';
 import type { Assessment, Member } from '../model/actions.ts';
 import type { Inventory } from '../model/observed/inventory.ts';
@@ -45,8 +46,9 @@ const areUnreached = ({ instances, desired }: Inventory, was: boolean, isExplain
 /** Whether the probers see a fault that can make a health check time out. */
 const seesFault = ({ state, nodes }: Assessment): boolean => {
   const { nodes: known, cuts } = activeGroupState(state);
-  const isFaulty = ({ suspicion, facts }: Member): boolean =>
-    suspicion !== null || facts.serving.errors.includes('timeout');
+  // A check that has missed only the probe's deadline may still answer within the load balancer's timeout.
+  const isFaulty = ({ instanceId, suspicion, facts }: Member): boolean =>
+    suspicion !== null || (facts.serving.errors.includes('timeout') && !awaitsRepeat(known[instanceId] ?? {}));
   // Every instance that a deployment terminates goes silent, but no request waits for one that has left the cluster.
   const hasLeft = ({ facts, address }: Member): boolean =>
     facts.isLeaving && !isListedByAny(Object.values(known), address);

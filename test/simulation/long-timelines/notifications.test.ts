@@ -8,6 +8,7 @@ import { afterAction, command, FAULTS, paused, processFault, putInStandby } from
 import { actionsOf, play } from '../stories/play.ts';
 import { expectTranscript, kindsOf, sentAt } from '../stories/transcript.ts';
 import { at, type Trouble } from '../world/faults.ts';
+import { DEFAULT_CHECK } from '../world/fleet.ts';
 
 const { hang } = FAULTS;
 /** The heartbeat timeout outlasts every story, so that a fault stays as it is until it ends. */
@@ -120,6 +121,20 @@ describe('operators are notified', () => {
 
     expect(kindsOf(played)).toEqual(['notice', 'page']);
     await expectTranscript(played, 'no-healthy-target');
+  });
+
+  it('when the load balancer is blocked soon after a health page was slow', async () => {
+    const busy: Trouble = { at: at(), what: 'busy', nodes: [0], pageMs: 1_700, capacity: 1, lastsMs: 30_000 };
+    const played = await play(2.5, TELL, [busy, { ...FOR_GOOD, at: at(15), what: 'targetsBlocked' }]);
+
+    expect(kindsOf(played)).toEqual(['notice', 'page']);
+  });
+
+  it('when the application fails on most members, and no target health shows whether they get requests', async () => {
+    const fleet = { ...TELL, policy: {}, nodes: 5, lacksTargetHealth: true, healthCheck: DEFAULT_CHECK };
+    const played = await play(1.5, fleet, [{ ...errorsFor(90), nodes: [0, 1, 2, 3] }]);
+
+    expect(sentAt(played, 'page')[0]).toBeLessThan(60);
   });
 });
 

@@ -119,7 +119,7 @@ it('a retained group is named in the closing message and in a reminder', async (
   expect(briefingOf(state, null).step?.command).toBe('retire --reason "..."');
 });
 
-const errorsEverywhere = (fromS: number, forS: number): Trouble => ({
+const errorsEverywhere = (fromS: number, forS: number): Extract<Trouble, { what: 'application' }> => ({
   at: at(fromS),
   what: 'application',
   seenBy: 'everyone',
@@ -131,7 +131,11 @@ const wakeUp = event(40, ({ truth }) => {
 
 it.each<[string, number, readonly Trouble[]]>([
   ['two crashes', 5, [FAULTS.crash(2), FAULTS.crash(3)]],
-  ['two crashes and a blip', 5, [FAULTS.crash(2), FAULTS.crash(3), errorsEverywhere(45, 4)]],
+  [
+    'two crashes and a blip',
+    5,
+    [FAULTS.crash(2), FAULTS.crash(3), { ...errorsEverywhere(45, 4), answersErrors: true }],
+  ],
   ['two hangs', 5, [FAULTS.hang(2), FAULTS.hang(3)]],
   ['a loss of quorum that ended', 3, [FAULTS.hang(2), FAULTS.hang(3), wakeUp]],
 ])('an outage that has paged for %s pages again, once, when most requests begin to fail', async (_, nodes, first) => {
