@@ -29,7 +29,9 @@ export const unreachedTargetsOf = (
   const last = seesFault(situation) ? { side: state.active, atMs: nowMs } : before?.probedFault;
   const probedFault = last?.side === state.active && nowMs - last.atMs < RECOVERY_MS ? last : undefined;
   const was = before?.areTargetsUnreached === true;
-  const areTargetsUnreached = inventory.ok ? areUnreached(inventory.value, was, probedFault !== undefined) : was;
+  // A check that awaits its repeat may yet prove to be such a fault. If it was only slow, it explains nothing afterwards.
+  const isExplained = probedFault !== undefined || Object.values(activeGroupState(state).nodes).some(awaitsRepeat);
+  const areTargetsUnreached = inventory.ok ? areUnreached(inventory.value, was, isExplained) : was;
   return { ...(probedFault && { probedFault }), ...(areTargetsUnreached && { areTargetsUnreached }) };
 };
 
@@ -46,7 +48,6 @@ const areUnreached = ({ instances, desired }: Inventory, was: boolean, isExplain
 /** Whether the probers see a fault that can make a health check time out. */
 const seesFault = ({ state, nodes }: Assessment): boolean => {
   const { nodes: known, cuts } = activeGroupState(state);
-  // A check that has missed only the probe's deadline may still answer within the load balancer's timeout.
   const isFaulty = ({ instanceId, suspicion, facts }: Member): boolean =>
     suspicion !== null || (facts.serving.errors.includes('timeout') && !awaitsRepeat(known[instanceId] ?? {}));
   // Every instance that a deployment terminates goes silent, but no request waits for one that has left the cluster.
