@@ -261,7 +261,7 @@ describe('a check that answers with an error', () => {
 
   it('is left to the load balancer after an earlier blip too', async () => {
     const closing = deployment('closingPage', { at: at(70), downMs: 2_000, bootMs: 40_000 });
-    const fleet = { healthCheck: DEFAULT_CHECK, policy: { restart: true } };
+    const fleet = { healthCheck: DEFAULT_CHECK, policy: { restart: true } } as const;
     expect(actionsOf(await watch(3, fleet, applicationErrors(1, 12), closing), 'deregister')).toEqual([]);
   });
 
