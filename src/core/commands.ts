@@ -163,10 +163,12 @@ const decideFleetCommand = (tick: PlanContext, order: OperatorCommand): PlanAndS
   const way = chooseRecoveryPath(tick, 'order');
   const holds = blocksFleetCommand(tick, order.kind, way);
   const isTransient = holds.some((block) => ruleOf(block).isDoubt);
-  // The standby group and the routing are first read in the tick after the command arrives, so the command waits for
-  // that evidence.
-  if (isTransient && observation.nowMs < order.atMs + TRANSIENT_BLOCK_WAIT_MS) return null;
+  // The command waits for the standby group and the routing to be read, because it would otherwise rebuild in place.
+  const unread = holds.length > 0 ? [] : way.against.filter((block) => ruleOf(block).isDoubt);
+  if ((isTransient || unread.length > 0) && observation.nowMs < order.atMs + TRANSIENT_BLOCK_WAIT_MS) return null;
   if (holds.length > 0) return refusedBy(tick, order, holds);
+  // A cluster that has quorum can wait for another command, so a failed read is no reason to rebuild it.
+  if (unread.length > 0 && kind === 'order') return refusedBy(tick, order, unread);
   const isPlanned = order.kind === 'move';
   const asked = { begunBy: kind, isPlanned, isForced: !isPlanned, orderId: order.id } as const;
   const allowed = order.allowsEmptyMaps && { allowsEmptyMaps: order.allowsEmptyMaps };

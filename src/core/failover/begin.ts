@@ -51,7 +51,7 @@ export const planQuorumLoss = (tick: PlanContext): PlanAndState | null => {
   const way = chooseRecoveryPath(tick, 'loss');
   const stall = blocksWhileStalled(tick, way);
   if (stall.length > 0) return blockedPlan(tick, state, stall);
-  const { servedAtMs = -Infinity } = activeGroupState(state).loss ?? {};
+  const { servedAtMs = -Infinity, standbyReadAtMs = -Infinity } = activeGroupState(state).loss ?? {};
   // Confirmation of the quorum loss starts at `fromMs`. If members kept serving without quorum, a failover or rebuild
   // also waits for the failure tolerance to pass since they last served, so that the last member gets the same
   // tolerance as those that failed before it.
@@ -76,11 +76,13 @@ export const planQuorumLoss = (tick: PlanContext): PlanAndState | null => {
     ...(policy.failover === 'act' ? [] : [approvalRequiredBlock(way)]),
   ];
   const isUnread = way.against.some((block) => ruleOf(block).isDoubt);
-  const waits = isUnread && observation.nowMs < confirmedAtMs + STANDBY_READ_RETRY_MS;
+  // The retries count from the last good read, because other blocks may have outlasted the confirmation.
+  const waits = isUnread && observation.nowMs < Math.max(confirmedAtMs, standbyReadAtMs) + STANDBY_READ_RETRY_MS;
+  const read = policy.standby && !isUnread ? withLoss(state, { standbyReadAtMs: observation.nowMs }) : state;
   const lastCopy = policy.failover === 'act' ? blocksFailoverOfLastCopy(tick) : [];
   const blocks = [...holds, ...lastCopy, ...way.against];
-  if (lastCopy.length > 0) return blockedPlan(tick, withLoss(state, { dueAtMs: observation.nowMs }), blocks);
-  if (holds.length > 0 || waits) return blockedPlan(tick, state, blocks);
+  if (lastCopy.length > 0) return blockedPlan(tick, withLoss(read, { dueAtMs: observation.nowMs }), blocks);
+  if (holds.length > 0 || waits) return blockedPlan(tick, read, blocks);
   return begin(tick, way, { begunBy: 'loss', isPlanned: false, orderId: null });
 };
 
@@ -107,7 +109,7 @@ export const withServing = (tick: PlanContext): PlanContext => {
   return isServing ? { ...tick, state: withLoss(state, { servedAtMs: observation.nowMs }) } : tick;
 };
 
-const withLoss = (state: State, times: Pick<Loss, 'servedAtMs' | 'dueAtMs'>): State => {
+const withLoss = (state: State, times: Pick<Loss, 'servedAtMs' | 'dueAtMs' | 'standbyReadAtMs'>): State => {
   const { loss } = activeGroupState(state);
   return loss === null ? state : withGroupState(state, state.active, { loss: { ...loss, ...times } });
 };

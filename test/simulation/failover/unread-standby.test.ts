@@ -1,0 +1,26 @@
+/** A failed read of the standby group or the routing must not turn a failover into a rebuild. */
+import { expect, it } from 'vitest';
+import { command } from '../stories/faults.ts';
+import { lineOf } from '../stories/line.ts';
+import { actionsOf, play } from '../stories/play.ts';
+import { at, type Trouble } from '../world/faults.ts';
+import { TWO_HANG } from './common.ts';
+
+const unread = (fromS: number, forS: number): Trouble => ({ at: at(fromS), what: 'routingError', lastsMs: forS * 1_000 });
+
+const FLEET = { quietFromMs: at(120) };
+
+it.each<[string, readonly Trouble[]]>([
+  ['a command', [unread(0, 10), command('failover')(2)]],
+  ['the end of the wait for a last copy', [...TWO_HANG, unread(55, 15)]],
+])('a read that fails at %s is retried', async (_, troubles) => {
+  const played = await play(1.5, FLEET, troubles);
+
+  expect(actionsOf(played, 'scale', 'kill', 'replace')[0]).toMatch(/^scale green/);
+});
+
+it('a command is refused if the reads keep failing while the cluster has quorum', async () => {
+  const played = await play(1, FLEET, [unread(0, 60), command('failover')(2)]);
+
+  expect(lineOf('', played)).toMatch(/no action .* failover refused/);
+});
