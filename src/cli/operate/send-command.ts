@@ -44,7 +44,7 @@ export type ActionRequest =
 
 const CONSEQUENCES: Readonly<Record<ActionRequest['kind'], string>> = {
   evict: 'kills its member and replaces its instance, whatever its health',
-  replace: 'removes it gracefully once a spare has joined the cluster',
+  replace: 'removes it gracefully once a spare has joined the cluster, or kills it at once if it is unhealthy',
   restart:
     'stops its member, or kills one that is unhealthy, and starts it again. If the member does not come back, the instance is replaced',
   failover: 'routes all traffic to a new cluster, or rebuilds it in place; --dry-run shows which',
