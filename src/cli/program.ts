@@ -62,19 +62,19 @@ export const createProgram = (about: Pick<Run, 'terminal' | 'setExit'>): Command
   const { terminal, setExit } = about;
   const program = new Command('quorate')
     .description('Keeps a Hazelcast cluster on EC2 healthy.')
-    .option('--fleet <name>', 'the fleet; needed only if there are several')
+    .option('--fleet <name>', 'the fleet; needed only if there are several, or no fleets file')
     .option('--fleets <file>', `the fleets file (default: the nearest ${DEFAULT_FLEETS})`)
     .option('--stage <name>', 'stage (default: from the fleets file, or prod)')
     .option('--region <name>', 'AWS region (default: from the fleets file, or the AWS CLI)')
     .option(
       '--account <id>',
-      'refuse credentials of any other AWS account; "any" skips the check (default: from the fleets file)',
+      'refuse credentials of any other AWS account; "any" skips the check (default: from the fleets file, for its own stage and region)',
     )
     .option(
       '--store <where>',
       'where the state is kept: file:PATH or dynamodb:TABLE (default: dynamodb:quorate-STAGE-state)',
     )
-    .option('--profile <name>', 'AWS profile, as for the AWS CLI')
+    .option('--profile <name>', 'AWS profile, as for the AWS CLI; replay also takes a tolerance profile')
     .option('--json', 'print the result as JSON')
     .version(versionOf(HOME), '--version', 'print the version')
     .helpOption('-h, --help', 'show this help')
@@ -132,10 +132,13 @@ const addRehearseAndWatch = (program: Command, { terminal, setExit, optionsOf }:
     });
   program
     .command('watch')
-    .description('run the controller on this machine instead of in Lambda')
+    .description('run the controller on this machine, until one in Lambda takes over')
     .option('--event-bus <name>', 'event bus to publish to (default: quorate-STAGE)')
     .option('--documents <name>', 'name prefix of the SSM documents (default: quorate-STAGE)')
-    .option('--recordings <folder>', 'where to write incident recordings (default: .quorate-recordings)')
+    .option(
+      '--recordings <folder>',
+      'where to write incident recordings (default: .quorate-recordings, or PATH.recordings with --store file:PATH)',
+    )
     .action(async (own: { eventBus?: string; documents?: string; recordings?: string }) => {
       const { watch } = await import('./operate/watch.ts');
       const options = await optionsOf();
@@ -148,9 +151,12 @@ const addCheck = (program: Command, { terminal, setExit }: Run): void => {
   // Sub-commands inherit exitOverride and output when they are made by `command`.
   program
     .command('check')
-    .description('list every error in a fleets file, without calling AWS')
+    .description('list the errors in a fleets file, without calling AWS')
     .argument('[file]', 'fleets file (default: --fleets)')
-    .option('--cost', 'estimate the monthly cost, at the prices of --region (default: eu-central-1)')
+    .option(
+      '--cost',
+      'estimate the monthly cost in eu-central-1, or with --region in us-east-1; run `quorate package` first',
+    )
     .option('--template <file>', 'with --cost: the template that `quorate package` wrote', packagedTemplate())
     .option('--nodes <count>', 'with --cost: members per fleet', '3')
     .action((file: string | undefined, own: Omit<CostOptions, 'region'> & { cost?: boolean }) => {
@@ -167,9 +173,10 @@ const addInspectCommands = (program: Command, runContext: Run): void => {
     .description('show what is wrong, what Quorate is doing, and what you should do')
     .option('--verbose', 'also show the details of what is fine')
     .addOption(
-      new Option('--wait [duration]', 'wait until it is safe to take a member away, and then exit with 0').preset(
-        DEFAULT_WAIT.text,
-      ),
+      new Option(
+        '--wait [duration]',
+        'wait until it is safe to take a member away, at most 15m by default; exit with 0 only if it is',
+      ).preset(DEFAULT_WAIT.text),
     )
     .action(async (own: { verbose?: boolean; wait?: string }) =>
       setExit(await status({ ...(await optionsOf({ isStoreOnly: true, isReadOnly: true })), ...own }, terminal)),

@@ -33,12 +33,14 @@ export const deployBlock = block({
   region: v.pipe(
     v.exactOptional(text(/^[a-z]{2,5}(-[a-z]+)+-\d$/, 'an AWS region such as eu-central-1')),
     v.description(
-      'The AWS region of your Auto Scaling groups, in which Quorate runs too. If you omit it, the region of the AWS CLI is used.',
+      'The AWS region of your Auto Scaling groups, in which Quorate runs too. If you omit it, set AWS_REGION, or a deploy goes to eu-central-1.',
     ),
   ),
   account: v.pipe(
     v.exactOptional(text(/^\d{12}$/, 'an account id of 12 digits')),
-    v.description('The AWS account id. Commands refuse the credentials of any other account.'),
+    v.description(
+      'The AWS account id. Commands for this stage and region refuse the credentials of any other account.',
+    ),
   ),
   stage: v.pipe(
     v.exactOptional(text(/^[A-Za-z0-9-]{1,32}$/, 'letters, digits and dashes, such as prod')),

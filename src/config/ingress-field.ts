@@ -9,12 +9,14 @@ export const ingressField = v.pipe(
     block({
       nodes: v.pipe(
         securityGroupId,
-        v.description("The instances' security group. The member, application and metrics ports are opened."),
+        v.description(
+          "The instances' security group. The member, application and metrics ports are opened, and the seven ports after the member's.",
+        ),
       ),
       balancer: v.pipe(
         v.exactOptional(securityGroupId),
         v.description(
-          "The load balancer's security group. Ports 80 and 443 are opened. With routing, the listener's port is opened too, or only that port if it is 80 or 443.",
+          "The load balancer's security group. Ports 80 and 443 are opened. With routing through an Application Load Balancer, the listener's port is opened too, or only that port if it is 80 or 443.",
         ),
       ),
     }),

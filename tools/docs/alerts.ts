@@ -38,23 +38,27 @@ const timesOf = (): Readonly<Record<Section, Times>> => {
     'requests-are-failing': outage,
     'targets-unreachable': outage,
     'network-cut': outage,
-    'load-balancer-errors': [share(NOTIFY_SHARE), share(PAGE_SHARE), true],
+    'load-balancer-errors': [
+      `${share(NOTIFY_SHARE)}, [for some minutes](notifications.md#failures-that-only-the-load-balancer-sees)`,
+      share(PAGE_SHARE),
+      true,
+    ],
     'health-checks-resumed': atOnce,
     'no-listener': unrouted,
     'no-targets': unrouted,
     'member-gets-no-traffic': [
       `${after(ALERT_TIMES.noTrafficNotifyMs)}, in an incident`,
-      after(ALERT_TIMES.missingPageMs),
+      `${after(ALERT_TIMES.missingPageMs)}, if it began in an incident or a launch hook holds the instance`,
     ],
     'reads-fail': ['', after(ALERT_TIMES.unreadPageMs)],
     'backups-not-in-sync': ['', after(ALERT_TIMES.backupsPageMs), true],
-    'missing-members': ['When a startup grace ends', after(ALERT_TIMES.missingPageMs)],
+    'missing-members': ['When a startup grace ends', `${after(ALERT_TIMES.missingPageMs)}, or a longer startup grace`],
     'member-is-down': ['', 'When its startup grace ends'],
     'crash-loop': ['If unconfirmed', `At once; if unconfirmed, after ${time(ALERT_TIMES.unconfirmedCrashLoopPageMs)}`],
     'slow-starts': atOnce,
     'member-runs-alone': ['At once', 'If it has served users'],
     'running-out-of-memory': ['For one member', 'For most members'],
-    'repeated-silences': [`${SILENCES_MIN} within ${time(ALERT_TIMES.silencesWindowMs)}`, ''],
+    'repeated-silences': [`${SILENCES_MIN} within ${time(ALERT_TIMES.silencesWindowMs)}, outside an incident`, ''],
     'slow-members': ['At once', ''],
     'members-are-leaving-together': atOnce,
     'members-leave-without-a-backup': atOnce,
@@ -62,16 +66,19 @@ const timesOf = (): Readonly<Record<Section, Times>> => {
     'instance-refresh-halted': ['', 'At once', true],
     'large-refresh-batches': ['At once', ''],
     'failover-failed': atOnce,
-    'sessions-lost': atOnce,
+    'sessions-lost': [
+      '',
+      `At once, or after [a check](notifications.md#session-loss) of up to ${time(ALERT_TIMES.announcedLossCheckMs)}`,
+    ],
     'unverified-copy': atOnce,
     'blocked-actions': [
       after(ALERT_TIMES.blockedNotifyMs),
-      `${after(ALERT_TIMES.blockedPageMs)}, if users or data are affected`,
+      `${after(ALERT_TIMES.blockedPageMs)}, if users or data are affected. ${after(ALERT_TIMES.lastCopyPageMs)} for a silent last copy`,
       true,
     ],
     'progress-messages': ['At once', ''],
     reminders: [
-      `Pause: ${reminder('paused')}; old group: ${reminder('retained')}; suspension: ${reminder('suspended')}; deployment: ${reminder('deployment')}`,
+      `Pause without an expiry, in act mode: ${reminder('paused')}; old group: ${reminder('retained')}; suspension: ${reminder('suspended')}; deployment: ${reminder('deployment')}`,
       '',
     ],
     blind: [after(ALERT_TIMES.impactNotifyMs), 'From the alarm'],
@@ -80,7 +87,7 @@ const timesOf = (): Readonly<Record<Section, Times>> => {
 
 export const alertsReference = (): string =>
   page('Alert times', 'src/core/alerting', [
-    'Each time counts from when Quorate sees the problem. Outages count on the [outage clock](notifications.md#the-outage-clock).',
+    'Each time counts from when Quorate sees the problem. Outages count on the [outage clock](notifications.md#the-outage-clock). During an outage, [only worse news pages again](notifications.md#what-notifies-and-what-pages). Shadow mode and a pause [suppress some alerts](notifications.md).',
     table(
       ['Alert', 'Notification', 'Page', `Repeats every ${time(ALERT_TIMES.repeatPageMs)}`],
       Object.entries(timesOf()).map(([section, [notification, paged, isRepeated]]) => [
@@ -94,7 +101,16 @@ export const alertsReference = (): string =>
       ['Case', 'Time'],
       [
         ['Only one prober sees an outage or a loss of quorum', `Pages after ${time(ALERT_TIMES.unconfirmedPageMs)}`],
-        ['The application fails on only some members', `Notifies after ${time(ALERT_TIMES.impactNotifyMs)}`],
+        [
+          'The application fails on several members, without an outage',
+          `Notifies after ${time(ALERT_TIMES.impactNotifyMs)}`,
+        ],
+        ['An eviction has just begun', `An outage pages up to ${time(ALERT_TIMES.killWaitMs)} later`],
+        [
+          `A block expires within ${time(ALERT_TIMES.blockedNotifyMs)}, or is the restart grace`,
+          'No alert of its own, except for a silent last copy',
+        ],
+        ['A Network or Classic Load Balancer', '[Some alerts are missing](deploy.md#compatibility)'],
         ['A group fails to start from size 0', 'Pages repeatedly'],
         ['A reminder', `Repeats every ${ALERT_TIMES.repeatReminderMs / MINUTE_MS / 60} hours`],
       ],

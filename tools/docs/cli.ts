@@ -6,9 +6,9 @@ import { code, escaped, page, table } from './markdown.ts';
 
 const INTRODUCTION = `Run \`quorate COMMAND\` in the folder that holds your \`fleets.yml\`, or in a folder below it. [Install](getting-started.md#install) shows how to put \`quorate\` on your path.
 
-Credentials work as for the AWS CLI, and the region and stage come from the fleets file. [IAM and security](security.md#policies-for-operators) lists the permissions that each command needs.
+Credentials work as for the AWS CLI, and the region and stage come from the fleets file. If only the profile sets a region, \`AWS_PROFILE\` overrides access keys in the environment. [IAM and security](security.md#policies-for-operators) lists the permissions that each command needs.
 
-As in the AWS CLI, \`HTTPS_PROXY\`, \`NO_PROXY\`, \`AWS_CA_BUNDLE\` and \`AWS_MAX_ATTEMPTS\` apply; a profile's \`ca_bundle\` does not. A profile with \`mfa_serial\` asks for one code per command, and needs a terminal. \`pause\` gives up on a slow AWS after seconds.
+As in the AWS CLI, \`HTTPS_PROXY\`, \`NO_PROXY\` and \`AWS_CA_BUNDLE\` apply; a profile's \`ca_bundle\` does not. [\`deploy\` and \`remove\`](deploy.md) treat \`NO_PROXY\` differently. A profile with \`mfa_serial\` needs a terminal. \`pause\` gives up on a slow AWS after seconds.
 
 You can shorten an instance id to its first or last digits, as in \`quorate explain f60002\`. Give at least six, which only one member has. After \`i-\`, they must be the first. \`evict\`, \`replace\` and \`restart\` then also need the policy *watch*.
 
@@ -16,7 +16,10 @@ The commands that Quorate prints for you to paste begin with \`npx --no-install 
 
 const EXIT_CODES = [
   ['0', 'Success, or the fleet is healthy'],
-  ['1', 'The fleet is unhealthy, the command was refused, or `check` found a problem'],
+  [
+    '1',
+    'The fleet is unhealthy, the command was refused or failed, or `check`, `audit`, `doctor` or `replay` found a problem',
+  ],
   ['2', 'Wrong usage, an invalid fleets file, or credentials of another account'],
   ['3', 'Quorate cannot tell, because it could not read or check something'],
 ];
@@ -88,7 +91,7 @@ export const cliReference = (): string => {
     'The other commands are under [Advanced](#advanced).',
     ...commandsIn(COMMON_COMMANDS).flatMap(commandBlocks),
     '## Global options',
-    'Every command takes these options. With `--json`, all output goes to stdout as JSON, including errors.',
+    'Every command takes these options. With `--json`, the result or error goes to stdout as JSON. Progress and warnings go to stderr as text.',
     list(optionRows(program, { advanced: false })),
     'Advanced options:',
     list(optionRows(program, { advanced: true })),

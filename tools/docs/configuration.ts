@@ -51,7 +51,7 @@ const COMMON = {
 /** The blocks of a fleet that only a failover uses. */
 const FAILOVER_BLOCKS: ReadonlySet<string> = new Set(['standby', 'routing', 'sessions', 'announce']);
 
-const INTRODUCTION = `The fleets file, \`fleets.yml\`, describes one deployment of Quorate. \`quorate init\` writes it for you, and \`quorate check\` lists every error in it. A change takes effect with the next \`quorate deploy\`.
+const INTRODUCTION = `The fleets file, \`fleets.yml\`, describes one deployment of Quorate. \`quorate init\` writes it for you, and \`quorate check\` lists its errors. A change takes effect with the next \`quorate deploy\`.
 
 \`\`\`yaml
 deploy:                   # where Quorate runs

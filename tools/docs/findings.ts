@@ -22,7 +22,7 @@ const rulesTable = (rules: typeof RULES): string =>
 
 export const findingsReference = (): string =>
   page('Audit findings', 'src/doctor/audit', [
-    'These are the ids in `--json`. [`quorate audit`](audit.md) prints the whole fix for your fleet.',
+    'These are the ids in `--json`. [`quorate audit --verbose`](audit.md) prints the whole fix for your fleet.',
     '## Your settings',
     rulesTable(RULES.filter(({ needsQuorate }) => !needsQuorate)),
     '## What Quorate needs',
@@ -37,7 +37,7 @@ export const findingsReference = (): string =>
       ],
     ),
     '## The steps to the recommended set-up',
-    'The steps are in a safe order. `--verbose` shows what each one still needs.',
+    'Take a step only once the audit recommends it. For a fleet, `--verbose` shows what each one needs next.',
     table(
       ['Id', 'Step', 'Goal'],
       STEPS.map(({ name, action, goal }) => [code(name), action, goal]),

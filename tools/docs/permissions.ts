@@ -94,11 +94,11 @@ export const permissionsReference = (): string => {
   });
   const Policies = [...(Resources['DoctorRole']?.Properties.Policies ?? []), v.parse(PolicySchema, ownResources)];
   return page('Permissions of the stack', 'infra/stack', [
-    '[IAM and security](security.md) explains the model. The roles of `schedule`, `alarm` and `command` run the controller. `FLEET` is a fleet in act mode, except for `CourierRole`.',
+    '[IAM and security](security.md) explains the model. The roles of `schedule`, `alarm` and `command` run the controller. `FLEET` is a fleet in act mode, except for `CourierRole`. `ReadMetrics` is omitted if no fleet reads load balancer metrics, and `SeeConnections` if there is no webhook, Slack or PagerDuty.',
     '## Every stack',
     ...sectionsOf({ ...Resources, DoctorRole: { Properties: { Policies } } }),
     '## With a standby group',
-    'A stack gets only the statements for its own kinds of routing, and for snapshots if it takes them.',
+    'A stack gets only the statements for its own kinds of routing, and for snapshots if it takes them. For a fleet in shadow mode, the controller gets only `SeeRouting` and `SeeRecords`.',
     ...sectionsOf(v.parse(RolesSchema, sideResources({ fleets: FLEETS, stack: STACK })), ' with a standby'),
   ]);
 };

@@ -23,8 +23,8 @@ export const addAudit = (program: Command, { terminal, setExit, optionsOf }: Run
     .option('--html <file>', 'with --group: also write the result as one page')
     .option('--verbose', 'show every change in full, with its source')
     .optionsGroup('Advanced (if the script does not find them):')
-    .option('--member-port <port>', "Hazelcast's port")
-    .option('--cluster <name>', "Hazelcast's cluster name")
+    .option('--member-port <port>', "with --group: Hazelcast's port")
+    .option('--cluster <name>', "with --group: Hazelcast's cluster name")
     .action(async (own: FirstLookFlags) => {
       const given = program.opts<GivenOptions>();
       const namesFleet = given.fleet !== undefined || given.fleets !== undefined;

@@ -19,7 +19,7 @@ const isProfileName = (name: string | undefined): name is ProfileName => PROFILE
 
 const withSourceOptions = (command: Command): Command =>
   command
-    .option('--from <time>', 'start of the period, which need not contain an incident')
+    .option('--from <time>', 'start of the period; report then needs no incident')
     .option('--to <time>', 'end of the period')
     .option(
       '--recordings <where>',

@@ -28,10 +28,10 @@ const actionCommand = (program: Command, name: string, description: string): Com
   program
     .command(name)
     .description(description)
-    .option('--request-id <id>', 'idempotency key: a retry with the same key does not repeat the action')
+    .option('--request-id <id>', 'idempotency key: a retry with it within an hour does not repeat the action')
     .option('--yes', 'skip the confirmation')
     .option('--no-wait', 'return as soon as the command is accepted')
-    .option(...LOCAL);
+    .option(LOCAL[0], 'run on this machine if no controller is running; it must be able to reach the members');
 
 const REASON = ['--reason <text>', 'why you do this; your team sees it (required)'] as const;
 const REASON_UNLESS_DRY = [REASON[0], 'why you do this; your team sees it (required, except with --dry-run)'] as const;
@@ -65,7 +65,11 @@ export const addActionCommands = (program: Command, { terminal, setExit, options
       if (dryRun !== true) return await submit({ kind: 'evict', instanceId }, own);
       setExit(await eviction({ ...(await optionsOf({ isReadOnly: true })), ...own }, terminal, instanceId));
     });
-  actionCommand(program, 'replace', 'launch a new instance, then stop the old one gracefully')
+  actionCommand(
+    program,
+    'replace',
+    'launch a new instance, then stop the old one gracefully; kill an unhealthy member at once',
+  )
     .argument('<instance>', 'instance id')
     .requiredOption(...REASON)
     .action(async (instanceId: string, own: ActionFlags) => await submit({ kind: 'replace', instanceId }, own));
@@ -91,7 +95,7 @@ export const addActionCommands = (program: Command, { terminal, setExit, options
     });
   actionCommand(program, 'failover', FAILOVER)
     .option('--dry-run', 'show the steps and the expected session loss; change nothing')
-    .option('--planned', 'switch a healthy cluster over to the standby group, for example to upgrade it')
+    .option('--planned', 'switch a healthy cluster over to the standby group; needs sessions.maps')
     .option('--allow-empty-maps', 'continue even if the maps in sessions.maps are empty while other maps are not')
     .option(...REASON_UNLESS_DRY)
     .action(async ({ dryRun, planned, ...own }: DryRunFlags) => {
@@ -99,7 +103,7 @@ export const addActionCommands = (program: Command, { terminal, setExit, options
       if (dryRun !== true) return await submit({ kind, instanceId: null }, own);
       setExit(await failover({ ...(await optionsOf({ isReadOnly: true })), ...own }, terminal, kind));
     });
-  actionCommand(program, 'abort', 'roll back the failover in progress')
+  actionCommand(program, 'abort', 'roll back the failover in progress, unless the old group is being retired')
     .requiredOption(...REASON)
     .action(async (own: ActionFlags) => await submit({ kind: 'abort', instanceId: null }, own));
   actionCommand(program, 'retire', 'terminate the old group that a failover left running')

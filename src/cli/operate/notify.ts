@@ -25,7 +25,7 @@ export const addNotify = (program: Command, { terminal, setExit, optionsOf }: Ru
     .command('notify')
     .description('send a test notification to every channel')
     .option('--test', 'confirm that this is a test (required)')
-    .option(...LOCAL)
+    .option(LOCAL[0], 'send from this machine instead of from Lambda')
     .action(async ({ test, ...own }: { test?: boolean; local?: boolean }) => {
       if (test !== true) {
         throw new WrongUsage('nobody was told: incidents are notified automatically; use --test to send a test');

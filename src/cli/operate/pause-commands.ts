@@ -29,7 +29,7 @@ export const addPauseCommands = (program: Command, run: Run): void => {
     .action(async (own: Omit<PauseOptions, keyof GlobalOptions>) => setExit(await pause(optionsOf, own, terminal)));
   program
     .command('resume')
-    .description("let Quorate act again; asks before it lifts someone else's pause")
+    .description("let Quorate act again; asks before it lifts someone else's pause, except between CI jobs")
     .option('--reason <text>', 'lift only the pause with this reason')
     .option('--yes', 'lift all pauses without confirmation')
     .option(...ALL)
@@ -44,7 +44,7 @@ export const addKeep = (program: Command, { terminal, setExit, optionsOf }: Run)
     .description('protect one instance from eviction, such as for a heap dump')
     .argument('<instance>', 'instance id')
     .option('--for <duration>', 'end the protection after this time', '2h')
-    .option('--reason <text>', 'why you do this; your team sees it')
+    .option('--reason <text>', 'why you do this; your team sees it (required, except with --end)')
     .option('--end', 'end the protection now')
     .configureOutput(withErrorPrefix('NOT KEPT'))
     .action(async (instanceId: string, own: Omit<KeepOptions, keyof GlobalOptions>) => {

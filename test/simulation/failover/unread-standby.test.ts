@@ -6,7 +6,11 @@ import { actionsOf, play } from '../stories/play.ts';
 import { at, type Trouble } from '../world/faults.ts';
 import { TWO_HANG } from './common.ts';
 
-const unread = (fromS: number, forS: number): Trouble => ({ at: at(fromS), what: 'routingError', lastsMs: forS * 1_000 });
+const unread = (fromS: number, forS: number): Trouble => ({
+  at: at(fromS),
+  what: 'routingError',
+  lastsMs: forS * 1_000,
+});
 
 const FLEET = { quietFromMs: at(120) };
 

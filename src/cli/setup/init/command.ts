@@ -41,28 +41,31 @@ export const addInit = (program: Command, { terminal, setExit }: Run): void => {
     .option('--metrics <endpoint>', "the JVM's metrics, such as prometheus:8080/metrics, or none")
     .option('--subnets <ids>', 'two subnets for the probers, separated by a comma')
     .option('--security-group <id>', 'a security group for the probers, or "new" to have one created')
-    .option('--nodes-security-group <id>', "the instances' security group, which will admit the probers")
-    .option('--balancer-security-group <id>', "the load balancer's security group, which will admit the probers")
+    .option('--nodes-security-group <id>', "the instances' security group; admits the probers if their group is new")
+    .option(
+      '--balancer-security-group <id>',
+      "the load balancer's security group; admits the probers if their group is new",
+    )
     .option('--permissions-boundary <arn>', "the permissions boundary for Quorate's IAM roles, or none")
     .option('--no-reserve-concurrency', 'reserve no Lambda concurrency, for a trial in an account with a low quota')
     .option('--email <addresses>', 'where to send notifications, separated by commas')
     .addOption(
-      new Option('--failover <how>', 'when quorum is lost, tell pages you, and act fails over').choices([
-        'tell',
-        'act',
-      ]),
+      new Option(
+        '--failover <how>',
+        'when quorum is lost, tell pages you, and act fails over or rebuilds, except in shadow mode',
+      ).choices(['tell', 'act']),
     )
     .addOption(
       new Option(
         '--prefer <what>',
-        'when several members fail together, mitigation evicts them, and data pages you',
+        'when several members fail but quorum remains, mitigation evicts them even if data is lost, and data pages you',
       ).choices(['mitigation', 'data']),
     )
     .option('--standby-group <name>', 'name of the standby group')
     .option('--standby-cluster <name>', "Hazelcast's cluster name in the standby group")
-    .option('--launch-template <id>', 'launch template of the standby group (default: that of the active group)')
+    .option('--launch-template <id>', 'with --standby: its launch template (default: that of the active group)')
     .option('--listener <arn>', 'listener or rule that routes traffic to the active group')
-    .option('--maps <names>', 'session maps, separated by commas')
+    .option('--maps <names>', 'with a standby group and Hazelcast 4.x or 5.x: session maps, separated by commas')
     .action(async (folder: string, own: InitFlags) => {
       const options = { ...program.opts<GivenOptions>(), ...own };
       if (options.standby === true) {
