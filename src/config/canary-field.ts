@@ -15,7 +15,7 @@ const YES = /^(on|yes|y|true|enabled?|1)$/i;
 export const canaryField = v.pipe(
   v.optional(v.union([text(/^[A-Za-z0-9][\w.-]{0,127}$/, ALLOWED), v.boolean()], allowed(ALLOWED)), DEFAULT_MAP),
   v.description(
-    `The map that the canary reads to check that a member's partition threads run. With off, and always on Hazelcast 3.x, stuck threads, cut links and unserved data are not detected. On 2.x, this map must have no MapStore. Default ${DEFAULT_MAP}.`,
+    `The map that the canary reads to check that a member's partition threads run. With off, or on Hazelcast 3.x, stuck threads, cut links and unserved data are not detected. On 2.x, this map must have no MapStore. Default ${DEFAULT_MAP}.`,
   ),
 );
 

@@ -1,7 +1,7 @@
 /**
  * The remediations that are lighter than a replacement, as set in the fleets file: early deregistration and restart.
  */
-import { DEREGISTER_AFTER_MS, FAST, type Policy } from '../core/policy.ts';
+import { DEREGISTER_AFTER_MS, FAST, isLowCost, type Policy } from '../core/policy.ts';
 import { formatDuration, parseDuration } from './duration.ts';
 import type { FleetEntry } from './fleets-schema.ts';
 import { toRouting } from './routing.ts';
@@ -12,8 +12,6 @@ import type { UnlocatedProblem } from './yaml-source.ts';
 const READABLE_CLUSTER = /^[A-Za-z0-9][\w:.@-]*$/;
 
 const BUDGET_MIN_MS = 5_000;
-
-const isLowCost = (tickEveryMs: number): boolean => tickEveryMs >= 60_000;
 
 /**
  * Whether the fleets file routes traffic through a Network Load Balancer. One that the file does not name is detected

@@ -10,7 +10,7 @@
 
 import { withBackupReading } from '../core/model/backup-count.ts';
 import { INITIAL_STATE } from '../core/model/state.ts';
-import type { Policy } from '../core/policy.ts';
+import { isLowCost, type Policy } from '../core/policy.ts';
 import { BackgroundProbes } from './background-probes.ts';
 import { loadBackupReading } from './backup-reading.ts';
 import { CountsPoller } from './counts-poller.ts';
@@ -41,8 +41,6 @@ export interface LoopResult {
 const LEASE_POLL_MS = 250;
 const STORE_DEADLINE_MS = 2_000;
 const REPORT_DEADLINE_MS = 2_000;
-/** If the fleet's tick interval is at least this long, each invocation runs one tick and returns. */
-const SINGLE_TICK_INTERVAL_MS = 60_000;
 
 export const runLoop = async (deps: Deps, options: LoopOptions): Promise<LoopResult> => {
   try {
@@ -55,7 +53,7 @@ export const runLoop = async (deps: Deps, options: LoopOptions): Promise<LoopRes
 const runTicks = async (deps: Deps, options: LoopOptions): Promise<LoopResult> => {
   const { clock } = deps;
   const rechecks = new BackgroundProbes();
-  const isSingleTick = options.policy.tickEveryMs >= SINGLE_TICK_INTERVAL_MS;
+  const isSingleTick = isLowCost(options.policy.tickEveryMs);
   const readers = { cache: new InventoryCache(), counts: new CountsPoller(isSingleTick) };
   const memoryTrends = createMemoryTrendStore(deps.store, options.fleet);
   const backupReading = await loadBackupReading(deps.store, options.fleet);

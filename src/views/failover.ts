@@ -172,7 +172,10 @@ const withObstacle = (answer: FailoverReport['answer'], obstacle: string | null)
     : answer;
 
 const dryRunCommand = (evaluation: FleetEvaluation, kind: FailoverReport['kind']): DryRunResult =>
-  dryRunResultOf(stepWithCommand(evaluation, { kind, instanceId: null }), 'the cluster could not be read');
+  dryRunResultOf(
+    stepWithCommand(evaluation, { kind, instanceId: null }),
+    'the cluster, the standby group or the routing could not be read',
+  );
 
 /** The steps of a failover to the standby group, in order. */
 const standbyFailoverSteps = (

@@ -11,7 +11,7 @@ export const RANDOM_SEARCH = [
   '| Better with Quorate | 41 % | 46 % |',
   '| **Worse with Quorate** | **2.5 %** | **2.1 %** |',
   '',
-  '| Mean of a story | With Quorate | Without | With ELB health checks alone |',
+  '| Mean of the 990 comparable stories | With Quorate | Without | With ELB health checks alone |',
   '| --- | --- | --- | --- |',
   '| Sessions lost | 0.9 % | 7.1 % | 10.9 % |',
   '| Time of failed requests | 55 s | 81 s | 77 s |',

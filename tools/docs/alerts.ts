@@ -52,7 +52,10 @@ const timesOf = (): Readonly<Record<Section, Times>> => {
     ],
     'reads-fail': ['', after(ALERT_TIMES.unreadPageMs)],
     'backups-not-in-sync': ['', after(ALERT_TIMES.backupsPageMs), true],
-    'missing-members': ['When a startup grace ends', `${after(ALERT_TIMES.missingPageMs)}, or a longer startup grace`],
+    'missing-members': [
+      'When a startup grace ends',
+      `${after(ALERT_TIMES.missingPageMs)}, or a longer startup grace. Without quorum, as for quorum lost`,
+    ],
     'member-is-down': ['', 'When its startup grace ends'],
     'crash-loop': ['If unconfirmed', `At once; if unconfirmed, after ${time(ALERT_TIMES.unconfirmedCrashLoopPageMs)}`],
     'slow-starts': atOnce,

@@ -13,6 +13,7 @@ import type { Assessment, Member } from '../model/actions.ts';
 import type { Inventory } from '../model/observed/inventory.ts';
 import { activeGroupState } from '../model/state.ts';
 import type { Summary } from '../model/stored/history.ts';
+import { isLowCost } from '../policy.ts';
 
 /**
  * How long a target can stay unhealthy after its member answers again: by default five health checks 30 s apart, plus
@@ -46,10 +47,12 @@ const areUnreached = ({ instances, desired }: Inventory, was: boolean, isExplain
 };
 
 /** Whether the probers see a fault that can make a health check time out. */
-const seesFault = ({ state, nodes }: Assessment): boolean => {
+const seesFault = ({ policy, state, nodes }: Assessment): boolean => {
   const { nodes: known, cuts } = activeGroupState(state);
+  // In low-cost mode the repeat comes a minute later, so its success does not show that the check was only slow.
+  const mayBeSlow = (id: string): boolean => !isLowCost(policy.tickEveryMs) && awaitsRepeat(known[id] ?? {});
   const isFaulty = ({ instanceId, suspicion, facts }: Member): boolean =>
-    suspicion !== null || (facts.serving.errors.includes('timeout') && !awaitsRepeat(known[instanceId] ?? {}));
+    suspicion !== null || (facts.serving.errors.includes('timeout') && !mayBeSlow(instanceId));
   // Every instance that a deployment terminates goes silent, but no request waits for one that has left the cluster.
   const hasLeft = ({ facts, address }: Member): boolean =>
     facts.isLeaving && !isListedByAny(Object.values(known), address);

@@ -147,7 +147,7 @@ const DEGRADED: readonly Rule[] = [
 ];
 /** A process that has closed its port during Quorate's own stop is not restarting, so it gets no restart grace (I15). */
 const HUNG_STOP: readonly Rule[] = [owned, ...UNDER_WAY, gateIfResponsive];
-const MAJORITY: readonly Rule[] = [blocksOverRateLimit, owned, notKept, notSetAside, blocksWithoutSurvivingCopy];
+const MAJORITY: readonly Rule[] = [blocksOverRateLimit, owned, notKept, blocksWithoutSurvivingCopy];
 const ISOLATION: readonly Rule[] = [owned, notKept, rechecked, gateOfIsolation];
 const IN_FAILOVER: readonly Rule[] = [owned, notKept, rechecked, gateInFailover];
 

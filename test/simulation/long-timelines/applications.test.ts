@@ -253,9 +253,10 @@ describe('a check that answers with an error', () => {
     expect([stepsOf(played), pagesOf(played)]).toEqual(['', []]);
   });
 
-  it('keeps a kept instance from ELB health checks', async () => {
+  it('keeps a kept instance from ELB health checks, even if a new instance serves', async () => {
     const kept: Trouble = { at: at(100), what: 'kept', nodes: [1], lastsMs: 600_000 };
-    const played = await watch(8, { ...INIT, hasElbChecks: true }, applicationErrors(2, 450), kept);
+    const grown: Trouble = { at: at(110), what: 'scaleOut', size: 4 };
+    const played = await watch(8, { ...INIT, hasElbChecks: true }, applicationErrors(2, 450), kept, grown);
     expect([played.truth.aws.replacements, actionsOf(played).at(-1)]).toEqual([[], 'unsuspend blue']);
   });
 

@@ -130,6 +130,13 @@ describe('operators are notified', () => {
     expect(kindsOf(played)).toEqual(['notice', 'page']);
   });
 
+  it('of no blocked load balancer when checks have timed out for a minute in low-cost mode', async () => {
+    const fleet = { ...TELL, ticksRarely: true, healthCheck: { ...DEFAULT_CHECK, intervalMs: 15_000 } };
+    const { messages } = await play(5, fleet, [{ ...errorsFor(60), at: at(20) }]);
+
+    expect(messages.filter(({ subject }) => subject.includes('reaches no target'))).toEqual([]);
+  });
+
   it('when the application fails on most members, and no target health shows whether they get requests', async () => {
     const fleet = { ...TELL, policy: {}, nodes: 5, lacksTargetHealth: true, healthCheck: DEFAULT_CHECK };
     const played = await play(1.5, fleet, [{ ...errorsFor(90), nodes: [0, 1, 2, 3] }]);

@@ -2,6 +2,7 @@
 
 import type { Assessment } from '../../model/actions.ts';
 import { applicationRemediesOf } from '../../model/application-remedies.ts';
+import { instanceIn } from '../../model/observation.ts';
 import { activeGroupState } from '../../model/state.ts';
 import { remediationsOf } from '../../operations.ts';
 import { remainingCopy } from '../../safety/remaining-copy.ts';
@@ -18,7 +19,8 @@ export const isBetterLeftToAutoScaling = (tick: Assessment): boolean => {
     state.applicationRemedies?.load !== undefined ||
     remediationsOf(state).length > 0 ||
     applicationRemediesOf(state).some(({ step, next }) => step === 'restart' || observation.nowMs < (next?.atMs ?? 0));
-  if (first === undefined || isStepAhead || !nodes.every((node) => node.facts.isHealthy)) return false;
+  const isAnyKept = failing.some(({ instanceId }) => instanceIn(observation, instanceId)?.kept !== undefined);
+  if (first === undefined || isStepAhead || isAnyKept || !nodes.every((node) => node.facts.isHealthy)) return false;
   const doesNewServe = nodes.some(
     (node) =>
       hasRecovered(tick, node) &&
