@@ -1,7 +1,7 @@
 /**
  * What a team does with the tarballs, on one fleet of real members: an audit, a deployment of the previous release, an
  * upgrade, a rehearsal and a rollback, as docs/upgrading.md describes. The test needs the git history. This version
- * reaches AWS only through a forward proxy, which the previous release cannot use.
+ * reaches AWS only through a forward proxy.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
@@ -19,7 +19,7 @@ import { type CompanyNetwork, startCompanyNetwork } from '../../support/aws/comp
 import { RELEASE_COMMITS } from '../../support/package/releases.ts';
 import { startRegion, stopRegion, userEnvironment } from './region.ts';
 
-const PREVIOUS = { version: '0.5.0', commit: RELEASE_COMMITS['0.5.0'] };
+const PREVIOUS = { version: '0.6.0', commit: RELEASE_COMMITS['0.6.0'] };
 const TARBALL = `quorate-${manifest.version}.tgz`;
 /** The definition that docs/getting-started.md gives. */
 const QUORATE = 'quorate() { "$(npm root)/.bin/quorate" "$@"; }';
@@ -87,8 +87,7 @@ describe.skipIf(missingTools().length > 0)('a fleet of real members', () => {
     await expect
       .poll(async () => await runCommand('quorate replay latest || true'), POLL)
       .toContain(`recorded by Quorate ${version}`);
-    // Earlier releases print `in flight  nothing`, and this one leaves the line out.
-    await expect.poll(async () => await runCommand('quorate status'), POLL).not.toMatch(/^in flight +(?!nothing)\S/m);
+    await expect.poll(async () => await runCommand('quorate status'), POLL).not.toMatch(/^in flight /m);
   };
 
   beforeAll(async () => {
@@ -135,8 +134,7 @@ describe.skipIf(missingTools().length > 0)('a fleet of real members', () => {
     const fleets = parseDocument(readFileSync(file, 'utf8'));
     const [name] = Object.keys(fleets.toJS().fleets);
     fleets.setIn(['fleets', name, 'policy', 'seatKillsMax'], 2);
-    // The `init` of that version does not offer the boundary.
-    fleets.setIn(['deploy', 'permissionsBoundary'], BOUNDARY);
+    expect(fleets.getIn(['deploy', 'permissionsBoundary'])).toBe(BOUNDARY);
     writeFileSync(file, fleets.toString());
     await runCommand('quorate deploy && git init -q');
     await commit('first');
