@@ -45,13 +45,16 @@ import { type Forecast, forecastLoss } from './forecast.ts';
 
 /** Begins an automatic failover when quorum is lost and evictions cannot restore it; `null`: no failover is needed. */
 export const planQuorumLoss = (tick: PlanContext): PlanAndState | null => {
-  const { policy, state, observation } = tick;
+  const { policy, observation } = tick;
   const sinceMs = lostSinceMs(tick);
   if (sinceMs === null || announcedStopsOf(tick).length > 0) return null;
   const way = chooseRecoveryPath(tick, 'loss');
+  const isUnread = way.against.some((block) => ruleOf(block).isDoubt);
+  const { servedAtMs = -Infinity, standbyUnreadSinceMs = null } = activeGroupState(tick.state).loss ?? {};
+  const isReadAgain = !isUnread && standbyUnreadSinceMs !== null;
+  const state = isReadAgain ? withLoss(tick.state, { standbyUnreadSinceMs: null }) : tick.state;
   const stall = blocksWhileStalled(tick, way);
   if (stall.length > 0) return blockedPlan(tick, state, stall);
-  const { servedAtMs = -Infinity, standbyReadAtMs = -Infinity } = activeGroupState(state).loss ?? {};
   // Confirmation of the quorum loss starts at `fromMs`. If members kept serving without quorum, a failover or rebuild
   // also waits for the failure tolerance to pass since they last served, so that the last member gets the same
   // tolerance as those that failed before it.
@@ -75,10 +78,10 @@ export const planQuorumLoss = (tick: PlanContext): PlanAndState | null => {
     ...blocksWhileRestarting(tick),
     ...(policy.failover === 'act' ? [] : [approvalRequiredBlock(way)]),
   ];
-  const isUnread = way.against.some((block) => ruleOf(block).isDoubt);
-  // The retries count from the last good read, because other blocks may have outlasted the confirmation.
-  const waits = isUnread && observation.nowMs < Math.max(confirmedAtMs, standbyReadAtMs) + STANDBY_READ_RETRY_MS;
-  const read = policy.standby && !isUnread ? withLoss(state, { standbyReadAtMs: observation.nowMs }) : state;
+  // The retries count from the first failed read, because the confirmation may be long past.
+  const unreadSinceMs = Math.max(standbyUnreadSinceMs ?? observation.nowMs, confirmedAtMs);
+  const waits = isUnread && observation.nowMs < unreadSinceMs + STANDBY_READ_RETRY_MS;
+  const read = isUnread ? withLoss(state, { standbyUnreadSinceMs: unreadSinceMs }) : state;
   const lastCopy = policy.failover === 'act' ? blocksFailoverOfLastCopy(tick) : [];
   const blocks = [...holds, ...lastCopy, ...way.against];
   if (lastCopy.length > 0) return blockedPlan(tick, withLoss(read, { dueAtMs: observation.nowMs }), blocks);
@@ -109,7 +112,7 @@ export const withServing = (tick: PlanContext): PlanContext => {
   return isServing ? { ...tick, state: withLoss(state, { servedAtMs: observation.nowMs }) } : tick;
 };
 
-const withLoss = (state: State, times: Pick<Loss, 'servedAtMs' | 'dueAtMs' | 'standbyReadAtMs'>): State => {
+const withLoss = (state: State, times: Pick<Loss, 'servedAtMs' | 'dueAtMs' | 'standbyUnreadSinceMs'>): State => {
   const { loss } = activeGroupState(state);
   return loss === null ? state : withGroupState(state, state.active, { loss: { ...loss, ...times } });
 };

@@ -2,8 +2,10 @@
 import { expect, it } from 'vitest';
 import { command } from '../stories/faults.ts';
 import { lineOf } from '../stories/line.ts';
-import { actionsOf, play } from '../stories/play.ts';
+import { actionsOf, play, secondOf } from '../stories/play.ts';
+import type { Script } from '../world/drive.ts';
 import { at, type Trouble } from '../world/faults.ts';
+import { DEFAULT_CHECK } from '../world/fleet.ts';
 import { TWO_HANG } from './common.ts';
 
 const unread = (fromS: number, forS: number): Trouble => ({
@@ -21,6 +23,19 @@ it.each<[string, readonly Trouble[]]>([
   const played = await play(1.5, FLEET, troubles);
 
   expect(actionsOf(played, 'scale', 'kill', 'replace')[0]).toMatch(/^scale green/);
+});
+
+it.each<[string, Partial<Script>]>([
+  ['in low-cost mode', { ticksRarely: true, startAtMs: at(-310) }],
+  ['if AWS confirms the loss late', { healthCheck: { ...DEFAULT_CHECK, unhealthyCount: 4 } }],
+])('a read that fails just as the failover is due is retried %s', async (_, fleet) => {
+  const script = { ...fleet, quietFromMs: at(600) };
+  const dueS = secondOf(await play(6, script, TWO_HANG), 'scale');
+
+  const played = await play(7, script, [...TWO_HANG, unread(dueS - 5, 10)]);
+
+  expect(actionsOf(played, 'scale', 'kill', 'replace')[0]).toMatch(/^scale green/);
+  expect(secondOf(played, 'scale')).toBeGreaterThan(dueS);
 });
 
 it('a command is refused if the reads keep failing while the cluster has quorum', async () => {

@@ -163,8 +163,8 @@ const Loss = v.looseObject({
   servedAtMs: v.exactOptional(Ms),
   /** When a failover was last due, but had to wait for a last copy. */
   dueAtMs: v.exactOptional(Ms),
-  /** When the standby group and the routing were last read, while a failover was blocked. */
-  standbyReadAtMs: v.exactOptional(Ms),
+  /** Since when the standby group or the routing cannot be read although the loss is confirmed. `null`: it was read. */
+  standbyUnreadSinceMs: v.exactOptional(MsOrNull),
 });
 export type Loss = DataOf<typeof Loss>;
 
