@@ -365,6 +365,13 @@ describe('checks that fail on most members', () => {
     expect(actionsOf(await watch(5, { ...fleet, backupCount: 2 }, ...faults), 'unsuspend')).toEqual([]);
     expect(actionsOf(await watch(5, { ...fleet, backupCount: 1 }, ...faults, scaleOut), 'unsuspend')).toEqual([]);
   });
+
+  it('are not left to Auto Scaling until the load balancer has seen that one has recovered', async () => {
+    const scaleOut: Trouble = { at: at(110), what: 'scaleOut', size: 4 };
+    const fleet = { ...INIT, healthCheck: DEFAULT_CHECK, hasElbChecks: true, policy: { fleetKillsMax: 0 } };
+    const played = await watch(7, fleet, applicationErrors(2, 600), applicationErrors(3, 280), scaleOut);
+    expect([played.truth.aws.replacements, actionsOf(played, 'unsuspend')]).toEqual([[], []]);
+  });
 });
 
 describe('the rate limits', () => {

@@ -2,14 +2,18 @@
 
 import type { Assessment } from '../../model/actions.ts';
 import { applicationRemediesOf } from '../../model/application-remedies.ts';
-import { instanceIn } from '../../model/observation.ts';
+import { isSame } from '../../model/observed/identity.ts';
+import type { Instance } from '../../model/observed/inventory.ts';
 import { activeGroupState } from '../../model/state.ts';
 import { remediationsOf } from '../../operations.ts';
 import { remainingCopy } from '../../safety/remaining-copy.ts';
 import { failingMembers, failureOf, hasRecovered, timeOf } from './checks.ts';
 
-/** Quorate can apply no step, an instance that is newer than the failure serves, and a copy of all data would remain. */
-export const isBetterLeftToAutoScaling = (tick: Assessment): boolean => {
+/**
+ * Quorate can apply no step, an instance that is newer than the failure serves, and a copy of all data would remain.
+ * @param atRisk the instances that Auto Scaling may terminate. A recovered one is among them until its target is healthy.
+ */
+export const isBetterLeftToAutoScaling = (tick: Assessment, atRisk: readonly Instance[]): boolean => {
   const { state, nodes, facts, observation } = tick;
   const failing = failingMembers(tick);
   const [first] = failing;
@@ -19,8 +23,8 @@ export const isBetterLeftToAutoScaling = (tick: Assessment): boolean => {
     state.applicationRemedies?.load !== undefined ||
     remediationsOf(state).length > 0 ||
     applicationRemediesOf(state).some(({ step, next }) => step === 'restart' || observation.nowMs < (next?.atMs ?? 0));
-  const isAnyKept = failing.some(({ instanceId }) => instanceIn(observation, instanceId)?.kept !== undefined);
-  if (first === undefined || isStepAhead || isAnyKept || !nodes.every((node) => node.facts.isHealthy)) return false;
+  const mustOneStay = atRisk.some((each) => each.kept !== undefined || !failing.some(isSame(each)));
+  if (first === undefined || isStepAhead || mustOneStay || !nodes.every((node) => node.facts.isHealthy)) return false;
   const doesNewServe = nodes.some(
     (node) =>
       hasRecovered(tick, node) &&
