@@ -30,7 +30,7 @@ it.each<[string, Partial<Script>]>([
   ['if AWS confirms the loss late', { healthCheck: { ...DEFAULT_CHECK, unhealthyCount: 4 } }],
 ])('a read that fails just as the failover is due is retried %s', async (_, fleet) => {
   const script = { ...fleet, quietFromMs: at(600) };
-  const dueS = secondOf(await play(6, script, TWO_HANG), 'scale');
+  const dueS = secondOf(await play(6, script, TWO_HANG), 'scale')!;
 
   const played = await play(7, script, [...TWO_HANG, unread(dueS - 5, 10)]);
 
