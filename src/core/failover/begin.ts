@@ -49,7 +49,8 @@ export const planQuorumLoss = (tick: PlanContext): PlanAndState | null => {
   const sinceMs = lostSinceMs(tick);
   if (sinceMs === null || announcedStopsOf(tick).length > 0) return null;
   const way = chooseRecoveryPath(tick, 'loss');
-  const isUnread = way.against.some((block) => ruleOf(block).isDoubt);
+  // Another read helps only if nothing else rules the standby out.
+  const isUnread = way.against.length > 0 && way.against.every((block) => ruleOf(block).isDoubt);
   const { servedAtMs = -Infinity, standbyUnreadSinceMs = null } = activeGroupState(tick.state).loss ?? {};
   const isReadAgain = !isUnread && standbyUnreadSinceMs !== null;
   const state = isReadAgain ? withLoss(tick.state, { standbyUnreadSinceMs: null }) : tick.state;

@@ -96,7 +96,8 @@ describe('a stalled cluster whose targets stay healthy', () => {
 });
 
 describe('after every member has failed', () => {
-  const sureFor = (ms: number) => group({ loss: { sinceMs: NOW_MS - ms - 10_000, sureSinceMs: NOW_MS - ms } });
+  const sureFor = (ms: number, more = {}) =>
+    group({ loss: { sinceMs: NOW_MS - ms - 10_000, sureSinceMs: NOW_MS - ms, ...more } });
 
   it.each<[string, string, Change]>([
     ['the loss is confirmed', 'rebuild', sureFor(10_000)],
@@ -108,7 +109,12 @@ describe('after every member has failed', () => {
       all(sureFor(1_000), host({ report: { askedAtMs: NOW_MS, service: 'failed', startedAtMs: null } })),
     ],
     ['the standby cannot be read', 'I2', all(sureFor(10_000), policy({ standby: true }))],
-    ['the standby has been unreadable for 30 s', 'rebuild', all(sureFor(40_000), policy({ standby: true }))],
+    ['the first failed read of the standby comes late', 'I2', all(sureFor(40_000), policy({ standby: true }))],
+    [
+      'the standby has been unreadable for 30 s',
+      'rebuild',
+      all(sureFor(40_000, { standbyUnreadSinceMs: NOW_MS - 30_000 }), policy({ standby: true })),
+    ],
   ])('and %s: %s', (_, outcome, change) => {
     expect(outcomeOf(ALL_HUNG, change)).toBe(outcome);
   });
