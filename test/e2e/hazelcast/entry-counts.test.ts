@@ -33,6 +33,7 @@ describe.skipIf(isMissing).each(selectedClientReleases(['5.7.0']))('the entry co
       await expect.poll(async () => await count(stage), POLLING).toEqual(maps);
       // The members have no newer measurement yet.
       expect(await count(stage)).toEqual(maps);
+      expect(entryCountsOf([await stage.observer().see(stage.all(), { entries: false })])).toBeUndefined();
     });
   });
 

@@ -203,11 +203,10 @@ describe('a member whose REST API is disabled', () => {
 });
 
 describe('a round that counts entries', () => {
-  it.each<[string, MemberBehavior, boolean, readonly string[] | undefined]>([
-    ['has the counts of a member with metrics', { ...HEALTHY, migrations: 0 }, true, ['i-1']],
-    ['has none unless asked', { ...HEALTHY, migrations: 0 }, false, undefined],
-    ['finds a member healthy that never sends its metrics', HEALTHY, true, undefined],
-  ])('%s', async (_what, behavior, entries, members) => {
+  it.each<[string, MemberBehavior]>([
+    ['whose metrics name no map', { ...HEALTHY, migrations: 0 }],
+    ['that never sends its metrics', HEALTHY],
+  ])('has no counts of a member %s, and finds it healthy', async (_what, behavior) => {
     const { fleet } = await start(behavior);
     const request: ProbeRequest = {
       fleet: fleet.name,
@@ -215,10 +214,10 @@ describe('a round that counts entries', () => {
       nodes: [{ instanceId: 'i-1', address: SELF.host }],
       balancerAddresses: [],
       probeDeadlineMs: 2_000,
-      questions: { ...NO_EXTRA_PROBES, entries },
+      questions: { ...NO_EXTRA_PROBES, entries: true },
     };
     const round = await localProber('local', fleet).look(request, new AbortController().signal);
-    expect('entries' in round ? round.entries.members : undefined).toEqual(members);
+    expect(round).not.toHaveProperty('entries');
     expect(round).toMatchObject({
       sights: { 'i-1': { client: { health: { answer: 'ok' } }, canary: { answer: 'ok' } } },
     });

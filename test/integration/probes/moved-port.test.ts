@@ -97,7 +97,8 @@ describe.each([
 
 it('reports a possible member that refuses probes when the application on its host responds', async () => {
   const { port } = await nodes.closed();
-  const application = await nodes.start(healthy, { address: SECOND });
+  // On one of the next ports, the mock would be taken for a member that has moved.
+  const application = await nodes.start(healthy, { address: SECOND, port: port + 20 });
   const sights = await probeMembers(port, { application: application.port });
   expect(sights['i-2']?.shut).toEqual({ port, by: 'application' });
   expect(sights['i-1']).not.toHaveProperty('shut');

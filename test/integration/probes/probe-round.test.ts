@@ -83,7 +83,7 @@ describe('a probe round', () => {
     [0, 100],
     [-1, 100],
     [1_000, 1_000],
-    [1e12, 6_000],
+    [1e12, 12_000],
   ])('clamps a deadline of %d ms to %d ms', (wantedMs, expectedMs) => {
     expect(clampDeadline(wantedMs)).toBe(expectedMs);
   });
