@@ -48,6 +48,8 @@ export const refreshBrokenApplication: Scenario = {
     'Quorate must hold the refresh after the first instance, and send the command that cancels it. An operator runs that command, and ' +
     'repairs the new instance.',
   chooseVictims: (stage) => nextToLeave(stage, 1),
+  // The page waits for the new member's startup grace period, whose default of 300 s is longer than the run's cap.
+  fleetFields: { policy: { startupGrace: '60s' } },
   strike: async (stage, { victim }) => {
     const { clients, instances } = stage.region;
     const working = readUserData(instances.require(victim.instanceId).userData ?? '');
