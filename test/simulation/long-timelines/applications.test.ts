@@ -372,6 +372,25 @@ describe('checks that fail on most members', () => {
     const played = await watch(7, fleet, applicationErrors(2, 600), applicationErrors(3, 280), scaleOut);
     expect([played.truth.aws.replacements, actionsOf(played, 'unsuspend')]).toEqual([[], []]);
   });
+
+  it.each<[string, readonly Trouble[], readonly string[]]>([
+    [
+      'has recovered while target health cannot be read',
+      [
+        applicationErrors(1, 280),
+        { at: at(290), what: 'unread', read: 'targetHealth', as: 'throttled', lastsMs: 60_000 },
+      ],
+      ['i-2', 'i-3'],
+    ],
+    ['was deregistered by an operator', [{ at: at(100), what: 'deregistered', nodes: [0] }], []],
+  ])('do not cost a working member that %s', async (_, troubles, replaced) => {
+    const scaleOut: Trouble = { at: at(110), what: 'scaleOut', size: 5 };
+    const fleet = { ...INIT, nodes: 4, backupCount: 2, healthCheck: DEFAULT_CHECK, hasElbChecks: true };
+    const faults = [applicationErrors(2, 9_000), applicationErrors(3, 9_000), scaleOut, ...troubles];
+    const played = await watch(8, { ...fleet, policy: { fleetKillsMax: 0 } }, ...faults);
+    expect(played.truth.aws.replacements.map(({ member }) => member.instanceId)).toEqual(replaced);
+    expect(pagesOf(played)).not.toEqual([]);
+  });
 });
 
 describe('the rate limits', () => {

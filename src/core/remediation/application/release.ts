@@ -1,19 +1,21 @@
 /** Decides when Auto Scaling is a better remedy for failing applications than Quorate. reversible/protection.ts then resumes it. */
 
+import { isLeaving } from '../../facts/instance.ts';
+import { isHealthyTarget, isUnreadTarget } from '../../facts/targets.ts';
 import type { Assessment } from '../../model/actions.ts';
 import { applicationRemediesOf } from '../../model/application-remedies.ts';
 import { isSame } from '../../model/observed/identity.ts';
-import type { Instance } from '../../model/observed/inventory.ts';
+import type { Instance, Inventory } from '../../model/observed/inventory.ts';
 import { activeGroupState } from '../../model/state.ts';
 import { remediationsOf } from '../../operations.ts';
 import { remainingCopy } from '../../safety/remaining-copy.ts';
 import { failingMembers, failureOf, hasRecovered, timeOf } from './checks.ts';
 
 /**
- * Quorate can apply no step, an instance that is newer than the failure serves, and a copy of all data would remain.
- * @param atRisk the instances that Auto Scaling may terminate. A recovered one is among them until its target is healthy.
+ * Quorate can apply no step, an instance that is newer than the failure serves, Auto Scaling would terminate only the
+ * failing members, and a copy of all data would remain.
  */
-export const isBetterLeftToAutoScaling = (tick: Assessment, atRisk: readonly Instance[]): boolean => {
+export const isBetterLeftToAutoScaling = (tick: Assessment, { instances, unread }: Inventory): boolean => {
   const { state, nodes, facts, observation } = tick;
   const failing = failingMembers(tick);
   const [first] = failing;
@@ -23,7 +25,10 @@ export const isBetterLeftToAutoScaling = (tick: Assessment, atRisk: readonly Ins
     state.applicationRemedies?.load !== undefined ||
     remediationsOf(state).length > 0 ||
     applicationRemediesOf(state).some(({ step, next }) => step === 'restart' || observation.nowMs < (next?.atMs ?? 0));
-  const mustOneStay = atRisk.some((each) => each.kept !== undefined || !failing.some(isSame(each)));
+  // Only a target that was read as healthy is safe from Auto Scaling. A recovered or deregistered member is not.
+  const isSettled = (each: Instance): boolean =>
+    failing.some(isSame(each)) ? each.kept === undefined && !isUnreadTarget(each) : isHealthyTarget(each);
+  const mustOneStay = unread !== undefined || !instances.every((each) => isLeaving(each) || isSettled(each));
   if (first === undefined || isStepAhead || mustOneStay || !nodes.every((node) => node.facts.isHealthy)) return false;
   const doesNewServe = nodes.some(
     (node) =>

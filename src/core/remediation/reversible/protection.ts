@@ -71,7 +71,7 @@ export const protectionOf = (tick: PlanContext): Protection => {
   if (!inventory.ok) return unchanged;
   if (still === null && inventory.value.isCheckedByBalancer !== true) return NONE;
   const failing = failingMembers(tick, inventory.value);
-  const isReleased = isBetterLeftToAutoScaling(tick, failing);
+  const isReleased = isBetterLeftToAutoScaling(tick, inventory.value);
   const isProtecting = !isReleased && protectsMembers(tick, inventory.value, failing);
   const fresh = { side, processes: [], untilMs: 0, ...still, badAtMs: nowMs, curingAtMs: nowMs };
   // While Quorate is paused by an operator or cannot observe the fleet, it keeps up only a suspension that still
