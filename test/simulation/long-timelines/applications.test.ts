@@ -391,6 +391,28 @@ describe('checks that fail on most members', () => {
     expect(played.truth.aws.replacements.map(({ member }) => member.instanceId)).toEqual(replaced);
     expect(pagesOf(played)).not.toEqual([]);
   });
+
+  it.each<[string, number, Trouble]>([
+    [
+      'a deployment cannot be ruled out',
+      290,
+      { at: at(240), what: 'unread', read: 'refreshes', as: 'throttled', lastsMs: 20_000 },
+    ],
+    ['an operator has deregistered them', 9_000, { at: at(20), what: 'deregistered', nodes: [1, 2] }],
+    ['Quorate is paused', 9_000, { at: at(200), what: 'pause', lastsMs: 900_000 }],
+  ])('are not left to Auto Scaling while %s', async (_, failsForS, trouble) => {
+    const scaleOut: Trouble = { at: at(30), what: 'scaleOut', size: 5 };
+    const fleet = { ...INIT, nodes: 4, backupCount: 2, hasElbChecks: true };
+    const played = await watch(
+      14,
+      fleet,
+      applicationErrors(2, failsForS),
+      applicationErrors(3, failsForS),
+      scaleOut,
+      trouble,
+    );
+    expect(played.truth.aws.replacements.map(({ member }) => member.instanceId)).toEqual([]);
+  });
 });
 
 describe('the rate limits', () => {

@@ -4,12 +4,14 @@ import { isLeaving } from '../../facts/instance.ts';
 import { isHealthyTarget, isUnreadTarget } from '../../facts/targets.ts';
 import type { Assessment } from '../../model/actions.ts';
 import { applicationRemediesOf } from '../../model/application-remedies.ts';
+import { isPaused } from '../../model/observation.ts';
 import { isSame } from '../../model/observed/identity.ts';
 import type { Instance, Inventory } from '../../model/observed/inventory.ts';
 import { activeGroupState } from '../../model/state.ts';
 import { remediationsOf } from '../../operations.ts';
 import { remainingCopy } from '../../safety/remaining-copy.ts';
 import { failingMembers, failureOf, hasRecovered, timeOf } from './checks.ts';
+import { isLeftAlone } from './steps.ts';
 
 /**
  * Quorate can apply no step, an instance that is newer than the failure serves, Auto Scaling would terminate only the
@@ -27,8 +29,13 @@ export const isBetterLeftToAutoScaling = (tick: Assessment, { instances, unread 
     applicationRemediesOf(state).some(({ step, next }) => step === 'restart' || observation.nowMs < (next?.atMs ?? 0));
   // Only a target that was read as healthy is safe from Auto Scaling. A recovered or deregistered member is not.
   const isSettled = (each: Instance): boolean =>
-    failing.some(isSame(each)) ? each.kept === undefined && !isUnreadTarget(each) : isHealthyTarget(each);
-  const mustOneStay = unread !== undefined || !instances.every((each) => isLeaving(each) || isSettled(each));
+    failing.some(isSame(each)) ? !isUnreadTarget(each) : isHealthyTarget(each);
+  // What keeps Quorate from a step of its own also keeps it from having Auto Scaling take one.
+  const mustOneStay =
+    isPaused(observation) ||
+    failing.some((node) => isLeftAlone(tick, node)) ||
+    unread !== undefined ||
+    !instances.every((each) => isLeaving(each) || isSettled(each));
   if (first === undefined || isStepAhead || mustOneStay || !nodes.every((node) => node.facts.isHealthy)) return false;
   const doesNewServe = nodes.some(
     (node) =>
