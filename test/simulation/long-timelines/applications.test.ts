@@ -385,7 +385,7 @@ describe('checks that fail on most members', () => {
     ['was deregistered by an operator', [{ at: at(100), what: 'deregistered', nodes: [0] }], []],
   ])('do not cost a working member that %s', async (_, troubles, replaced) => {
     const scaleOut: Trouble = { at: at(110), what: 'scaleOut', size: 5 };
-    const fleet = { ...INIT, nodes: 4, backupCount: 2, healthCheck: DEFAULT_CHECK, hasElbChecks: true };
+    const fleet = { ...INIT, nodes: 4, backupCount: 2, healthCheck: DEFAULT_CHECK, hasElbChecks: true } as const;
     const faults = [applicationErrors(2, 9_000), applicationErrors(3, 9_000), scaleOut, ...troubles];
     const played = await watch(8, { ...fleet, policy: { fleetKillsMax: 0 } }, ...faults);
     expect(played.truth.aws.replacements.map(({ member }) => member.instanceId)).toEqual(replaced);
@@ -402,7 +402,7 @@ describe('checks that fail on most members', () => {
     ['Quorate is paused', 9_000, { at: at(200), what: 'pause', lastsMs: 900_000 }],
   ])('are not left to Auto Scaling while %s', async (_, failsForS, trouble) => {
     const scaleOut: Trouble = { at: at(30), what: 'scaleOut', size: 5 };
-    const fleet = { ...INIT, nodes: 4, backupCount: 2, hasElbChecks: true };
+    const fleet = { ...INIT, nodes: 4, backupCount: 2, hasElbChecks: true } as const;
     const played = await watch(
       14,
       fleet,
