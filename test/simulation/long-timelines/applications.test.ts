@@ -357,13 +357,26 @@ describe('checks that fail on most members', () => {
     expect(textOf(played)).toContain('all checks recovered together');
   });
 
-  it('are left to Auto Scaling if no step is allowed, a new instance serves, and a copy remains', async () => {
-    const scaleOut: Trouble = { at: at(30), what: 'scaleOut', size: 5 };
-    const fleet = { ...withPolicy({ leavesDegraded: true }), nodes: 4, hasElbChecks: true } as const;
-    const faults = [applicationErrors(1, 9_000), applicationErrors(2, 9_000)];
-    expect(actionsOf(await watch(5, { ...fleet, backupCount: 2 }, ...faults, scaleOut), 'unsuspend')).not.toEqual([]);
-    expect(actionsOf(await watch(5, { ...fleet, backupCount: 2 }, ...faults), 'unsuspend')).toEqual([]);
-    expect(actionsOf(await watch(5, { ...fleet, backupCount: 1 }, ...faults, scaleOut), 'unsuspend')).toEqual([]);
+  it.each<1 | 2>([1, 2])(
+    'get a page instead of Auto Scaling if no step is allowed (backups: %i)',
+    async (backupCount) => {
+      const scaleOut: Trouble = { at: at(30), what: 'scaleOut', size: 5 };
+      const fleet = { ...withPolicy({ leavesDegraded: true }), nodes: 4, backupCount, hasElbChecks: true } as const;
+      const played = await watch(8, fleet, applicationErrors(1, 9_000), applicationErrors(2, 9_000), scaleOut);
+      expect([played.truth.aws.replacements, actionsOf(played, 'unsuspend')]).toEqual([[], []]);
+      expect(pagesOf(played)).not.toEqual([]);
+    },
+  );
+
+  it.each<[string, readonly Trouble[]]>([
+    ['nothing else happens', []],
+    ['a third member crashes', [FAULTS.crash(1, 160)]],
+    ['a third member hangs', [FAULTS.hang(1, 140)]],
+  ])('cost no instance while a new member copies data and %s', async (_, troubles) => {
+    const scaleOut: Trouble = { at: at(5), what: 'scaleOut', size: 4 };
+    const fleet = { ...INIT, backupCount: 2, resyncMs: 40_000, hasElbChecks: true } as const;
+    const played = await watch(9, fleet, applicationErrors(2, 420), applicationErrors(3, 420), scaleOut, ...troubles);
+    expect(played.truth.aws.replacements).toEqual([]);
   });
 
   it('are not left to Auto Scaling until the load balancer has seen that one has recovered', async () => {
@@ -373,22 +386,21 @@ describe('checks that fail on most members', () => {
     expect([played.truth.aws.replacements, actionsOf(played, 'unsuspend')]).toEqual([[], []]);
   });
 
-  it.each<[string, readonly Trouble[], readonly string[]]>([
+  it.each<[string, readonly Trouble[]]>([
     [
       'has recovered while target health cannot be read',
       [
         applicationErrors(1, 280),
         { at: at(290), what: 'unread', read: 'targetHealth', as: 'throttled', lastsMs: 60_000 },
       ],
-      ['i-2', 'i-3'],
     ],
-    ['was deregistered by an operator', [{ at: at(100), what: 'deregistered', nodes: [0] }], []],
-  ])('do not cost a working member that %s', async (_, troubles, replaced) => {
+    ['was deregistered by an operator', [{ at: at(100), what: 'deregistered', nodes: [0] }]],
+  ])('do not cost a working member that %s', async (_, troubles) => {
     const scaleOut: Trouble = { at: at(110), what: 'scaleOut', size: 5 };
     const fleet = { ...INIT, nodes: 4, backupCount: 2, healthCheck: DEFAULT_CHECK, hasElbChecks: true } as const;
     const faults = [applicationErrors(2, 9_000), applicationErrors(3, 9_000), scaleOut, ...troubles];
     const played = await watch(8, { ...fleet, policy: { fleetKillsMax: 0 } }, ...faults);
-    expect(played.truth.aws.replacements.map(({ member }) => member.instanceId)).toEqual(replaced);
+    expect(played.truth.aws.replacements.map(({ member }) => member.instanceId)).toEqual([]);
     expect(pagesOf(played)).not.toEqual([]);
   });
 

@@ -8,7 +8,7 @@
  *
  * They stay suspended while Auto Scaling would destroy a member that the safety gate protects, or while the application
  * fails on several responsive members, or on one while another is being replaced. If no responsive member is at risk and Quorate has evicted nothing for 5 min,
- * remediation is left to Auto Scaling. application/release.ts can decide that sooner.
+ * remediation is left to Auto Scaling.
  */
 
 import { isDraining, isLeaving } from '../../facts/instance.ts';
@@ -26,7 +26,6 @@ import type { Eviction } from '../../model/stored/eviction.ts';
 import type { HealthCheckSuspension } from '../../model/stored/reversible-changes.ts';
 import { blocksDestruction } from '../../safety/gate.ts';
 import { isAwaitedLastCopy } from '../../safety/silent-member.ts';
-import { isBetterLeftToAutoScaling } from '../application/release.ts';
 import { endsInRestart } from '../restart-begin.ts';
 import { RECHECK_MS } from './resuming.ts';
 import { type Suspension, suspensionsOf } from './suspension-records.ts';
@@ -71,8 +70,7 @@ export const protectionOf = (tick: PlanContext): Protection => {
   if (!inventory.ok) return unchanged;
   if (still === null && inventory.value.isCheckedByBalancer !== true) return NONE;
   const failing = failingMembers(tick, inventory.value);
-  const isReleased = isBetterLeftToAutoScaling(tick, inventory.value);
-  const isProtecting = !isReleased && protectsMembers(tick, inventory.value, failing);
+  const isProtecting = protectsMembers(tick, inventory.value, failing);
   const fresh = { side, processes: [], untilMs: 0, ...still, badAtMs: nowMs, curingAtMs: nowMs };
   // While Quorate is paused by an operator or cannot observe the fleet, it keeps up only a suspension that still
   // protects a member. Any other is not renewed, and its EventBridge schedule ends it.
@@ -91,7 +89,7 @@ export const protectionOf = (tick: PlanContext): Protection => {
   const curingAtMs = isProtecting || isEvicting(tick) ? nowMs : (still.curingAtMs ?? nowMs);
   const now = {
     ...still,
-    curingAtMs: isReleased ? Math.min(curingAtMs, nowMs - RECHECK_MS) : curingAtMs,
+    curingAtMs,
     ...(isBad && { badAtMs: nowMs }),
     ...(failing.some(({ instanceId }) => possiblyFailsUsers(tick.facts.members.get(instanceId))) && {
       checkFailedAtMs: nowMs,
