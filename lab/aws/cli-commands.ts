@@ -15,7 +15,7 @@ import * as lambda from '@aws-sdk/client-lambda';
 import * as scheduler from '@aws-sdk/client-scheduler';
 import * as sns from '@aws-sdk/client-sns';
 import * as sqs from '@aws-sdk/client-sqs';
-import { mustRun } from '../sandbox/command.ts';
+import { mustRun } from '../namespaces/command.ts';
 import type { Clients } from './gateway/clients.ts';
 
 const CHECKOUT = join(import.meta.dirname, '../..');

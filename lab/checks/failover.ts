@@ -11,10 +11,10 @@ import { CreateRuleCommand, DeleteRuleCommand, ModifyListenerCommand } from '@aw
 import { GROUP, STANDBY } from '../aws/world/world.ts';
 import { toService } from '../aws/world/world-security.ts';
 import { flipsOf } from '../measure/flips.ts';
+import { run as runProgram } from '../namespaces/command.ts';
 import { NAMESPACES, PLAN } from '../run/interfaces.ts';
 import { copiesOn } from '../run/stage/copies.ts';
 import { openStage, type Stage, untilFormed } from '../run/stage/stage.ts';
-import { run as runProgram } from '../sandbox/command.ts';
 import { leftovers } from '../scenarios/standby.ts';
 import type { Call, Census } from '../traffic/clients/call.ts';
 import { until } from './ask.ts';

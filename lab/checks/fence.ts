@@ -5,8 +5,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createFaults } from '../hosts/faults.ts';
 import type { LabHypervisor } from '../hosts/hypervisor.ts';
+import type { Network } from '../namespaces/network.ts';
 import { type HostSpec, PLAN, type ScriptResult } from '../run/interfaces.ts';
-import type { Network } from '../sandbox/network.ts';
 import { listed, until } from './ask.ts';
 
 /**

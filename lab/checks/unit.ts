@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import type { UnitSettings } from '../hosts/host.ts';
 import { createHypervisor, type LabHypervisor } from '../hosts/hypervisor.ts';
 import { NO_DELAYS } from '../hosts/start-delays.ts';
-import { createNetwork } from '../sandbox/network.ts';
+import { createNetwork } from '../namespaces/network.ts';
 
 /** Prints one line per case, with the unit's state afterwards as `show` reports it. */
 const SCRIPT = `

@@ -6,10 +6,10 @@
 import { type ScenarioResult, writeResults } from '../measure/result.ts';
 import { unusedPermissions } from '../measure/unused-permissions.ts';
 import { shortcomings } from '../measure/verdict.ts';
+import { reasonOf } from '../namespaces/command.ts';
 import { createStory } from '../report/story.ts';
 import { type RunOutcome, tallyOf } from '../report/tally.ts';
 import { canRehearse, rehearseWithFiles } from '../run/launch.ts';
-import { reasonOf } from '../sandbox/command.ts';
 import { findScenario, ownAppOf, packageOf, SCENARIOS, THEMES, unknownScenario } from '../scenarios/all.ts';
 import { createPackages, type Packages } from '../setup/packages.ts';
 import { type LabOptions, optionsFor, profileRefusalOf, readLabOptions, refusalOf, runOptionsOf } from './options.ts';

@@ -6,12 +6,12 @@ import { type InstanceMetadata, startMetadataProxy } from '../aws/ec2/metadata-p
 import { type Region, startRegion } from '../aws/region.ts';
 import { createHypervisor } from '../hosts/hypervisor.ts';
 import { createStartDelays } from '../hosts/start-delays.ts';
+import { startChild } from '../namespaces/child.ts';
+import { createNetwork } from '../namespaces/network.ts';
+import { createPacketFilter } from '../namespaces/packet-filter.ts';
+import type { RelayProtocol } from '../namespaces/relay-process.ts';
 import { QUICK } from '../run/conditions.ts';
 import { NAMESPACES, PLAN } from '../run/interfaces.ts';
-import { startChild } from '../sandbox/child.ts';
-import { createNetwork } from '../sandbox/network.ts';
-import { createPacketFilter } from '../sandbox/packet-filter.ts';
-import type { RelayProtocol } from '../sandbox/relay-process.ts';
 import { PATHS } from '../setup/paths.ts';
 import { findJdk } from '../setup/tools.ts';
 import { LAB_BALANCER, startBalancer } from '../traffic/balancer/balancer.ts';
@@ -54,7 +54,7 @@ export const openNewAccount = async (served: Served, relay: BalancerRelay): Prom
   await startMetadataProxy(listen, region.dispatch, async (address) => await metadataOf(region, address));
   await startChild<RelayProtocol>({
     namespace: NAMESPACES.clients,
-    script: new URL('../sandbox/relay-process.ts', import.meta.url),
+    script: new URL('../namespaces/relay-process.ts', import.meta.url),
     argument: { from: { path: relay.socket }, to: { host: PLAN.balancerPublic, port: 80 } },
     onMessage: () => {},
   });

@@ -5,9 +5,9 @@
 import { UpdateAutoScalingGroupCommand } from '@aws-sdk/client-auto-scaling';
 import { PERSON_KEY } from '../aws/gateway/clients.ts';
 import { GROUP } from '../aws/world/world.ts';
+import { startRelay } from '../namespaces/relay.ts';
 import { PLAN } from '../run/interfaces.ts';
 import { openStage, type Stage, untilFormed } from '../run/stage/stage.ts';
-import { startRelay } from '../sandbox/relay.ts';
 import { openNewAccount } from './new-account.ts';
 import type { Served } from './serve.ts';
 

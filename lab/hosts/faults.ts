@@ -1,6 +1,6 @@
 /** Injects faults into a host: its process, its network, or its API server. */
-import { mustRun } from '../sandbox/command.ts';
-import type { Network, NetworkPath } from '../sandbox/network.ts';
+import { mustRun } from '../namespaces/command.ts';
+import type { Network, NetworkPath } from '../namespaces/network.ts';
 import type { LabHypervisor } from './hypervisor.ts';
 
 /**

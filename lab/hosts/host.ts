@@ -2,8 +2,8 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdir, open, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { run } from '../namespaces/command.ts';
 import type { HostSpec, ScriptResult } from '../run/interfaces.ts';
-import { run } from '../sandbox/command.ts';
 import { PATHS } from '../setup/paths.ts';
 import { listFor } from './discovery.ts';
 import { type HostKind, memberPortOf } from './kinds.ts';

@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import type { AppName } from '../apps/apps.ts';
 import { type Line, NEWEST } from '../apps/release-lines.ts';
+import type { Network } from '../namespaces/network.ts';
 import { type HostSpec, type Hypervisor, PLAN, type ScriptResult } from '../run/interfaces.ts';
-import type { Network } from '../sandbox/network.ts';
 import { PATHS } from '../setup/paths.ts';
 import { installFromScript, isBootScript } from './boot-script.ts';
 import { createDiscovery, DISCOVERY } from './discovery.ts';

@@ -5,8 +5,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
 import { GetObjectCommand, paginateListObjectsV2, type S3Client } from '@aws-sdk/client-s3';
 import type { ScenarioResult } from '../measure/result.ts';
+import { mustRun, reasonOf } from '../namespaces/command.ts';
 import type { Run } from '../run/run.ts';
-import { mustRun, reasonOf } from '../sandbox/command.ts';
 import { PATHS } from '../setup/paths.ts';
 import type { Call } from '../traffic/clients/call.ts';
 

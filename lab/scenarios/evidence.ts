@@ -7,9 +7,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { TerminateInstancesCommand } from '@aws-sdk/client-ec2';
 import type { JournalEntry } from '../aws/gateway/journal.ts';
 import type { Invocation } from '../aws/ssm/ssm.ts';
+import { mustRun } from '../namespaces/command.ts';
 import { actionsOf } from '../run/stage/controller-actions.ts';
 import type { Stage } from '../run/stage/stage.ts';
-import { mustRun } from '../sandbox/command.ts';
 import type { Played } from './scenario.ts';
 
 /** A mutating API call, used both to inject faults and to search the journal. */

@@ -1,8 +1,8 @@
 /** The commands that an operator runs during a fault, from a terminal outside the VPC, and their output. */
 import { join } from 'node:path';
 import { PERSON_KEY } from '../aws/gateway/clients.ts';
+import { run } from '../namespaces/command.ts';
 import { PLAN } from '../run/interfaces.ts';
-import { run } from '../sandbox/command.ts';
 import { PATHS } from '../setup/paths.ts';
 
 const COLUMNS = 80;

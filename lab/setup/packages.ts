@@ -11,9 +11,9 @@ import { LINES, type Line } from '../apps/release-lines.ts';
 import { STANDBY } from '../aws/world/world.ts';
 import type { HostKind } from '../hosts/kinds.ts';
 import type { ScenarioResult } from '../measure/result.ts';
+import { run } from '../namespaces/command.ts';
 import type { Controller } from '../run/controllers.ts';
 import { PLAN } from '../run/interfaces.ts';
-import { run } from '../sandbox/command.ts';
 import { fleetsFileOf, PATHS, TEMPLATE } from './paths.ts';
 import { CAS_PROJECT, prepare, prepareProject, SPRING_PROJECT } from './prepare.ts';
 

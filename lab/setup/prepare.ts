@@ -8,7 +8,7 @@ import { once } from 'node:events';
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { LINES, type Line, NEWEST } from '../apps/release-lines.ts';
-import { mustRun, run } from '../sandbox/command.ts';
+import { mustRun, run } from '../namespaces/command.ts';
 import { PATHS } from './paths.ts';
 import { findJdk, findPython } from './tools.ts';
 

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { NAMESPACE_FLAGS } from '../sandbox/enter.ts';
+import { NAMESPACE_FLAGS } from '../namespaces/enter.ts';
 import { commandFor, install, mayInstall, type Package } from './system-packages.ts';
 
 export interface MissingTool {

@@ -2,10 +2,10 @@
 
 import * as v from 'valibot';
 import { FLEET } from '../aws/world/world-balancing.ts';
+import { mustRun } from '../namespaces/command.ts';
 import { storedRow } from '../run/stage/backups.ts';
 import { actionsOf } from '../run/stage/controller-actions.ts';
 import type { Stage } from '../run/stage/stage.ts';
-import { mustRun } from '../sandbox/command.ts';
 import { ENVIRONMENT } from '../scenarios/typed.ts';
 import { fleetsFileOf, PATHS } from '../setup/paths.ts';
 import {

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, open } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { exitCodeOf } from '../../lab/sandbox/command.ts';
+import { exitCodeOf } from '../../lab/namespaces/command.ts';
 import { PATHS } from '../../lab/setup/paths.ts';
 import type { CommandTime } from './report.ts';
 

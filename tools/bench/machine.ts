@@ -2,7 +2,7 @@
 
 import { availableParallelism, cpus, loadavg, release, totalmem, type } from 'node:os';
 import { join, resolve } from 'node:path';
-import { mustRun, run } from '../../lab/sandbox/command.ts';
+import { mustRun, run } from '../../lab/namespaces/command.ts';
 import { findJdk } from '../../lab/setup/tools.ts';
 import { CHART, PAGE, RUNS } from './published.ts';
 import type { Machine, PlayedRun } from './report.ts';

@@ -1,7 +1,7 @@
 /** Measures how long Lambda takes to load the prober. A cold start pays this before the first probe. */
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { mustRun } from '../../lab/sandbox/command.ts';
+import { mustRun } from '../../lab/namespaces/command.ts';
 import type { Startup } from './report.ts';
 
 /** An odd count, so that the median is a measured value. */

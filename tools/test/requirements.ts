@@ -1,6 +1,6 @@
 /** The prerequisites of test jobs: how to detect missing tools, and what to download or build first. */
 import { join } from 'node:path';
-import { mustRun } from '../../lab/sandbox/command.ts';
+import { mustRun } from '../../lab/namespaces/command.ts';
 import { PATHS } from '../../lab/setup/paths.ts';
 import { prepare, prepareDebian, prepareMoto, prepareTerraform } from '../../lab/setup/prepare.ts';
 import {

@@ -1,7 +1,7 @@
 /** Runs test jobs sequentially, each of them once. Tests with real-time deadlines need exclusive use of the machine. */
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { reasonOf } from '../../lab/sandbox/command.ts';
+import { reasonOf } from '../../lab/namespaces/command.ts';
 import { PATHS } from '../../lab/setup/paths.ts';
 import { describeMissing } from '../../lab/setup/tools.ts';
 import { filesOf, isVitestJob, type Job } from './jobs.ts';

@@ -1,6 +1,6 @@
 /** Deploys a version of a stack, rolls it back on failure, or deletes the stack. None of these functions rejects. */
 import { randomUUID } from 'node:crypto';
-import { reasonOf } from '../../sandbox/command.ts';
+import { reasonOf } from '../../namespaces/command.ts';
 import { AwsError } from '../gateway/aws-error.ts';
 import type { Resource } from './intrinsics.ts';
 import type { Kind, ResourceAction } from './kind.ts';

@@ -7,7 +7,7 @@ import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DescribeSecurityGroupsCommand, DescribeSubnetsCommand } from '@aws-sdk/client-ec2';
 import { GetObjectCommand } from '@aws-sdk/client-s3';
-import { mustRun } from '../../sandbox/command.ts';
+import { mustRun } from '../../namespaces/command.ts';
 import { AwsError } from '../gateway/aws-error.ts';
 import type { Clients } from '../gateway/clients.ts';
 import { optionalNumber, type Parameters, record, text, texts } from '../gateway/parameters.ts';

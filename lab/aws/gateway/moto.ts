@@ -4,7 +4,7 @@ import { openSync } from 'node:fs';
 import { request } from 'node:http';
 import { createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { AS_A_MACHINE } from '../../sandbox/own-session.ts';
+import { AS_A_MACHINE } from '../../namespaces/own-session.ts';
 import { createFairQueue } from '../queue.ts';
 import { credentialOf, type HttpRequest } from './http-request.ts';
 import type { Reply } from './wire.ts';

@@ -3,7 +3,7 @@ import { type ChildProcess, type StdioOptions, spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs';
 import { setImmediate as turn } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { AS_A_MACHINE } from '../../sandbox/own-session.ts';
+import { AS_A_MACHINE } from '../../namespaces/own-session.ts';
 
 export interface EnvironmentSpec {
   /** The network namespace of the process. If `null`, the process runs in the caller's namespace. */

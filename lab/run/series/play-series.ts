@@ -1,5 +1,5 @@
 /** Strikes one fleet with the faults of a scenario's deck, one after another, until the time is up. */
-import { reasonOf } from '../../sandbox/command.ts';
+import { reasonOf } from '../../namespaces/command.ts';
 import { adaptedTo } from '../../scenarios/all.ts';
 import { type Card, DEFAULT_SIZE } from '../../scenarios/scenario.ts';
 import type { Outcome, Run } from '../run.ts';

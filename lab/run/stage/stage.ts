@@ -14,8 +14,8 @@ import { createHypervisor, type LabHypervisor } from '../../hosts/hypervisor.ts'
 import { type HostKind, memberPortOf } from '../../hosts/kinds.ts';
 import { createStartDelays } from '../../hosts/start-delays.ts';
 import { backupsOf, javaOptionsOf, RECOMMENDED, type Tuning, unitOf } from '../../hosts/tuning.ts';
-import { createNetwork } from '../../sandbox/network.ts';
-import { createPacketFilter } from '../../sandbox/packet-filter.ts';
+import { createNetwork } from '../../namespaces/network.ts';
+import { createPacketFilter } from '../../namespaces/packet-filter.ts';
 import { PATHS, TEMPLATE } from '../../setup/paths.ts';
 import { findJdk } from '../../setup/tools.ts';
 import { LAB_BALANCER, startBalancer } from '../../traffic/balancer/balancer.ts';

@@ -24,7 +24,7 @@ import {
 import { rawCallsTo } from '../../../test/support/region/stacks.ts';
 import { asRecord, record, records } from '../../aws/gateway/parameters.ts';
 import type { RawCalls } from '../../aws/gateway/raw-calls.ts';
-import { run } from '../../sandbox/command.ts';
+import { run } from '../../namespaces/command.ts';
 
 const OSLS = resolve('node_modules/serverless/bin/serverless.js');
 const StackName = 'quorate-test';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { type Child, startChild } from '../../sandbox/child.ts';
+import { type Child, startChild } from '../../namespaces/child.ts';
 import type { FixtureProtocol } from '../support/child-fixture.ts';
 import { eventually } from '../support/target.ts';
 

@@ -3,9 +3,9 @@ import { existsSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { expect, inject, it } from 'vitest';
+import { run } from '../../namespaces/command.ts';
 import { brief } from '../../report/brief.ts';
 import { createStory } from '../../report/story.ts';
-import { run } from '../../sandbox/command.ts';
 
 it('explains why the lab cannot run on a Mac, and runs the demo', async () => {
   const mac = "data:text/javascript,Object.defineProperty(process,'platform',{value:'darwin'})";

@@ -1,5 +1,5 @@
 /** A child process with scripted behaviour, to test how its parent handles it. */
-import { followParent } from '../../sandbox/child.ts';
+import { followParent } from '../../namespaces/child.ts';
 
 export interface FixtureProtocol {
   readonly argument: { readonly start: 'ready' | 'exit' };

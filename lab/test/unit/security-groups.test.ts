@@ -1,8 +1,8 @@
 /** How EC2's security groups translate into the lab's packet filter. */
 import { describe, expect, it } from 'vitest';
 import { securityRulesOf } from '../../aws/ec2/security-groups.ts';
+import { rulesetOf } from '../../namespaces/packet-filter.ts';
 import { PLAN } from '../../run/interfaces.ts';
-import { rulesetOf } from '../../sandbox/packet-filter.ts';
 
 const at = (PrivateIpAddress: string, ...groups: string[]) => ({
   PrivateIpAddress,

@@ -1,8 +1,8 @@
 /** Starts and controls the child process that emulates an Application Load Balancer. */
 
+import { startChild } from '../../namespaces/child.ts';
 import { QUICK } from '../../run/conditions.ts';
 import { type Balancer, type BalancerSpec, type MinuteCounts, NAMESPACES, PLAN, ZONES } from '../../run/interfaces.ts';
-import { startChild } from '../../sandbox/child.ts';
 import type { ForwardTimeouts } from './forward.ts';
 import { activeTargets, type Checks, groupsInUse, targetHealth, targetKey } from './health.ts';
 import type { BalancerProtocol, Lags, Listen } from './messages.ts';

@@ -1,8 +1,8 @@
 /** The load balancer's own process: listens, checks its targets, forwards. Configured by its parent. */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { followParent } from '../../namespaces/child.ts';
 import type { BalancerSpec } from '../../run/interfaces.ts';
-import { followParent } from '../../sandbox/child.ts';
 import { rejectionOf } from './admission.ts';
 import { createChecker } from './checker.ts';
 import { readAffinity, writeAffinity } from './cookie.ts';

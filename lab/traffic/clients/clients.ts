@@ -1,7 +1,7 @@
 /** Starts and controls the child process in which real HTTP clients act as the fleet's users. */
 import type { AppName } from '../../apps/apps.ts';
+import { startChild } from '../../namespaces/child.ts';
 import { NAMESPACES, PLAN } from '../../run/interfaces.ts';
-import { startChild } from '../../sandbox/child.ts';
 import type { Call, Census } from './call.ts';
 import type { Endpoint } from './http.ts';
 import type { Mix } from './load.ts';

@@ -1,7 +1,7 @@
 /** The users' own process: real HTTP clients outside the VPC. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { appOf } from '../../apps/apps.ts';
-import { followParent } from '../../sandbox/child.ts';
+import { followParent } from '../../namespaces/child.ts';
 import { type BackOff, createBackOff } from './back-off.ts';
 import type { Call, Census } from './call.ts';
 import { type Load, startLoad } from './load.ts';

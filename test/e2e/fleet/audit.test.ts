@@ -12,7 +12,7 @@ import { ElasticLoadBalancingV2Client } from '@aws-sdk/client-elastic-load-balan
 import { GetCommandInvocationCommand, SendCommandCommand, SSMClient } from '@aws-sdk/client-ssm';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { executeAwsCommand } from '../../../lab/aws/cli-commands.ts';
-import { run } from '../../../lab/sandbox/command.ts';
+import { run } from '../../../lab/namespaces/command.ts';
 import { missingTools } from '../../../lab/setup/tools.ts';
 import type { AuditReport } from '../../../src/doctor/audit/audit.ts';
 import type { AuditFinding } from '../../../src/doctor/audit/evaluate.ts';

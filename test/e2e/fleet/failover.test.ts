@@ -6,7 +6,7 @@ import { mkdir, mkdtemp, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { FailoverResult } from '../../../lab/checks/failover.ts';
-import { enter } from '../../../lab/sandbox/enter.ts';
+import { enter } from '../../../lab/namespaces/enter.ts';
 import { PATHS } from '../../../lab/setup/paths.ts';
 import { prepare } from '../../../lab/setup/prepare.ts';
 import { missingTools } from '../../../lab/setup/tools.ts';

@@ -11,7 +11,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { PERSON_KEY, ROLE_KEY_PREFIX } from '../../../lab/aws/gateway/clients.ts';
 import type { JournalEntry } from '../../../lab/aws/gateway/journal.ts';
 import { GROUP } from '../../../lab/aws/world/world.ts';
-import { mustRun, run } from '../../../lab/sandbox/command.ts';
+import { mustRun, run } from '../../../lab/namespaces/command.ts';
 import { missingTools } from '../../../lab/setup/tools.ts';
 import type { AuditReport } from '../../../src/doctor/audit/audit.ts';
 import type { FirstLook } from '../../../src/doctor/first-look/first-look.ts';

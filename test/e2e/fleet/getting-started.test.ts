@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { printedCommand } from '../../../lab/aws/cli-commands.ts';
 import { GROUP } from '../../../lab/aws/world/world.ts';
 import { writeUserData } from '../../../lab/hosts/user-data.ts';
-import { mustRun, run } from '../../../lab/sandbox/command.ts';
+import { mustRun, run } from '../../../lab/namespaces/command.ts';
 import { missingTools } from '../../../lab/setup/tools.ts';
 import { readFleetsFile } from '../../../src/config/read-fleets.ts';
 import { createStack } from '../../support/region/stacks.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { HostsResult } from '../../../lab/checks/hosts.ts';
 import type { UnitResult } from '../../../lab/checks/unit.ts';
-import { enter } from '../../../lab/sandbox/enter.ts';
+import { enter } from '../../../lab/namespaces/enter.ts';
 import { PATHS } from '../../../lab/setup/paths.ts';
 import { prepare } from '../../../lab/setup/prepare.ts';
 import { describeMissing, missingTools } from '../../../lab/setup/tools.ts';

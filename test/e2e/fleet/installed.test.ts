@@ -13,7 +13,7 @@ import {
   ModifyTargetGroupAttributesCommand,
 } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { mustRun, run } from '../../../lab/sandbox/command.ts';
+import { mustRun, run } from '../../../lab/namespaces/command.ts';
 import { missingTools } from '../../../lab/setup/tools.ts';
 import { isThorough } from '../hazelcast/selection.ts';
 import { type RegionSettings, startRegion, stopRegion, userEnvironment } from './region.ts';

@@ -12,7 +12,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parseDocument } from 'yaml';
 import { BOUNDARY } from '../../../lab/aws/iam/boundary.ts';
 import { GROUP } from '../../../lab/aws/world/world.ts';
-import { run } from '../../../lab/sandbox/command.ts';
+import { run } from '../../../lab/namespaces/command.ts';
 import { missingTools } from '../../../lab/setup/tools.ts';
 import manifest from '../../../package.json' with { type: 'json' };
 import { type CompanyNetwork, startCompanyNetwork } from '../../support/aws/company-network.ts';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ListCommandInvocationsCommand, SSMClient } from '@aws-sdk/client-ssm';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { run } from '../../../lab/sandbox/command.ts';
+import { run } from '../../../lab/namespaces/command.ts';
 import { PATHS } from '../../../lab/setup/paths.ts';
 import { missingTools } from '../../../lab/setup/tools.ts';
 import { outputOf } from '../../../src/aws/ssm/run-document.ts';

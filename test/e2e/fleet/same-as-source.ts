@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, it } from 'vitest';
-import { run } from '../../../lab/sandbox/command.ts';
+import { run } from '../../../lab/namespaces/command.ts';
 import type { AuditReport } from '../../../src/doctor/audit/audit.ts';
 import { createFileStore } from '../../../src/system/file-store.ts';
 import { goodAudit, groupWith } from '../../support/audit/answers.ts';

@@ -14,8 +14,8 @@ import { createProxy } from 'proxy';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { proxyOptionsFor, startMetadataProxy } from '../../../lab/aws/ec2/metadata-proxy.ts';
 import type { Gateway, Listen } from '../../../lab/aws/gateway/gateway.ts';
+import { startRelay } from '../../../lab/namespaces/relay.ts';
 import { PLAN } from '../../../lab/run/interfaces.ts';
-import { startRelay } from '../../../lab/sandbox/relay.ts';
 import { PATHS } from '../../../lab/setup/paths.ts';
 import { prepareDebian } from '../../../lab/setup/prepare.ts';
 import { missingDebootstrap } from '../../../lab/setup/tools.ts';
@@ -56,7 +56,11 @@ describe.skipIf(missingDebootstrap().length > 0)('the boot script on a clean Deb
   const relayInto = async (from: Listen, port: number): Promise<void> => {
     const path = join(folder, `${from.port}.socket`);
     await startRelay({ path }, { host: '127.0.0.1', port });
-    const program = [process.execPath, resolve('lab/sandbox/relay-process.ts'), JSON.stringify({ from, to: { path } })];
+    const program = [
+      process.execPath,
+      resolve('lab/namespaces/relay-process.ts'),
+      JSON.stringify({ from, to: { path } }),
+    ];
     const relay = spawn('nsenter', [`--net=${dirname(host.root())}/ns/net`, ...program], {
       stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
     });

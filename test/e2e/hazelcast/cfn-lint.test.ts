@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, inject, it } from 'vitest';
-import { mustRun, run } from '../../../lab/sandbox/command.ts';
+import { mustRun, run } from '../../../lab/namespaces/command.ts';
 import { TEMPLATE } from '../../../lab/setup/paths.ts';
 import { findPython } from '../../../lab/setup/tools.ts';
 import { useMixedStandby } from '../../support/cli/mixed-group.ts';

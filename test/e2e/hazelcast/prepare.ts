@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { glob, mkdtemp, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { mustRun } from '../../../lab/sandbox/command.ts';
+import { mustRun } from '../../../lab/namespaces/command.ts';
 import { PATHS } from '../../../lab/setup/paths.ts';
 import { findJdk } from '../../../lab/setup/tools.ts';
 import type { Release } from './releases.ts';

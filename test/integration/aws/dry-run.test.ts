@@ -3,7 +3,7 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { createWorld, type World } from '../../../lab/aws/world/world.ts';
-import { run } from '../../../lab/sandbox/command.ts';
+import { run } from '../../../lab/namespaces/command.ts';
 import { PATHS } from '../../../lab/setup/paths.ts';
 import { FLEETS } from '../../support/package/fleets.ts';
 import { builtFunctions } from '../../support/package/template.ts';

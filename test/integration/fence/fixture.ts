@@ -8,8 +8,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { run } from '../../../lab/namespaces/command.ts';
 import type { ScriptResult } from '../../../lab/run/interfaces.ts';
-import { run } from '../../../lab/sandbox/command.ts';
 import { scriptOf } from '../../support/host/documents.ts';
 
 export const HOSTS = ['core', 'peer', 'third', 'fourth'] as const;

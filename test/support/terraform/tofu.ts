@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { globSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
-import { run } from '../../../lab/sandbox/command.ts';
+import { run } from '../../../lab/namespaces/command.ts';
 import { PATHS } from '../../../lab/setup/paths.ts';
 import { awsEnvironment, listen } from '../aws/listen.ts';
 

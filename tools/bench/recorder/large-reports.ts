@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { median } from '../../../lab/measure/measure.ts';
-import { mustRun } from '../../../lab/sandbox/command.ts';
+import { mustRun } from '../../../lab/namespaces/command.ts';
 import { HOME } from '../../../src/deploy/home.ts';
 import { T0 } from '../../../test/support/core/observations.ts';
 import { BLOCKED, record } from '../../../test/support/recorded.ts';

@@ -17,8 +17,8 @@ import { GetAccountSettingsCommand, LambdaClient } from '@aws-sdk/client-lambda'
 import { ListBucketsCommand, S3Client } from '@aws-sdk/client-s3';
 import { ListTopicsCommand, SNSClient } from '@aws-sdk/client-sns';
 import { afterAll, afterEach, beforeAll, expect, inject } from 'vitest';
+import { mustRun } from '../../../../lab/namespaces/command.ts';
 import { PLAN } from '../../../../lab/run/interfaces.ts';
-import { mustRun } from '../../../../lab/sandbox/command.ts';
 import { type Driver, startDriver } from '../../../support/sandbox/driver.ts';
 import { startRegion, stopRegion, userEnvironment } from '../region.ts';
 

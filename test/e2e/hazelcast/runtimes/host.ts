@@ -14,8 +14,8 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
+import { run } from '../../../../lab/namespaces/command.ts';
 import type { ScriptResult } from '../../../../lab/run/interfaces.ts';
-import { run } from '../../../../lab/sandbox/command.ts';
 import { hasTool } from '../../../support/host/has-tool.ts';
 import { eventually } from '../cluster.ts';
 

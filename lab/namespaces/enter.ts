@@ -25,7 +25,7 @@ export const enter = (
   args: readonly string[],
   { stdio = 'inherit', signal }: EnterOptions = {},
 ): Promise<number> => {
-  const inside = [join(PATHS.lab, 'sandbox/inside.sh'), process.execPath, scriptPath, ...args];
+  const inside = [join(PATHS.lab, 'namespaces/inside.sh'), process.execPath, scriptPath, ...args];
   const child = spawn('setpriv', ['--pdeathsig', 'KILL', 'unshare', ...NAMESPACE_FLAGS, 'bash', ...inside], {
     stdio,
     killSignal: 'SIGKILL',
