@@ -32,7 +32,7 @@ export interface CopyForecast {
   readonly problems: readonly SizeProblem[];
 }
 
-/** The function's CPU time, fitted to the runs of `tools/bench-replication.ts` in docs/deploy.md. */
+/** The function's CPU time, fitted to the runs of `tools/bench/scripts/replication.ts` in docs/deploy.md. */
 const CPU_MS = { perEntry: 0.053, perMb: 12 };
 /** The assumed speed at which the function reads a snapshot from S3. It has not been measured on AWS. */
 const CHECK_MB_PER_S = 75;

@@ -1,8 +1,8 @@
-/** The section on the entry counts. Its figures are copied from the output of tools/bench-entry-counts.ts. */
+/** The section on the entry counts. Its figures are copied from the output of tools/bench/scripts/entry-counts.ts. */
 export const ENTRY_COUNTS = [
   '## Entry counts',
   '',
-  '`node tools/bench-entry-counts.ts`, 2027-01-01, Hazelcast 5.7 with two backups. The prober counts every 10 s. No entry lacks a copy, so the table shows noise: twice the owned entries, minus the backup entries. A negative figure is a surplus.',
+  '`node tools/bench/scripts/entry-counts.ts`, 2027-01-01, Hazelcast 5.7 with two backups. The prober counts every 10 s. No entry lacks a copy, so the table shows noise: twice the owned entries, minus the backup entries. A negative figure is a surplus.',
   'Each login writes to the three large maps, and every tenth to the small ones. Other jobs shared the 2 cores, so the runs reached only the stated rates. The noise at higher rates is unknown.',
   '',
   '| Map | 3 members, 28 logins a second, 16 counts (`--counts 9`) | 4 members, 79 to 89 logins a second, 13 counts, all sessions expiring (`--members 4 --counts 7 --expiry-s 60`) |',

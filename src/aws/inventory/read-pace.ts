@@ -25,7 +25,7 @@ const AGENT_ACTIONS = /^ssm:DescribeInstanceInformation$/;
 
 /**
  * The interval after the first throttled call; a suspect fleet is otherwise read every 3 s. The step is large because
- * throttling shows only once the account's burst allowance is used up (tools/bench-throttling.ts).
+ * throttling shows only once the account's burst allowance is used up (tools/bench/scripts/throttling.ts).
  */
 const FIRST_INTERVAL_MS = 12_000;
 

@@ -1,4 +1,4 @@
-/** What the controller sends to AWS after it was throttled. tools/bench-throttling.ts measures the effect. */
+/** What the controller sends to AWS after it was throttled. tools/bench/scripts/throttling.ts measures the effect. */
 import { expect, it } from 'vitest';
 import { createInventory } from '../../../src/aws/inventory/inventory.ts';
 import { InventoryCache } from '../../../src/controller/inventory-cache.ts';

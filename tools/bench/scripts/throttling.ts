@@ -1,6 +1,6 @@
 /**
  * Measures what happens to actions when many suspect fleets share one account's load balancing rate:
- * `node tools/bench-throttling.ts [--fleets N] [--target-groups N] [--action-every S] [--seconds S] [--no-back-off]`.
+ * `node tools/bench/scripts/throttling.ts [--fleets N] [--target-groups N] [--action-every S] [--seconds S] [--no-back-off]`.
  *
  * Each fleet has its own SDK clients, and runs the controller's reads once a second against a local endpoint with one
  * token bucket. At intervals it deregisters a member as the controller does: it reads AWS again, acts, and repeats a
@@ -14,19 +14,19 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { createClients } from '../src/aws/sdk/clients.ts';
-import { InventoryCache, type ObserveContext } from '../src/controller/inventory-cache.ts';
-import { observe } from '../src/controller/observe.ts';
-import { readAgain } from '../src/controller/preconditions.ts';
-import { actionPlan, type PlanContext } from '../src/core/model/actions.ts';
-import { INITIAL_STATE, type State, withGroupState } from '../src/core/model/state.ts';
-import { withAttempts, withBackOff } from '../src/core/safety/back-off.ts';
-import { systemClock as clock } from '../src/system/clock.ts';
-import { composeDeps } from '../src/wiring/controller.ts';
-import { awsEnvironment } from '../test/support/aws/listen.ts';
-import { BLUE, FLEET, groupXml, KILL, SETTINGS, willingAnswers } from '../test/support/aws/wire-fleet.ts';
-import { startWireServer, type WireAnswer, xmlError } from '../test/support/aws/wire-server.ts';
-import { stateWith } from '../test/support/region/states.ts';
+import { createClients } from '../../../src/aws/sdk/clients.ts';
+import { InventoryCache, type ObserveContext } from '../../../src/controller/inventory-cache.ts';
+import { observe } from '../../../src/controller/observe.ts';
+import { readAgain } from '../../../src/controller/preconditions.ts';
+import { actionPlan, type PlanContext } from '../../../src/core/model/actions.ts';
+import { INITIAL_STATE, type State, withGroupState } from '../../../src/core/model/state.ts';
+import { withAttempts, withBackOff } from '../../../src/core/safety/back-off.ts';
+import { systemClock as clock } from '../../../src/system/clock.ts';
+import { composeDeps } from '../../../src/wiring/controller.ts';
+import { awsEnvironment } from '../../../test/support/aws/listen.ts';
+import { BLUE, FLEET, groupXml, KILL, SETTINGS, willingAnswers } from '../../../test/support/aws/wire-fleet.ts';
+import { startWireServer, type WireAnswer, xmlError } from '../../../test/support/aws/wire-server.ts';
+import { stateWith } from '../../../test/support/region/states.ts';
 
 const { values } = parseArgs({
   options: {

@@ -1,12 +1,12 @@
 /**
  * Measures one prober process that serves a whole deployment of stub members, with Lambda's 1,024 file descriptors:
- * `node tools/bench-deployment.ts [--fleets N] [--members N] [--rounds N] [--rest-off] [--built FOLDER]`.
+ * `node tools/bench/scripts/deployment.ts [--fleets N] [--members N] [--rounds N] [--rest-off] [--built FOLDER]`.
  * It exits with 1 unless every member is found healthy in every round, and the heap and the descriptors stay level.
  */
 import { parseArgs } from 'node:util';
-import { readEvaluatedReply } from '../src/prober/protocol-results.ts';
-import { type ProberUsage, requestsOf, startBuiltProber } from '../test/support/members/built-prober.ts';
-import { startStubFleets } from '../test/support/members/stub-fleets.ts';
+import { readEvaluatedReply } from '../../../src/prober/protocol-results.ts';
+import { type ProberUsage, requestsOf, startBuiltProber } from '../../../test/support/members/built-prober.ts';
+import { startStubFleets } from '../../../test/support/members/stub-fleets.ts';
 
 /** Long, so that a busy machine does not time out. The CPU time shows whether a round fits the usual deadline. */
 const DEADLINE_MS = 6_000;

@@ -1,7 +1,7 @@
 /**
  * Measures the throughput, CPU time and memory of session replication without its rate limit, and then a plain Java
  * client that copies the same map with its expiry:
- * `node tools/bench-replication.ts [--entries N] [--members N] [--bytes N] [--backups N] [--no-baseline]`.
+ * `node tools/bench/scripts/replication.ts [--entries N] [--members N] [--bytes N] [--backups N] [--no-baseline]`.
  * Real members of the newest release line run on loopback, and share the machine's cores with that process.
  *
  * The CPU time in src/views/copy-forecast.ts is fitted to these runs, on Node 24 and 2 cores of an Intel Xeon at 2.0 GHz.
@@ -18,14 +18,14 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs, promisify } from 'node:util';
 import type { Client } from 'hazelcast-client';
-import { connectClusters, type ReplicationEndpoints } from '../src/sessions/hazelcast/connect.ts';
-import { replicateSessions } from '../src/sessions/replication/replicate.ts';
-import { systemClock } from '../src/system/clock.ts';
-import { startCluster } from '../test/e2e/hazelcast/cluster.ts';
-import { prepareRelease } from '../test/e2e/hazelcast/prepare.ts';
-import { PORT, type Release } from '../test/e2e/hazelcast/releases.ts';
-import { clientOf, connectionTo, releaseNamed } from '../test/e2e/hazelcast/replication/clusters.ts';
-import { createMemoryRow } from '../test/support/fakes/memory-row.ts';
+import { connectClusters, type ReplicationEndpoints } from '../../../src/sessions/hazelcast/connect.ts';
+import { replicateSessions } from '../../../src/sessions/replication/replicate.ts';
+import { systemClock } from '../../../src/system/clock.ts';
+import { startCluster } from '../../../test/e2e/hazelcast/cluster.ts';
+import { prepareRelease } from '../../../test/e2e/hazelcast/prepare.ts';
+import { PORT, type Release } from '../../../test/e2e/hazelcast/releases.ts';
+import { clientOf, connectionTo, releaseNamed } from '../../../test/e2e/hazelcast/replication/clusters.ts';
+import { createMemoryRow } from '../../../test/support/fakes/memory-row.ts';
 
 const MAP = 'sessions';
 const NET = 94;
@@ -134,7 +134,7 @@ const measureBaseline = async ({ from, to }: ReplicationEndpoints): Promise<Meas
   await client.shutdown();
   const { java, classPath } = await prepareRelease(releaseNamed(to.cluster));
   const clusters = [from, to].flatMap(({ cluster, addresses }) => [cluster, `${addresses[0]}:${PORT}`]);
-  const program = join(import.meta.dirname, 'bench/PlainCopy.java');
+  const program = join(import.meta.dirname, 'PlainCopy.java');
   const { stdout } = await promisify(execFile)(java, ['-cp', classPath, program, MAP, ...clusters]);
   const [entries = 0, seconds = 0, cpu = 0, peakMib = 0] = stdout.trim().split(' ').map(Number);
   return { entries, seconds, cpuSeconds: cpu, peakMib };

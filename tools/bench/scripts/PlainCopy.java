@@ -10,7 +10,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The baseline of tools/bench-replication.ts: copies a map with its expiry as an operator's own program would. It
+ * The baseline of tools/bench/scripts/replication.ts: copies a map with its expiry as an operator's own program would. It
  * follows no changes, keeps no journal, and overwrites what the target has.
  *
  * <p>Arguments: MAP SOURCE_CLUSTER SOURCE_ADDRESS TARGET_CLUSTER TARGET_ADDRESS. Prints the entries, the seconds, the

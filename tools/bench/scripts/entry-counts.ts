@@ -1,16 +1,16 @@
 /**
  * Measures the noise of the entry counts on real members, where no entry lacks a copy, and then shuts two members down:
- * `node tools/bench-entry-counts.ts [--members N] [--sessions N] [--expiry-s N] [--rates N,N] [--counts N]`.
+ * `node tools/bench/scripts/entry-counts.ts [--members N] [--sessions N] [--expiry-s N] [--rates N,N] [--counts N]`.
  * `--expiry-s` is the lifetime of the initial sessions. The published figures are in bench/entry-counts.ts.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import type { MapCounts } from '../src/core/model/observed/probes.ts';
-import { entryCountsOf } from '../src/prober/entries/sums.ts';
-import { type Member, startCluster } from '../test/e2e/hazelcast/cluster.ts';
-import { createClusterProber } from '../test/e2e/hazelcast/prober.ts';
-import { withElements } from '../test/e2e/hazelcast/releases.ts';
-import { releaseNamed } from '../test/e2e/hazelcast/replication/clusters.ts';
+import type { MapCounts } from '../../../src/core/model/observed/probes.ts';
+import { entryCountsOf } from '../../../src/prober/entries/sums.ts';
+import { type Member, startCluster } from '../../../test/e2e/hazelcast/cluster.ts';
+import { createClusterProber } from '../../../test/e2e/hazelcast/prober.ts';
+import { withElements } from '../../../test/e2e/hazelcast/releases.ts';
+import { releaseNamed } from '../../../test/e2e/hazelcast/replication/clusters.ts';
 
 const NET = 133;
 const CLUSTER = 'counted';

@@ -1,5 +1,5 @@
 /**
- * Measures what a probe round costs a prober: `node tools/bench-probes.ts [--nodes N] [--rounds N] [--stand-ins]`.
+ * Measures what a probe round costs a prober: `node tools/bench/scripts/probes.ts [--nodes N] [--rounds N] [--stand-ins]`.
  * It probes three real members of the newest release line, with and without their REST API, then N stub members, of
  * which every tenth hangs. The members share the machine's cores with the measured process.
  * `--stand-ins` probes only the stub members.
@@ -8,15 +8,15 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 import { parseArgs } from 'node:util';
-import type { InstanceRef } from '../src/core/model/observed/identity.ts';
-import type { MemberProbeHistory } from '../src/core/model/observed/probes.ts';
-import { evaluatedRound } from '../src/prober/evaluated-round.ts';
-import { startCluster } from '../test/e2e/hazelcast/cluster.ts';
-import { PORT, type Release, withoutRest } from '../test/e2e/hazelcast/releases.ts';
-import { releaseNamed } from '../test/e2e/hazelcast/replication/clusters.ts';
-import { createMember } from '../test/support/members/client-member.ts';
-import { NO_EXTRA_PROBES } from '../test/support/members/extra-probes.ts';
-import { fleetAt } from '../test/support/members/members.ts';
+import type { InstanceRef } from '../../../src/core/model/observed/identity.ts';
+import type { MemberProbeHistory } from '../../../src/core/model/observed/probes.ts';
+import { evaluatedRound } from '../../../src/prober/evaluated-round.ts';
+import { startCluster } from '../../../test/e2e/hazelcast/cluster.ts';
+import { PORT, type Release, withoutRest } from '../../../test/e2e/hazelcast/releases.ts';
+import { releaseNamed } from '../../../test/e2e/hazelcast/replication/clusters.ts';
+import { createMember } from '../../../test/support/members/client-member.ts';
+import { NO_EXTRA_PROBES } from '../../../test/support/members/extra-probes.ts';
+import { fleetAt } from '../../../test/support/members/members.ts';
 
 const NET = 96;
 const CLUSTER = 'probed';
