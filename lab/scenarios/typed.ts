@@ -6,6 +6,8 @@ import { PLAN } from '../run/interfaces.ts';
 import { PATHS } from '../setup/paths.ts';
 
 const COLUMNS = 80;
+/** A line of a command with nothing but a path, which cannot be broken. Its length depends on the checkout. */
+const ONE_PATH = /^ *\/\S+(?: \\)?$/;
 /** The deadline for a CLI command. It is long because `quorate rehearse` runs until the replacement has joined. */
 const PATIENCE_MS = 200_000;
 
@@ -72,7 +74,7 @@ export const misread = (typed: readonly Typed[], words: Readonly<Record<string, 
     stdout
       .replace(/<<'EOF'$.*?^EOF$/gms, '')
       .split('\n')
-      .some((line) => line.length > COLUMNS)
+      .some((line) => line.length > COLUMNS && !ONE_PATH.test(line))
       ? [`${command} is wider than ${COLUMNS} columns`]
       : [],
   ),

@@ -70,17 +70,18 @@ export const fitted = (line: string): readonly string[] => {
   return labelled(label, line.slice(label.length), widthOf(label));
 };
 
-/** Breaks a command before its flags, so never inside a value. */
+/** Breaks a command before its flags. A flag whose words do not fit on one line is broken between them. */
 export const wrappedCommand = (command: string, width = COLUMNS, indent = ''): readonly string[] => {
   if (widthOf(command) <= width) return [command];
   const parts: string[] = [];
   for (const word of command.match(SHELL_WORD) ?? []) {
     parts.push(parts.length === 0 || /^(--(?!no-install)|\|\|)/.test(word) ? word : `${parts.pop()} ${word}`);
   }
-  const lines = parts.slice(0, 1);
-  for (const part of parts.slice(1)) {
-    const fits = widthOf(`${lines.at(-1)} ${part}${CONTINUED}`) <= width;
-    lines.push(fits ? `${lines.pop()} ${part}` : `${indent}${part}`);
+  const fits = (line: string): boolean => widthOf(`${line}${CONTINUED}`) <= width;
+  const pieces = parts.flatMap((part) => (fits(`${indent}${part}`) ? [part] : (part.match(SHELL_WORD) ?? [])));
+  const lines = pieces.slice(0, 1);
+  for (const piece of pieces.slice(1)) {
+    lines.push(fits(`${lines.at(-1)} ${piece}`) ? `${lines.pop()} ${piece}` : `${indent}${piece}`);
   }
   return lines.map((line, index) => (index < lines.length - 1 ? `${line}${CONTINUED}` : line));
 };

@@ -71,6 +71,13 @@ describe('the deployment of a command', () => {
       '(why)',
     ]);
   });
+
+  it.each([20, 30, 40, 50])('fits the width, and keeps its words, with a path of %i characters', (length) => {
+    const command = `npx --no-install quorate evict --fleets /${'p'.repeat(length - 1)} i-0123456789abcdef0 --yes`;
+    const lines = wrapped(command, 53);
+    expect(lines.filter((line) => line.length > 53)).toEqual([]);
+    expect(lines.join('\n').replaceAll('\\\n', '')).toBe(command);
+  });
 });
 
 describe('what a command says of its deployment', () => {
