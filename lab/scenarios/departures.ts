@@ -5,8 +5,6 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { StartInstanceRefreshCommand, UpdateAutoScalingGroupCommand } from '@aws-sdk/client-auto-scaling';
-import { findGroup } from '../aws/autoscaling/auto-scaling.ts';
-import type { Group } from '../aws/autoscaling/group.ts';
 import { fullestFirst } from '../aws/autoscaling/group-choice.ts';
 import { executeAwsCommand } from '../aws/cli-commands.ts';
 import { SPOT_NOTICE_MS } from '../aws/ec2/spot.ts';
@@ -17,7 +15,7 @@ import type { JournalAction } from '../measure/measure.ts';
 import { forcedLogouts } from '../measure/sessions.ts';
 import { actionsOf } from '../run/stage/controller-actions.ts';
 import type { Stage } from '../run/stage/stage.ts';
-import { calls, commandsOfKind, onlyActions, soon } from './evidence.ts';
+import { calls, commandsOfKind, groupOf, onlyActions, soon } from './evidence.ts';
 import { notPaged, paged } from './notifications.ts';
 import { at, type Played, type Scenario } from './scenario.ts';
 import { leftovers } from './standby.ts';
@@ -27,8 +25,6 @@ const POLL_EVERY_MS = 200;
 export const until = async (holds: () => boolean): Promise<void> => {
   while (!holds()) await sleep(POLL_EVERY_MS);
 };
-
-export const groupOf = ({ region }: Stage): Group => findGroup(region.scaling, GROUP);
 
 /** The instances that Auto Scaling will terminate first. */
 export const nextToLeave = (stage: Stage, count: number): readonly string[] => {

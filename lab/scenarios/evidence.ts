@@ -5,8 +5,11 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TerminateInstancesCommand } from '@aws-sdk/client-ec2';
+import { findGroup } from '../aws/autoscaling/auto-scaling.ts';
+import type { Group } from '../aws/autoscaling/group.ts';
 import type { JournalEntry } from '../aws/gateway/journal.ts';
 import type { Invocation } from '../aws/ssm/ssm.ts';
+import { GROUP } from '../aws/world/world.ts';
 import { mustRun } from '../namespaces/command.ts';
 import { actionsOf } from '../run/stage/controller-actions.ts';
 import type { Stage } from '../run/stage/stage.ts';
@@ -65,6 +68,10 @@ export const calls = ({ stage }: Played, step: Step): readonly JournalEntry[] =>
 /** The commands that SSM accepted for the victim. */
 export const commands = ({ stage, victim }: Played): readonly Invocation[] =>
   stage.region.ssm.all().filter(({ instanceId }) => instanceId === victim.instanceId);
+
+/** The same, without the queries that Quorate sends to every healthy host before the fault. */
+export const commandsSinceFault = (played: Played): readonly Invocation[] =>
+  commands(played).filter(({ requestedAtMs }) => requestedAtMs >= played.faultAtMs);
 
 /** The commands for which the victim's host reported a kill. */
 export const kills = (played: Played): readonly Invocation[] =>
@@ -164,3 +171,17 @@ export const named = (played: Played, condition: string): readonly string[] =>
 
 export const said = ({ sentences }: Played, words: RegExp): readonly string[] =>
   sentences.some((sentence) => words.test(sentence)) ? [] : [`the controller never said ${words.source}`];
+
+const SAFE_WITHIN_MS = 1_000;
+
+/** Whether the member reports its backups in sync. */
+export const isSafe = async (address: string): Promise<boolean> => {
+  const url = `http://${address}:5701/hazelcast/health/cluster-safe`;
+  const signal = AbortSignal.timeout(SAFE_WITHIN_MS);
+  return await fetch(url, { signal }).then(
+    ({ status }) => status === 200,
+    () => false,
+  );
+};
+
+export const groupOf = ({ region }: Stage): Group => findGroup(region.scaling, GROUP);

@@ -2,7 +2,7 @@
 import { TerminateInstancesCommand } from '@aws-sdk/client-ec2';
 import type { Stage } from '../run/stage/stage.ts';
 import { loseCommands } from './commands.ts';
-import { commands, commandsOfKind, each, fenced, named, noFenceLeft, once } from './evidence.ts';
+import { commands, commandsOfKind, commandsSinceFault, each, fenced, named, noFenceLeft, once } from './evidence.ts';
 import { at, type Cast, FENCE_GOAL_MS, type Played, type Scenario } from './scenario.ts';
 
 /** Drops all packets of the host, including SSM's. */
@@ -60,7 +60,7 @@ const ghost: Scenario = {
   },
   expect: async (played) => [
     ...named(played, 'Ghost'),
-    ...(commands(played).length === 0 ? [] : ['an order was sent to an instance that is gone']),
+    ...(commandsSinceFault(played).length === 0 ? [] : ['an order was sent to an instance that is gone']),
     ...once('replaced by a newcomer', played.launched.length),
     ...fenced(played),
     ...(await noFenceLeft(played)),

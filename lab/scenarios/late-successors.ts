@@ -5,8 +5,8 @@ import { executeAwsCommand } from '../aws/cli-commands.ts';
 import { changeUserData, GROUP } from '../aws/world/world.ts';
 import { readUserData } from '../hosts/user-data.ts';
 import type { Stage } from '../run/stage/stage.ts';
-import { ANNOUNCED, groupOf, nothingHarmed, SPOT_CAP_MS, spotTwo, until } from './departures.ts';
-import { soon } from './evidence.ts';
+import { ANNOUNCED, nothingHarmed, SPOT_CAP_MS, spotTwo, until } from './departures.ts';
+import { groupOf, soon } from './evidence.ts';
 import { paged } from './notifications.ts';
 import type { Played, Scenario } from './scenario.ts';
 

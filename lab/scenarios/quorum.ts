@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CLUSTER, changeUserData, GROUP, STANDBY } from '../aws/world/world.ts';
 import type { Stage } from '../run/stage/stage.ts';
-import { kills, once } from './evidence.ts';
+import { isSafe, kills, once } from './evidence.ts';
 import {
   at,
   type Cast,
@@ -104,17 +104,6 @@ export const untilSafe = async ({ truth }: Stage, nodes: readonly Pick<FleetMemb
     if (Date.now() > deadlineMs) throw new Error('the copies were not made in time');
     await sleep(POLL_EVERY_MS);
   }
-};
-
-const ANSWER_WITHIN_MS = 1_000;
-
-export const isSafe = async (address: string): Promise<boolean> => {
-  const url = `http://${address}:5701/hazelcast/health/cluster-safe`;
-  const signal = AbortSignal.timeout(ANSWER_WITHIN_MS);
-  return await fetch(url, { signal }).then(
-    ({ status }) => status === 200,
-    () => false,
-  );
 };
 
 /** Checks that the standby group is still empty. */

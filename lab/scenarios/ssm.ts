@@ -1,7 +1,7 @@
 /** A member hangs, and SSM fails too: the victim's or a peer's host executes commands late or not at all. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { failFences, holdKills } from './commands.ts';
-import { commands, commandsOfKind, fenced, KILL, kills, noFenceLeft, once, soon } from './evidence.ts';
+import { commandsOfKind, commandsSinceFault, fenced, KILL, kills, noFenceLeft, once, soon } from './evidence.ts';
 import { FENCE_GOAL_MS, type Played, type Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';
 
@@ -25,7 +25,7 @@ const noAgent: Scenario = {
     await Promise.resolve();
   },
   expect: async (played) => [
-    ...(commands(played).length === 0 ? [] : ['a command was delivered to a host without an agent']),
+    ...(commandsSinceFault(played).length === 0 ? [] : ['a command was delivered to a host without an agent']),
     ...(await fencedAndReplaced(played)),
   ],
 };

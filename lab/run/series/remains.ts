@@ -1,8 +1,6 @@
 /** Finds what an incident has left behind. It asks the hosts, the members and the emulated AWS, never Quorate's state. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { groupOf } from '../../scenarios/departures.ts';
-import { fencesOn } from '../../scenarios/evidence.ts';
-import { isSafe } from '../../scenarios/quorum.ts';
+import { fencesOn, groupOf, isSafe } from '../../scenarios/evidence.ts';
 import type { FleetMember } from '../../scenarios/scenario.ts';
 import { leftovers } from '../../scenarios/standby.ts';
 import { messagesOf } from '../../user-view/watch.ts';
