@@ -2,12 +2,14 @@
  * The part of `npm run lab -- cloud` that runs inside the lab's namespaces. It starts a fleet of real members, and
  * serves the region's AWS endpoint on a Unix socket that is reachable from outside the namespaces.
  */
+
 import { UpdateAutoScalingGroupCommand } from '@aws-sdk/client-auto-scaling';
 import { PERSON_KEY } from '../aws/gateway/clients.ts';
 import { GROUP } from '../aws/world/world.ts';
 import { startRelay } from '../namespaces/relay.ts';
 import { PLAN } from '../run/interfaces.ts';
 import { openStage, type Stage, untilFormed } from '../run/stage/stage.ts';
+import { takeLock } from '../setup/lock.ts';
 import { openNewAccount } from './new-account.ts';
 import type { Served } from './serve.ts';
 
@@ -37,6 +39,7 @@ const letShrink = async ({ region }: Stage): Promise<void> => {
 
 /** @returns what to tell about the fleet, before and after the variables */
 const openFleet = async (): Promise<readonly [string, string]> => {
+  const onBooted = await takeLock('boot');
   console.log(`${SIZE} API servers boot ...`);
   const stage = await openStage({
     size: SIZE,
@@ -54,6 +57,7 @@ const openFleet = async (): Promise<readonly [string, string]> => {
     ...(isUntuned && UNTUNED),
   });
   await untilFormed(stage, SIZE);
+  onBooted();
   if (isUntuned) await letShrink(stage);
   const { subnets, securityGroups } = stage.world;
   const network = `subnetA=${subnets.a} subnetB=${subnets.b} securityGroup=${securityGroups.observers}`;

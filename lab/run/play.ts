@@ -29,10 +29,11 @@ const LOGIN_PATIENCE_MS = 120_000;
 const CENSUS_PATIENCE_MS = 10_000;
 
 /**
+ * @param onBooted called once the members have formed their cluster
  * @throws Error when the run produces no result: a part of the lab did not start, the cluster did not form, or the
  *   process that simulates the users was lost.
  */
-export const play = async (given: Scenario, asked: PlayOptions): Promise<ScenarioResult> => {
+export const play = async (given: Scenario, asked: PlayOptions, onBooted: () => void): Promise<ScenarioResult> => {
   const { backups, sessions } = given;
   const options = { ...(sessions !== undefined && { sessions }), ...asked, ...(backups !== undefined && { backups }) };
   const scenario = sizedFor(given, options);
@@ -67,6 +68,7 @@ export const play = async (given: Scenario, asked: PlayOptions): Promise<Scenari
   });
   try {
     await untilFormed(stage, size);
+    onBooted();
     if (standby) await routeByTwoRules(stage);
     await scenario.arrange?.(stage);
     letGracePass(stage);

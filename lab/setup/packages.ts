@@ -2,7 +2,7 @@
  * Builds what is deployed for a run: Quorate's package, or a baseline's function. Each is built once, outside the lab.
  */
 import { hash } from 'node:crypto';
-import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { build } from 'esbuild';
 import { parseDocument } from 'yaml';
@@ -14,6 +14,7 @@ import type { ScenarioResult } from '../measure/result.ts';
 import { run } from '../namespaces/command.ts';
 import type { Controller } from '../run/controllers.ts';
 import { PLAN } from '../run/interfaces.ts';
+import { withLock } from './lock.ts';
 import { fleetsFileOf, PATHS, TEMPLATE } from './paths.ts';
 import { CAS_PROJECT, prepare, prepareProject, SPRING_PROJECT } from './prepare.ts';
 
@@ -103,18 +104,40 @@ const nameOf = (wanted: Omit<PackageSpec, 'controller'>): string => {
     .join('-');
 };
 
+/**
+ * Each process has its own packages, because a lab reads its package at every cold start, while another lab may be
+ * building the same one. The packages of processes that have ended are deleted.
+ */
+const ownFolder = async (name: string): Promise<string> => {
+  const folder = join(PATHS.packages, String(process.pid), name);
+  await mkdir(folder, { recursive: true });
+  for (const pid of await readdir(PATHS.packages)) {
+    if (!isRunning(Number(pid))) await rm(join(PATHS.packages, pid), { recursive: true, force: true });
+  }
+  return folder;
+};
+
+const isRunning = (pid: number): boolean => {
+  try {
+    return process.kill(pid, 0);
+  } catch {
+    return false;
+  }
+};
+
 /** @returns the folder with a package of Quorate's current code. @throws Error with the packaging output. */
 export const packageQuorate = async (wanted: Omit<PackageSpec, 'controller'>): Promise<string> => {
   const { profile, line } = wanted;
   console.log(`packaging Quorate (${profile} profile, Hazelcast ${line}) ...`);
-  const out = join(PATHS.work, `package-${nameOf(wanted)}`);
+  const out = await ownFolder(nameOf(wanted));
   const fleets = fleetsFileOf(out);
   await writeFile(fleets, await fleetsFor(wanted));
   const script = join(PATHS.lab, '../tools/package.ts');
-  const signal = AbortSignal.timeout(BUILD_DEADLINE_MS);
-  const { exitCode, stdout, stderr } = await run(process.execPath, [script, '--fleets', fleets, '--out', out], {
-    signal,
-  });
+  const args = [script, '--fleets', fleets, '--out', out];
+  const { exitCode, stdout, stderr } = await withLock(
+    'boot',
+    async () => await run(process.execPath, args, { signal: AbortSignal.timeout(BUILD_DEADLINE_MS) }),
+  );
   if (exitCode !== 0) throw new Error(`packaging failed:\n${stdout}${stderr}`);
   return out;
 };
@@ -174,8 +197,7 @@ const STANDBY_FIELDS = {
 /** @returns the folder with the function and its template */
 export const bundleDetach = async (): Promise<string> => {
   const source = join(PATHS.lab, 'baselines/detach');
-  const out = join(PATHS.work, 'package-detach');
-  await mkdir(out, { recursive: true });
+  const out = await ownFolder('detach');
   await build({
     entryPoints: [join(source, 'index.ts')],
     outfile: join(out, 'index.mjs'),

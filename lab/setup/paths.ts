@@ -22,6 +22,8 @@ export const PATHS = {
   terraform: join(WORK, 'terraform'),
   /** A clean Debian 12, for the boot script of the example fleet. */
   debian: join(WORK, 'debian'),
+  /** What the runs deploy, in a folder for each process. */
+  packages: join(WORK, 'packages'),
   logs: join(WORK, 'logs'),
 } as const;
 

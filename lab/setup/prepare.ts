@@ -2,13 +2,12 @@
  * Downloads and builds everything that the lab needs before it enters its namespaces, which have no network. Each part
  * has a stamp of its inputs, and is rebuilt only when they change.
  */
-import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { once } from 'node:events';
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { LINES, type Line, NEWEST } from '../apps/release-lines.ts';
 import { mustRun, run } from '../namespaces/command.ts';
+import { withLock } from './lock.ts';
 import { PATHS } from './paths.ts';
 import { findJdk, findPython } from './tools.ts';
 
@@ -84,15 +83,7 @@ export const CAS_PROJECT: MavenProject = {
   shared: [join(MEMBER_SOURCE, 'src/main'), join(MEMBER_SOURCE, `src/line-${NEWEST}`)],
 };
 
-const exclusively = async (work: () => Promise<void>): Promise<void> => {
-  await mkdir(PATHS.work, { recursive: true });
-  const unlock = await lock(join(PATHS.work, 'prepare.lock'));
-  try {
-    await work();
-  } finally {
-    unlock();
-  }
-};
+const exclusively = async (work: () => Promise<void>): Promise<void> => await withLock('prepare', work);
 
 /** The builds run in sequence, because they share Maven's download folder. */
 const makeMembers = async (lines: readonly Line[], say: ProgressListener): Promise<void> => {
@@ -214,23 +205,3 @@ const DEBIAN: Part = {
 
 const ownEnvironment = (): Record<string, string> =>
   Object.fromEntries(Object.entries(process.env).filter((entry): entry is [string, string] => entry[1] !== undefined));
-
-/**
- * An exclusive lock across processes. `flock` holds it while its standard input is open, so the lock is released
- * however this process ends.
- * @returns a function that releases the lock.
- */
-const lock = async (file: string): Promise<() => void> => {
-  const holder = spawn('flock', [file, 'sh', '-c', 'echo locked; exec cat'], {
-    stdio: ['pipe', 'pipe', 'inherit'],
-  });
-  const signal = AbortSignal.timeout(DOWNLOAD_DEADLINE_MS);
-  const ended = once(holder, 'exit', { signal }).then(() => 'ended');
-  const locked = once(holder.stdout, 'data', { signal }).then(() => 'locked');
-  // The promise that loses the race may reject later, for example at the timeout. These handlers prevent an unhandled
-  // rejection.
-  locked.catch(() => {});
-  ended.catch(() => {});
-  if ((await Promise.race([locked, ended])) === 'ended') throw new Error(`cannot lock ${file}`);
-  return () => holder.stdin.end();
-};
