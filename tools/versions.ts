@@ -7,6 +7,7 @@ import { parseArgs } from 'node:util';
 import { RELEASES } from '../test/e2e/hazelcast/releases.ts';
 import { ALL_CASES, JOBS, type Job } from './test/jobs.ts';
 import { INTERRUPTED, report, runJobs } from './test/run-jobs.ts';
+import { oneAtATime } from './test/schedule.ts';
 
 const jobsFor = (versions: readonly string[]): readonly Job[] => {
   if (versions.length === 0)
@@ -26,7 +27,7 @@ const known = RELEASES.map(({ version }) => version);
 const wanted = [...values.only, ...positionals];
 const unknown = wanted.find((version) => !known.includes(version));
 if (unknown === undefined) {
-  const results = await runJobs(jobsFor(wanted), { isStrict: true });
+  const results = await runJobs(oneAtATime(jobsFor(wanted)), { isStrict: true });
   process.exitCode = results === null ? INTERRUPTED : report(results);
 } else {
   console.error(`--only ${unknown}: there are ${known.join(', ')}`);

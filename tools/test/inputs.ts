@@ -1,46 +1,73 @@
-/** Decides whether a job's stored result still holds, by a digest of the files that the job can read. */
-import { execFileSync } from 'node:child_process';
+/**
+ * Decides whether a job's stored result still holds, by a digest of the files that the job can read. A file of no known
+ * kind counts as part of the package, which every job reads.
+ */
 import { hash } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { filesOf, isVitestJob, type Job } from './jobs.ts';
+import type { Source } from './source.ts';
 
-export interface Source {
-  /** The commit, followed by `-changed` if tracked files differ from it. */
-  readonly revision: string;
-  /** The digest of each file, whether committed or not. Files that git ignores are left out. */
-  readonly files: ReadonlyMap<string, string>;
-}
+/** The first match decides. */
+const KINDS = [
+  ['docs', /^docs\/|\.md$|^LICENSE$/],
+  ['checks', /^(biome\.json|knip\.json|\.oxlintrc\.json|\.git-blame-ignore-revs|\.ci\/)/],
+  ['pins', /^test\/simulation\/.*\.txt$/],
+  ['tests', /^(lab\/)?test\/|^vitest\.config\.ts$/],
+  ['tools', /^tools\/(?!node\/)/],
+  ['scenarios', /^lab\/scenarios\/.*\.ts$/],
+  ['lab', /^lab\//],
+] as const;
+type Kind = (typeof KINDS)[number][0] | 'package';
 
-/** @throws Error outside a git checkout */
-export const readSource = (checkout: string): Source => {
-  const git = (...args: readonly string[]): string =>
-    execFileSync('git', args, { cwd: checkout, encoding: 'utf8', stdio: 'pipe' });
-  const files = git('ls-files', '-z', '--cached', '--others', '--exclude-standard').split('\0');
-  const present = files.filter((file) => file !== '' && existsSync(join(checkout, file))).toSorted();
-  return {
-    revision: git('describe', '--always', '--abbrev=12', '--exclude=*', '--dirty=-changed').trim(),
-    files: new Map(present.map((file) => [file, hash('sha256', readFileSync(join(checkout, file)))])),
-  };
+const kindOf = (file: string): Kind => KINDS.find(([, pattern]) => pattern.test(file))?.[0] ?? 'package';
+
+/** npm runs the first when it installs or packs, and the lab runs the second. */
+const BUILD = ['tools/ship.ts', 'tools/package.ts'];
+const VITEST = ['vitest.config.ts', 'test/support/vitest/progress-reporter.ts'];
+/** This file imports every scenario, but a run plays only the one that it looks up there. */
+const CATALOGUE = 'lab/scenarios/all.ts';
+
+/** Fixtures and other files that no code names, because a test may find them by a computed path. */
+const unnamedTestFiles = ({ files }: Source): readonly string[] => {
+  const named = new Set([...files.values()].flatMap(({ names }) => names));
+  const isUnnamed = (file: string): boolean =>
+    !(file.endsWith('.ts') && (named.has(file) || file.endsWith('.test.ts')));
+  return [...files.keys()].filter((file) => kindOf(file) === 'tests' && isUnnamed(file));
 };
 
-const DOCS = /^docs\/|\.md$/;
-/** Tests, and the tools that choose them. The digest covers a job's own command, so it need not cover the job lists. */
-const TESTS = /\.test\.ts$|^tools\/(mutat|test\/(scenario-)?jobs\.ts)/;
-/** Only the jobs that read all tests read the benchmark and its results. The cold-start test imports startup.ts. */
-const BENCHMARK = /^tools\/bench(?!\/startup\.ts)/;
-/** The pinned results and messages of simulated stories. */
-const PINS = /^test\/simulation\/.*\.txt$/;
+/** The job's own code, and all code that it reaches from there. */
+const reachedBy = (job: Job, source: Source): ReadonlySet<string> => {
+  const ofKind = (kind: Kind): readonly string[] => [...source.files.keys()].filter((file) => kindOf(file) === kind);
+  const own = isVitestJob(job) ? [...filesOf(job), ...VITEST, ...unnamedTestFiles(source)] : job.script;
+  const reached = new Set([...own, ...(job.definitions ?? []), ...BUILD, ...ofKind('package')]);
+  const add = (files: readonly string[]): void => {
+    for (const file of files) reached.add(file);
+  };
+  // The loop also visits the files that it adds.
+  let hasLab = false;
+  for (const file of reached) {
+    const { names = [] } = source.files.get(file) ?? {};
+    const kind = kindOf(file);
+    if (file !== CATALOGUE) add(names);
+    // A test or a tool that imports the catalogue may play any scenario, unless its job says which.
+    if (names.includes(CATALOGUE) && kind !== 'lab' && job.definitions === undefined) add(ofKind('scenarios'));
+    // The lab starts scripts and builds applications by computed paths, so it counts as a whole.
+    if (kind === 'lab' && !hasLab) add(ofKind('lab'));
+    hasLab ||= kind === 'lab';
+  }
+  return reached;
+};
 
 export const digestOf = (job: Job, source: Source): string => {
   const { reads = [], environment } = job;
   const command = isVitestJob(job) ? filesOf(job) : job.script;
+  const reached = reachedBy(job, source);
   const isRead = (file: string): boolean => {
-    if (DOCS.test(file)) return reads.includes('docs');
-    if (PINS.test(file)) return command.some((each) => each.startsWith('test/simulation/'));
-    return !(TESTS.test(file) || BENCHMARK.test(file)) || reads.includes('tests') || command.includes(file);
+    const kind = kindOf(file);
+    if (kind === 'docs') return reads.includes('docs') || reached.has(file);
+    if (kind === 'pins') return command.some((each) => each.startsWith('test/simulation/'));
+    return reads.includes('code') || reached.has(file);
   };
-  const files = [...source.files].filter(([file]) => isRead(file));
+  const files = [...source.files].flatMap(([file, { digest }]) => (isRead(file) ? [[file, digest]] : []));
   const revision = reads.includes('commit') ? source.revision : null;
   return hash('sha256', JSON.stringify({ command, environment, files, revision })).slice(0, 16);
 };

@@ -1,9 +1,10 @@
 /**
- * Every test job but the lab scenarios, in the order in which it runs. A job is one run of vitest or of a script. A
- * test's folder decides its job, and so its tier; test/repository/tools/jobs.test.ts checks that it has exactly one.
+ * Every test job but the lab scenarios, in the order in which it runs alone. A job is one run of vitest or of a script.
+ * A test's folder decides its job, and so its tier; test/repository/tools/jobs.test.ts checks that it has exactly one.
  */
 import { basename } from 'node:path';
 import { RELEASES } from '../../test/e2e/hazelcast/releases.ts';
+import { definitionsOf } from './definitions.ts';
 import { filesIn } from './projects.ts';
 import type { Requirement } from './requirements.ts';
 
@@ -17,8 +18,15 @@ interface JobBase {
   readonly tier: Tier;
   readonly needs?: readonly Requirement[];
   readonly environment?: Readonly<Record<string, string>>;
-  /** Besides the code and the job's own tests, a change to these voids its stored result (inputs.ts). */
-  readonly reads?: readonly ('docs' | 'tests' | 'commit')[];
+  /** Besides the package and what its own code names, the job reads these (inputs.ts). `code` is all but the docs. */
+  readonly reads?: readonly ('docs' | 'code' | 'commit')[];
+  /** The files that define the only lab scenario that the job plays. */
+  readonly definitions?: readonly string[];
+  /**
+   * By default a job runs alone, because it uses every core or has deadlines of seconds. In `test:release` and
+   * `test:full`, jobs that mostly wait can run side by side.
+   */
+  readonly runs?: 'side by side' | 'last';
   /** The job plays this lab scenario with its default options. */
   readonly scenario?: string;
   /** The job runs some cases of its files. `test:full` runs all of them instead, in jobs of `ALL_CASES`. */
@@ -48,7 +56,7 @@ export const QUICK: VitestJob = {
   title: 'safety rules, configuration, CLI, reports, adapters and docs',
   tier: 'test',
   paths: ['test/unit', 'test/repository', 'lab/test/unit'],
-  reads: ['docs', 'tests'],
+  reads: ['docs', 'code'],
 };
 
 const TEST: readonly Job[] = [
@@ -83,6 +91,8 @@ const TEST: readonly Job[] = [
     needs: ['lab', 'functions'],
     paths: ['test/e2e/fleet/hung-member.test.ts'],
     scenario: 'hung-member',
+    definitions: definitionsOf('hung-member'),
+    runs: 'side by side',
   },
 ];
 
@@ -92,7 +102,7 @@ const CI: readonly Job[] = [
     title: 'format, types, lint and dead code',
     tier: 'ci',
     script: ['tools/check.ts'],
-    reads: ['tests'],
+    reads: ['code'],
   },
   {
     name: 'stories',
@@ -115,6 +125,8 @@ const CI: readonly Job[] = [
     needs: ['lab', 'filters', 'functions'],
     paths: ['test/e2e/fleet/quorum-loss.test.ts'],
     scenario: 'quorum-loss',
+    definitions: definitionsOf('quorum-loss'),
+    runs: 'side by side',
   },
   {
     name: 'fences',
@@ -210,6 +222,8 @@ const RELEASE: readonly Job[] = [
     tier: 'release',
     needs: ['lab', 'filters'],
     paths: ['test/e2e/fleet/journey.test.ts'],
+    // No other job that runs `npm pack` may run side by side, because packing rewrites lib/.
+    runs: 'side by side',
   },
 ];
 

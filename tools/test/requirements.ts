@@ -35,6 +35,7 @@ const REQUIREMENTS = {
   linux: { missing: missingHostTools },
   moto: { missing: () => [...missingHostTools(), ...missingPython()], prepare: prepareMoto },
   lab: { missing: missingTools, prepare: async () => await prepare() },
+  oldHazelcast: { missing: missingTools, prepare: async () => await prepare(['2.6']) },
   filters: { missing: missingFilters },
   browser: { missing: missingBrowser },
   awsCli: { missing: missingAwsCli },

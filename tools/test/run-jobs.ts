@@ -1,15 +1,19 @@
-/** Runs test jobs sequentially, each of them once. Tests with real-time deadlines need exclusive use of the machine. */
+/** Runs test jobs by their schedule, each of them once. */
+import { randomUUID } from 'node:crypto';
+import { setMaxListeners } from 'node:events';
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { reasonOf } from '../../lab/namespaces/command.ts';
 import { PATHS } from '../../lab/setup/paths.ts';
 import { describeMissing } from '../../lab/setup/tools.ts';
+import { durationText } from './durations.ts';
 import { filesOf, isVitestJob, type Job } from './jobs.ts';
 import { CHECKOUT, COMPILE_CACHE, filesIn, PROJECTS } from './projects.ts';
 import { BUILT_FUNCTIONS, createProvider, type Provide } from './requirements.ts';
 import { type Options, runScript } from './run-script.ts';
-import { measurementsOf } from './stored-results.ts';
-import { type Counts, closingLines, hasFailed, type JobResult } from './tally.ts';
+import type { Schedule } from './schedule.ts';
+import { logOf, measurementsOf, RESULTS } from './stored-results.ts';
+import { type Counts, closingLines, hasFailed, type JobResult, statusOf } from './tally.ts';
 import { countsIn } from './vitest-report.ts';
 
 export interface RunOptions {
@@ -21,35 +25,68 @@ export interface RunOptions {
 
 /** Vitest allows its own teardown 10 s; the rest is for a busy machine. */
 const EXIT_WITHIN_MS = 60_000;
+/** Of a job that fails beside others, only the end of the output is printed. */
+const FAILURE_LINES = 15;
 const REPORTERS = ['minimal', './test/support/vitest/progress-reporter.ts', 'json'];
 
 /** The exit code of a process that Ctrl+C has ended. */
 export const INTERRUPTED = 130;
 
 /** A failed job does not stop the later ones. @returns `null` if the run was interrupted */
-export const runJobs = async (jobs: readonly Job[], { isStrict, store }: RunOptions): Promise<JobResult[] | null> => {
+export const runJobs = async (schedule: Schedule, { isStrict, store }: RunOptions): Promise<JobResult[] | null> => {
+  const { alone, sideBySide, labs, last } = schedule;
+  const jobs = [...alone, ...sideBySide, ...last];
   const interruption = new AbortController();
   for (const name of ['SIGINT', 'SIGTERM']) process.on(name, () => interruption.abort());
   const { signal } = interruption;
+  setMaxListeners(0, signal);
   signal.addEventListener('abort', () => console.log('\nStopping. Pending downloads and builds end first.'));
   const provide = createProvider();
   const results: JobResult[] = [];
-  for (const [index, job] of jobs.entries()) {
-    console.log(`\n=== [${index + 1}/${jobs.length}] ${job.name}: ${job.title}`);
+
+  const runOne = async (job: Job): Promise<void> => {
+    const isAlone = !sideBySide.includes(job);
+    const place = `[${jobs.indexOf(job) + 1}/${jobs.length}] ${job.name}`;
+    console.log(isAlone ? `\n=== ${place}: ${job.title}` : `${'start'.padEnd(9)}${place}`);
     let log = '';
     const onOutput = (text: string): void => {
       log += text;
-      process.stdout.write(text);
+      if (isAlone) process.stdout.write(text);
     };
     const context = { provide, isStrict, signal, onOutput, isStored: store !== undefined };
     const startedAtMs = performance.now();
     const [counts] = await Promise.all([runJob(job, context), prepareBeside(job, jobs, provide)]);
-    if (signal.aborted) return null;
-    const result = { job: job.name, ...counts, seconds: (performance.now() - startedAtMs) / 1_000 };
-    results.push(store?.(job, result, log) ?? result);
+    if (signal.aborted) return;
+    const ended = { job: job.name, ...counts, seconds: (performance.now() - startedAtMs) / 1_000 };
+    const result = store?.(job, ended, log) ?? ended;
+    results.push(result);
+    if (!(isAlone || signal.aborted)) console.log(endingOf(place, result, log));
+  };
+  const runInTurn = async (queue: Job[]): Promise<void> => {
+    for (let job = queue.shift(); job !== undefined && !signal.aborted; job = queue.shift()) await runOne(job);
+  };
+
+  await runInTurn([...alone]);
+  if (sideBySide.length > 0 && !signal.aborted) {
+    console.log(`\n=== ${sideBySide.length} jobs, ${labs} at a time`);
+    // A download or a build would starve the labs that are already running.
+    await provideAll(sideBySide, provide);
+    const queue = [...sideBySide];
+    await Promise.all(Array.from({ length: labs }, async () => await runInTurn(queue)));
   }
-  return results;
+  await runInTurn([...last]);
+  return signal.aborted ? null : results;
 };
+
+const endingOf = (place: string, result: JobResult, log: string): string => {
+  const line = `${statusOf(result).padEnd(9)}${place}, ${durationText(result.seconds)}`;
+  if (!hasFailed(result)) return line;
+  const details = [...log.trimEnd().split('\n').slice(-FAILURE_LINES), `Whole output: ${RESULTS}/${logOf(result)}`];
+  return [line, ...details.map((each) => `       | ${each}`)].join('\n');
+};
+
+const provideAll = async (jobs: readonly Job[], provide: Provide): Promise<void> =>
+  void (await Promise.allSettled(jobs.map(async ({ needs = [] }) => await provide(needs))));
 
 /**
  * Downloads and builds leave a core idle, so they run beside a job that has no real-time deadlines. The provider keeps
@@ -57,7 +94,7 @@ export const runJobs = async (jobs: readonly Job[], { isStrict, store }: RunOpti
  */
 export const prepareBeside = async (job: Job, jobs: readonly Job[], provide: Provide): Promise<void> => {
   if (!isVitestJob(job) || filesIn(PROJECTS.computing, filesOf(job)).length === 0) return;
-  await Promise.allSettled(jobs.map(async ({ needs = [] }) => await provide(needs)));
+  await provideAll(jobs, provide);
 };
 
 /** Prints the table. @returns the exit code */
@@ -105,8 +142,7 @@ const prepare = async ({ needs = [] }: Job, { provide, isStrict, onOutput }: Job
 
 /** A run that exits with an error but has no failed test, as after an unhandled rejection, counts as one failure. */
 const runVitest = async (files: readonly string[], options: Options): Promise<Counts> => {
-  const reportFile = join(PATHS.work, `vitest-${process.pid}.json`);
-  rmSync(reportFile, { force: true });
+  const reportFile = join(PATHS.work, `vitest-${randomUUID()}.json`);
   const reporters = [...REPORTERS.map((reporter) => `--reporter=${reporter}`), `--outputFile.json=${reportFile}`];
   // Vitest writes to a pipe here. FORCE_COLOR would also reach the programs whose output the tests read.
   const colour = process.stdout.isTTY ? '--color' : '--no-color';

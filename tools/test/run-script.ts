@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { createMark } from './leftovers.ts';
 import { CHECKOUT } from './projects.ts';
 
 /** Ends a job that hangs. The longest job takes about 22 minutes on two cores. */
@@ -27,12 +28,13 @@ export const runScript = async (
   args: readonly string[],
   { environment, onOutput = () => {}, signal, exits }: Options,
 ): Promise<boolean> => {
+  const mark = createMark();
   const child = spawn(process.execPath, args, {
     cwd: CHECKOUT,
     stdio: ['ignore', 'pipe', 'pipe'],
     timeout: RUN_TIMEOUT_MS,
     killSignal: 'SIGKILL',
-    env: { ...process.env, ...environment },
+    env: { ...process.env, ...environment, ...mark.environment },
   });
   const interrupt = (): void => void child.kill('SIGINT');
   signal?.addEventListener('abort', interrupt);
@@ -48,6 +50,7 @@ export const runScript = async (
   });
   const closed = new Promise((resolve) => child.once('close', resolve));
   await once(child, 'exit');
+  if (signal?.aborted || child.signalCode !== null) mark.killAll();
   // A process that the script left behind may hold its output streams open.
   await Promise.race([closed, sleep(OUTPUT_WITHIN_MS, null, { ref: false })]);
   for (const stream of [child.stdout, child.stderr]) stream.destroy();

@@ -13,13 +13,25 @@ export const measurementsOf = (job: string): string => `${RESULTS}/${job}.measur
 
 const Stored = v.object({ inputs: v.string(), result: JobResult });
 
-/** `null`: the job has not run with these inputs, or its file cannot be read. */
-export const readResult = (folder: string, job: string, inputs: string): JobResult | null => {
+const readStored = (folder: string, job: string): v.InferOutput<typeof Stored> | null => {
   const file = join(folder, `${job}.json`);
   if (!existsSync(file)) return null;
   const parsed = v.safeParse(Stored, parseJson(readFileSync(file, 'utf8')));
-  return parsed.success && parsed.output.inputs === inputs ? parsed.output.result : null;
+  return parsed.success ? parsed.output : null;
 };
+
+/** `null`: the job has not run with these inputs, or its file cannot be read. */
+export const readResult = (folder: string, job: string, inputs: string): JobResult | null => {
+  const stored = readStored(folder, job);
+  return stored?.inputs === inputs ? stored.result : null;
+};
+
+/** The latest result, even if it is void. */
+export const lastResult = (folder: string, job: string): JobResult | null => readStored(folder, job)?.result ?? null;
+
+/** The name of a stored result's log file. */
+export const logOf = (result: JobResult): string =>
+  hasFailed(result) ? `${result.job}.failure-${(result.earlierFailures ?? 0) + 1}.log` : `${result.job}.log`;
 
 /**
  * A later pass does not hide a failure: the result counts earlier failures with the same inputs, and their logs are kept.
@@ -32,7 +44,7 @@ export const storeResult = (folder: string, result: JobResult, inputs: string, l
   const stored = { ...result, ...(earlierFailures > 0 && { earlierFailures }) };
   const path = join(folder, result.job);
   mkdirSync(folder, { recursive: true });
-  writeFileSync(hasFailed(result) ? `${path}.failure-${earlierFailures + 1}.log` : `${path}.log`, log);
+  writeFileSync(join(folder, logOf(stored)), log);
   writeFileSync(`${path}.part`, `${JSON.stringify({ inputs, result: stored }, null, 2)}\n`);
   renameSync(`${path}.part`, `${path}.json`);
   return stored;

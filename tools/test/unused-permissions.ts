@@ -2,10 +2,11 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { validate } from '../../lab/measure/result.ts';
 import { unusedPermissions } from '../../lab/measure/unused-permissions.ts';
-import { digestOf, readSource } from './inputs.ts';
+import { digestOf } from './inputs.ts';
 import { JOBS } from './jobs.ts';
 import { CHECKOUT } from './projects.ts';
 import { SCENARIO_JOBS } from './scenario-jobs.ts';
+import { readSource } from './source.ts';
 import { measurementsOf, RESULTS, readResult } from './stored-results.ts';
 
 const source = readSource(CHECKOUT);

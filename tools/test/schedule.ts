@@ -1,0 +1,40 @@
+/** Decides which jobs run side by side, in which order, and how long that takes. */
+import type { Job } from './jobs.ts';
+
+/** A lab averages 0.4 to 0.5 of a core and under 1.8 GB (measured). The rest is for the one lab that is booting. */
+const LABS_PER_CORE = 1.5;
+const BYTES_PER_LAB = 2.5 * 2 ** 30;
+
+export const labsFor = (cores: number, freeBytes: number): number =>
+  Math.max(1, Math.floor(Math.min(cores * LABS_PER_CORE, freeBytes / BYTES_PER_LAB)));
+
+export interface Schedule {
+  /** These run first, one at a time, in the order of their lists. */
+  readonly alone: readonly Job[];
+  /** The longest comes first, so that no lab is left running by itself at the end. */
+  readonly sideBySide: readonly Job[];
+  readonly labs: number;
+  /** These check the results of the other jobs. */
+  readonly last: readonly Job[];
+}
+
+export type SecondsOf = (job: Job) => number;
+
+export const oneAtATime = (jobs: readonly Job[]): Schedule => ({ alone: jobs, sideBySide: [], labs: 1, last: [] });
+
+export const scheduleOf = (jobs: readonly Job[], labs: number, secondsOf: SecondsOf): Schedule => {
+  const sharing = jobs.filter(({ runs }) => runs === 'side by side');
+  const sideBySide = labs > 1 && sharing.length > 1 ? sharing.toSorted((a, b) => secondsOf(b) - secondsOf(a)) : [];
+  const last = jobs.filter(({ runs }) => runs === 'last');
+  return { alone: jobs.filter((job) => !(sideBySide.includes(job) || last.includes(job))), sideBySide, labs, last };
+};
+
+/** Each of the jobs that run side by side takes the lab that is free first. */
+export const expectedSeconds = ({ alone, sideBySide, labs, last }: Schedule, secondsOf: SecondsOf): number => {
+  let ends: readonly number[] = Array.from({ length: labs }, () => 0);
+  for (const job of sideBySide) {
+    const [first = 0, ...others] = ends;
+    ends = [first + secondsOf(job), ...others].toSorted((a, b) => a - b);
+  }
+  return [...alone, ...last].reduce((sum, job) => sum + secondsOf(job), Math.max(...ends));
+};
