@@ -9,10 +9,10 @@ import type { Source } from './source.ts';
 /** The first match decides. */
 const KINDS = [
   ['docs', /^docs\/|\.md$|^LICENSE$/],
-  ['checks', /^(biome\.json|knip\.json|\.oxlintrc\.json|\.git-blame-ignore-revs|\.ci\/)/],
+  ['checks', /^(biome\.json|knip\.json|\.oxlintrc\.json|\.git-blame-ignore-revs|\.ci\/|tools\/.*\.grit$)/],
   ['pins', /^test\/simulation\/.*\.txt$/],
   ['tests', /^(lab\/)?test\/|^vitest\.config\.ts$/],
-  ['tools', /^tools\/(?!node\/)/],
+  ['tools', /^tools\/(bench\/|test\/|.*\.ts$)/],
   ['scenarios', /^lab\/scenarios\/.*\.ts$/],
   ['lab', /^lab\//],
 ] as const;
@@ -20,7 +20,7 @@ type Kind = (typeof KINDS)[number][0] | 'package';
 
 const kindOf = (file: string): Kind => KINDS.find(([, pattern]) => pattern.test(file))?.[0] ?? 'package';
 
-/** npm runs the first when it installs or packs, and the lab runs the second. */
+/** The package runs no other code of the checkout. npm runs the first when it packs, and the lab runs the second. */
 const BUILD = ['tools/ship.ts', 'tools/package.ts'];
 const VITEST = ['vitest.config.ts', 'test/support/vitest/progress-reporter.ts'];
 /** This file imports every scenario, but a run plays only the one that it looks up there. */
@@ -47,7 +47,7 @@ const reachedBy = (job: Job, source: Source): ReadonlySet<string> => {
   for (const file of reached) {
     const { names = [] } = source.files.get(file) ?? {};
     const kind = kindOf(file);
-    if (file !== CATALOGUE) add(names);
+    if (kind !== 'package' && file !== CATALOGUE) add(names);
     // A test or a tool that imports the catalogue may play any scenario, unless its job says which.
     if (names.includes(CATALOGUE) && kind !== 'lab' && job.definitions === undefined) add(ofKind('scenarios'));
     // The lab starts scripts and builds applications by computed paths, so it counts as a whole.

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { SCENARIOS } from '../../../lab/scenarios/all.ts';
+import { COVERED } from '../../../tools/test/covered-scenarios.ts';
 import { filesOf, isVitestJob, JOBS, jobsUpTo, QUICK } from '../../../tools/test/jobs.ts';
 import { filesIn, PROJECTS } from '../../../tools/test/projects.ts';
 import { SCENARIO_JOBS } from '../../../tools/test/scenario-jobs.ts';
@@ -54,10 +55,31 @@ it('every pattern of a job matches a file', () => {
   expect(unmatched).toEqual([]);
 });
 
-it('every scenario is played by one job, and no two jobs share a name', () => {
-  const played = EVERY_JOB.flatMap(({ scenario }) => scenario ?? []);
+it('every scenario is played by one job or covered by others, and no two jobs share a name', () => {
+  const played = [...EVERY_JOB.flatMap(({ scenario }) => scenario ?? []), ...Object.keys(COVERED)];
   expect(played.toSorted()).toEqual(SCENARIOS.map(({ name }) => name).toSorted());
   expect(repeatedIn(EVERY_JOB.map(({ name }) => name))).toEqual([]);
+});
+
+it('whatever covers a scenario without a job still exists', () => {
+  const gone = Object.values(COVERED)
+    .flat()
+    .filter((cover) =>
+      typeof cover === 'string'
+        ? !EVERY_JOB.some(({ name }) => name === cover)
+        : !readFileSync(cover[0], 'utf8').includes(cover[1]),
+    );
+  expect(gone).toEqual([]);
+});
+
+it('a scenario runs alone if it needs gigabytes of heap, Spring Boot or more than six members', () => {
+  const heavy = SCENARIOS.filter(
+    ({ javaOptions = '', app, size = 3 }) => /-Xm[sx]\d+g/.test(javaOptions) || app !== undefined || size > 6,
+  ).map(({ name }) => name);
+  const sharing = SCENARIO_JOBS.filter(({ runs }) => runs === 'side by side').map(({ name }) => name);
+  expect(heavy).toContain('real-gc');
+  expect(sharing).toContain('scenario.no-agent');
+  expect(sharing.filter((name) => heavy.includes(name.split('.').at(-1)!) || /\.(large|cas)\./.test(name))).toEqual([]);
 });
 
 it('the scenarios of test:release exist', () => {

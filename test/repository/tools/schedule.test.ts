@@ -1,0 +1,35 @@
+import { expect, it } from 'vitest';
+import type { Job } from '../../../tools/test/jobs.ts';
+import { expectedSeconds, labsFor, scheduleOf } from '../../../tools/test/schedule.ts';
+
+const GB = 2 ** 30;
+const jobOf = (seconds: number, runs?: Job['runs']): Job => ({
+  name: String(seconds),
+  title: '',
+  tier: 'full',
+  script: [],
+  ...(runs && { runs }),
+});
+const secondsOf = ({ name }: Job) => Number(name);
+const JOBS = [jobOf(1, 'last'), ...[20, 60, 30].map((each) => jobOf(each, 'side by side')), jobOf(100), jobOf(200)];
+
+it.each([
+  [2, 24, 3],
+  [8, 24, 9],
+  [2, 6, 2],
+  [1, 1, 1],
+])('%i cores and %i GB allow %i labs', (cores, gigabytes, labs) => {
+  expect(labsFor(cores, gigabytes * GB)).toBe(labs);
+});
+
+it('starts the longest of the jobs that run side by side first', () => {
+  const { alone, sideBySide, last } = scheduleOf(JOBS, 2, secondsOf);
+  expect([alone, sideBySide, last].map((jobs) => jobs.map(secondsOf))).toEqual([[100, 200], [60, 30, 20], [1]]);
+});
+
+it.each([
+  [1, 411],
+  [2, 361],
+])('with %i labs, expects %i s', (labs, seconds) => {
+  expect(expectedSeconds(scheduleOf(JOBS, labs, secondsOf), secondsOf)).toBe(seconds);
+});
