@@ -360,6 +360,21 @@ export const RULES: readonly AuditRule[] = [
       'https://aws.amazon.com/blogs/storage/migrate-your-amazon-ebs-volumes-from-gp2-to-gp3-and-save-up-to-20-on-costs/',
   },
   {
+    name: 'no unit',
+    action: 'Run the member as a systemd unit',
+    of: 'isRestartable',
+    // The worst cases allow a restart as long as a boot, so they would understate this cost.
+    effect: {
+      effect: 'Quorate cannot restart it, and the cluster waits for a new instance',
+      gain: 'the member can be restarted in place, without a new instance,',
+      when: 'a member crashes or is killed',
+    },
+    remedy:
+      'run the JVM as an enabled systemd unit of its own, or in a Docker or Podman container with a restart policy. Do so in the launch template or image too. In a fleets file, name the unit in member.service: that is all it takes if the unit already exists',
+    snippet: () => ({ where: 'under [Service] in the unit', lines: ['Restart=always', `TimeoutStopSec=${STOP_S}`] }),
+    source: 'docs/deploy.md, "Hosts"',
+  },
+  {
     name: 'no restart policy',
     action: 'Restart a member that exits',
     of: 'restartsOnExit',

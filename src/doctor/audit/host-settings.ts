@@ -91,7 +91,8 @@ const startSettings = (hosts: readonly HostFacts[]): SettingsPart =>
       'isRestartable',
       hosts,
       reported('owner', (owner) => owner !== 'process'),
-      (ids) => `neither a unit nor a container runs the member on ${ids}`,
+      // A deployed document does not look for a unit that `member.service` does not name.
+      (ids) => `neither a unit nor a container is known to run the member on ${ids}`,
     ),
     fleetFlag(
       'restartsOnExit',

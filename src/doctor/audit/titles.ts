@@ -10,6 +10,7 @@ const TITLES: Readonly<Record<string, string>> = {
   'no way to refuse a peer': 'no packet filter for fencing',
   'check that asks the cluster': 'health check depends on other members',
   'split-brain protection': 'split-brain protection that one eviction would trip',
+  'no unit': 'no unit or container runs the member',
   'wrong unit': 'member.service is not the unit of the member',
   'slow check': 'slow load balancer health check',
   'second backup': 'a second backup',

@@ -62,6 +62,7 @@ const READ_AT_START: readonly (keyof RecoverySettings)[] = [
   'limitsMetaspace',
   'exitsOnOutOfMemory',
   'heapDumpS',
+  'isRestartable',
 ];
 
 export const ROLLING_RESTART = 'a rolling restart';

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import type { FirstLook } from '../../../src/doctor/first-look/first-look.ts';
 import { goodAudit } from '../../support/audit/answers.ts';
-import { GOOD_HOST } from '../../support/audit/fleet.ts';
+import { GOOD_HOST, HOST_WITHOUT_UNIT } from '../../support/audit/fleet.ts';
 import { useWire } from '../../support/aws/use-wire.ts';
 import { agentsJson, groupXml, IDS } from '../../support/aws/wire-fleet.ts';
 import { json, jsonError, xml, xmlError } from '../../support/aws/wire-server.ts';
@@ -173,6 +173,17 @@ describe('quorate audit --group', () => {
       expect(words.filter((word) => word === name)).toHaveLength(3);
     },
   );
+
+  it('finds a JVM that no unit runs, and can show it restarted with that change', async () => {
+    hostsPrint(() => `port=5701\nservice=none\nversion=5.7.0\n${HOST_WITHOUT_UNIT}`);
+
+    const { exit, out } = await audit('--hosts');
+
+    expect(exit).toBe(1);
+    expect(out.replace(/\s+/g, ' ')).toMatch(
+      /the hung member is .*? restarted .*Run the member as a systemd unit \(high\) Found neither a unit nor a container .* Requires A rolling restart/,
+    );
+  });
 
   it('writes the page, or says why it cannot', async () => {
     const file = newFile();

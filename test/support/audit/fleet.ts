@@ -24,6 +24,12 @@ zones=ZONE_AWARE
 map=sessions 1 0 PutIfAbsentMergePolicy
 done`;
 
+/** The same host, if a boot script has started the JVM. */
+export const HOST_WITHOUT_UNIT = GOOD_HOST.replace('owner=unit', 'owner=process').replace(
+  /^(Restart|boot|TimeoutStopUSec)=.*\n/gm,
+  '',
+);
+
 export const hostsWith = (change: (text: string) => string): readonly HostFacts[] =>
   IDS.map((id) => readHostText(id, change(GOOD_HOST)));
 

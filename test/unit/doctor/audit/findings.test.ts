@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { auditOf } from '../../../../src/doctor/audit/audit.ts';
 import type { AuditFacts } from '../../../../src/doctor/audit/facts.ts';
 import { RULES } from '../../../../src/doctor/audit/findings.ts';
-import { GOOD_FACTS, goodFactsWith, hostsWith } from '../../../support/audit/fleet.ts';
+import { GOOD_FACTS, GOOD_HOST, goodFactsWith, HOST_WITHOUT_UNIT, hostsWith } from '../../../support/audit/fleet.ts';
 import { IDS } from '../../../support/aws/wire-fleet.ts';
 
 const namesIn = (facts: AuditFacts): readonly string[] => auditOf(facts).findings.map(({ name }) => name);
@@ -53,6 +53,7 @@ const PLANTED: Readonly<Record<string, Partial<AuditFacts>>> = {
   'no limit of Metaspace': goodFactsWith.hosts('MaxMetaspaceSize=256m', ''),
   'lives on without memory': goodFactsWith.hosts('ExitOnOutOfMemoryError=yes', ''),
   'heap dump': goodFactsWith.hosts('MaxHeapSize=2g', 'MaxHeapSize=8g\nHeapDumpOnOutOfMemoryError=yes'),
+  'no unit': goodFactsWith.hosts(GOOD_HOST, HOST_WITHOUT_UNIT),
   'no restart policy': goodFactsWith.hosts('Restart=always', 'Restart=on-abnormal'),
   'unit not enabled': goodFactsWith.hosts('boot=enabled', 'boot=disabled'),
   'no SSM agent': { agents: known(IDS.slice(1)) },
