@@ -17,9 +17,11 @@ settings_in() {
     function value() { text = $0; sub(/^[^>]*>[ \t\r]*/, "", text); sub(/[ \t\r]+$/, "", text); return word(text) }
     function word(text) { return text ~ /^[A-Za-z0-9._:*-]+$/ && length(text) < 80 ? text : "?" }
     function quoted(name) {
-      return match($0, "[ \t]" name "=(\"[^\"]*\"|\047[^\047]*\047)") ? substr($0, RSTART + length(name) + 3, RLENGTH - length(name) - 4) : ""
+      if (!match($0, "[ \t]" name "[ \t]*=[ \t]*(\"[^\"]*\"|\047[^\047]*\047)")) return ""
+      pair = substr($0, RSTART, RLENGTH - 1)
+      return substr(pair, match(pair, "[\"\047]") + 1)
     }
-    function attribute(name) { return quoted(name) == "" ? "" : word(quoted(name)) }
+    function attribute(name, otherwise) { return quoted(name) == "" ? otherwise : word(quoted(name)) }
     # A name may contain any character, so it is percent-encoded. A missing name, or one with a variable, is unknown.
     function encoded(name,    at, letter, all) {
       if (name == "" || length(name) > 200 || name ~ /[$][{]/) return "?"
@@ -28,6 +30,13 @@ settings_in() {
         all = all (letter ~ /[A-Za-z0-9._:*\/-]/ ? letter : sprintf("%%%02X", code[letter]))
       }
       return all
+    }
+    # Prints `size-limit=POLICY SIZE`, and `stored` if the map has a MapStore. The line belongs to the `map` line that follows, so that
+    # truncated output never has a map without its limit. Earlier versions of the audit ignore a name with a hyphen.
+    function print_size_limit() {
+      # A class of the application evicts whatever the eviction policy is. A member reports the size 0 as the largest integer.
+      if ((toupper(eviction) == "NONE" && !has_evictor) || size ~ /^(0+[mMgG]?|-[0-9]+|2147483647)$/) return
+      print "size-limit=" size_policy " " (eviction == "?" ? "?" : size) (is_stored ? " stored" : "")
     }
     BEGIN { for (n = 1; n < 256; n++) code[sprintf("%c", n)] = n }
     /^<!--/ { is_comment = 1 }
@@ -47,13 +56,78 @@ settings_in() {
     /^<(minimum-cluster-size|quorum-size)>/ && least[rule] != "?" { least[rule] = value() }
     /^<(quorum-)?function-class-name>/ { least[rule] = "?" }
     /^<(split-brain-protection|quorum)-ref>/ { value(); is_used[text] = 1 }
-    /^<map[ \t\/>]/ { map = encoded(quoted("name")); copies = 1; spare = 0; merge = "" }
+    /^<map[ \t\/>]/ {
+      map = encoded(quoted("name")); copies = 1; spare = 0; merge = ""
+      eviction = "NONE"; size = 0; size_policy = "default"; has_evictor = is_stored = 0
+    }
+    # The caches inside a map have size limits of their own, which lose no entry.
+    /^<\/?(near-cache|query-caches)[ \t\/>]/ { is_cache = $0 !~ /^<\/|\/>/ }
+    /^<eviction[ \t]/ && !is_cache {
+      eviction = attribute("eviction-policy", eviction); size = attribute("size", size); size_policy = attribute("max-size-policy", size_policy)
+      if (quoted("comparator-class-name") != "") has_evictor = 1
+    }
+    # Before 4.0, the size limit has these three elements instead.
+    /^<eviction-policy[ \t]*>/ && !is_cache { eviction = value() }
+    /^<max-size[ \t>]/ && !is_cache { size = value(); size_policy = attribute("policy", size_policy) }
+    /^<map-eviction-policy-class-name[ \t]*>/ { has_evictor = 1 }
+    /^<map-store[ \t>]/ { is_stored = attribute("enabled", "true") == "true" }
     /^<backup-count>/ { copies = value() }
     /^<async-backup-count>/ { spare = value() }
     /^<statistics-enabled>/ && map != "" && value() != "true" { print "nostats=" map }
     /^<merge-policy[ >]/ { merge = value(); sub(/.*\./, "", merge) }
-    /^<\/map>|^<map([ \t][^>]*)?\/>/ && map != "" { print "map=" map " " copies " " spare " " merge; map = "" }
+    /^<\/map>|^<map([ \t][^>]*)?\/>/ && map != "" { print_size_limit(); print "map=" map " " copies " " spare " " merge; map = "" }
     END { for (rule in is_used) if (is_on[rule]) print "protection=" encoded(rule) " " (rule in least ? least[rule] : 2) }'
+}
+
+# Translates the maps of a YAML configuration (since 3.12) into XML for `settings_in`. Aliases are not followed, and all other settings
+# are left out, so the result never counts as the whole configuration.
+yaml_maps_as_xml() {
+  awk '
+    function unquoted(text) { sub(/[ \t]+$/, "", text); return text ~ /^["\047]/ ? substr(text, 2, length(text) - 2) : text }
+    function escaped(text) { gsub(/&/, "\\&amp;", text); gsub(/</, "\\&lt;", text); gsub(/>/, "\\&gt;", text); gsub(/"/, "\\&quot;", text); return text }
+    function take(pattern) { if (!match(rest, pattern)) return 0; taken = substr(rest, 1, RLENGTH); rest = substr(rest, RLENGTH + 1); return 1 }
+    # The root key `hazelcast` is optional. Sets `path` to the keys below the name of a map.
+    function is_in_map(    at) {
+      name_at = keys[1] == "hazelcast" ? 3 : 2
+      path = ""
+      for (at = name_at + 1; at <= depth; at++) path = path "/" keys[at]
+      return depth >= name_at && keys[name_at - 1] == "map"
+    }
+    function on_key(key) {
+      keys[++depth] = key
+      indents[depth] = indent
+      if (!is_in_map()) return
+      if (path == "") { print end "<map name=\"" (index(key, VARIABLE) ? "" : escaped(key)) "\">"; end = "</map>" }
+      if (path == "/map-store") print "<map-store>"
+    }
+    function on_value(text) {
+      if (!is_in_map()) return
+      text = escaped(text)
+      if (path ~ /^\/((async-)?backup-count|merge-policy|max-size|eviction-policy|map-eviction-policy-class-name)$/) print "<" keys[depth] ">" text
+      if (path == "/merge-policy/class-name" || path == "/max-size/max-size") print "<" keys[depth - 1] ">" text
+      if (path == "/max-size/policy") print "<eviction max-size-policy=\"" text "\"/>"
+      if (path ~ /^\/(eviction\/(size|max-size-policy|eviction-policy|comparator-class-name)|map-store\/enabled)$/) print "<" keys[depth - 1] " " keys[depth] "=\"" text "\"/>"
+    }
+    BEGIN { VARIABLE = "\001"; QUOTED = "\"[^\"]*\"|\047[^\047]*\047" }
+    {
+      rest = $0
+      sub(/\r$/, "", rest); sub(/(^|[ \t])#.*/, "", rest); gsub(/[$][{][^}]*[}]/, VARIABLE, rest)
+      if (!(indent = match(rest, /[^ \t]/))) next
+      if (!braces) while (depth && indents[depth] >= indent) depth--
+      while (rest != "") {
+        # Anchors and tags are skipped, like the separators.
+        if (take("^([ \t,]+|[&!][^ \t]*)")) continue
+        if (take("^[{]")) parents[++braces] = depth
+        else if (braces && take("^[}]")) depth = parents[braces--]
+        else if (take("^(" QUOTED ")[ \t]*:") || take("^[^\"\047:,{}]([^:,{}]|:[^ \t,{}])*:([ \t]|$)")) {
+          if (braces) depth = parents[braces]
+          sub(/:[ \t]?$/, "", taken)
+          on_key(unquoted(taken))
+        } else if (take("^(" QUOTED ")") || take(braces ? "^[^,}]+" : "^.+")) on_value(unquoted(taken))
+        else next
+      }
+    }
+    END { print end }'
 }
 
 # The settings of the member that runs now. Prints nothing unless it reports them all.

@@ -90,16 +90,24 @@ tell_member() { # pid
   else
     # Older versions: the first file that Hazelcast looks for, unless it is in an archive.
     file=$(options_of "$1" | sed -n 's/^-Dhazelcast\.config=//p' | tail -n 1)
-    case $file in '') file=cwd/hazelcast.xml ;; /*) file=root$file ;; *) file=cwd/$file ;; esac
-    told=$(settings_in 2>/dev/null <"/proc/$1/$file")
+    for each in hazelcast.xml hazelcast.yaml hazelcast.yml; do
+      if [ -z "$file" ] && [ -f "/proc/$1/cwd/$each" ]; then file=$each; fi
+    done
+    case $file in '') return 0 ;; /*) file=root$file ;; *) file=cwd/$file ;; esac
+    case $file in
+      # Only the maps are read from YAML. Without the line `configuration`, the audit takes no other setting for its default.
+      *.yaml | *.yml) told=$(yaml_maps_as_xml 2>/dev/null <"/proc/$1/$file" | settings_in) ;;
+      *) told=$(settings_in 2>/dev/null <"/proc/$1/$file") && [ -n "$told" ] && echo configuration=file ;;
+    esac
     [ -n "$told" ] || return 0
-    echo configuration=file
   fi
   echo "$told" | grep -xE "($properties|zones|lite|rest|imports|protection|discovery)=.*"
   # The other member may hold any map, even one that this member has a configuration for.
   if has_second_member "$1" "$told"; then echo second=yes && told='map=?'; fi
+  # Earlier versions of this script printed no size limits, so their absence alone shows nothing.
+  echo size-limits=read
   # The maps come last, because SSM truncates long output. A missing `done` shows that the list is incomplete.
-  echo "$told" | grep '^map='
+  echo "$told" | grep -E '^(size-limit|map)='
 }
 
 require_numbers Port
