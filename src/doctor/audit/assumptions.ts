@@ -7,6 +7,7 @@ import { HEARTBEAT, hasTimeToStop, isRead, propertyOf, SHUTDOWN_POLICY, stopsGra
 import { sessionMaps } from './maps.ts';
 import type { Unread } from './part.ts';
 import type { RecoverySettings } from './recovery-settings.ts';
+import { describeSizeLimits, limitedMaps, readsSizeLimits } from './size-limits.ts';
 
 interface Assumption extends Pick<Unread, 'what' | 'why'> {
   readonly settings: readonly (keyof RecoverySettings)[];
@@ -20,12 +21,27 @@ const defaultOf = (what: string, property: string, setting: keyof RecoverySettin
   isMadeOn: (host) => propertyOf(host, property) === null,
 });
 
+/** An evicted entry loses its backups too, so a size limit puts every figure in doubt that rests on them. */
+const SIZE_LIMIT_SETTINGS: Assumption['settings'] = ['keepsCapacity', 'backups'];
+
+const belowSizeLimits = (hosts: readonly HostFacts[], { fleet }: AuditFacts): Assumption => ({
+  what: 'no session is evicted',
+  why: `${describeSizeLimits(
+    hosts.flatMap((host) => limitedMaps(host, fleet)),
+    fleet,
+  )}, and the audit does not read what a map holds or how full it is`,
+  settings: SIZE_LIMIT_SETTINGS,
+  isMadeOn: (host) => limitedMaps(host, fleet).length > 0,
+});
+
 const ASSUMPTIONS: readonly Assumption[] = [
   {
     what: 'the configuration file is in effect',
     why: 'the member did not report its configuration, and code, HZ_* variables or -Dhz.* flags override the file',
     settings: ['heartbeatS', 'backups', 'isZoneAware', 'mergesWrites', 'stopsGracefully'],
-    isMadeOn: ({ settings }) => settings['configuration'] === 'file',
+    // Of a YAML file, the host prints only the maps.
+    isMadeOn: ({ settings: { configuration }, maps }) =>
+      configuration === undefined ? maps.length > 0 : configuration === 'file',
   },
   defaultOf('heartbeat timeout', HEARTBEAT, 'heartbeatS'),
   defaultOf('shutdown policy', SHUTDOWN_POLICY, 'stopsGracefully'),
@@ -52,6 +68,12 @@ const ASSUMPTIONS: readonly Assumption[] = [
     isMadeOn: (host, { fleet }) => sessionMaps(host, fleet.sessions).some((map) => map.backups > map.syncBackups),
   },
   {
+    what: 'no session map has a size limit',
+    why: 'the deployed version does not read size limits yet: deploy this one',
+    settings: SIZE_LIMIT_SETTINGS,
+    isMadeOn: (host) => host.settings['configuration'] !== undefined && !readsSizeLimits(host),
+  },
+  {
     what: 'each zone is a partition group',
     why: 'the audit does not read who is in which group, and a single group has no backups at all',
     settings: ['backups', 'isZoneAware'],
@@ -61,5 +83,7 @@ const ASSUMPTIONS: readonly Assumption[] = [
 
 export const assumptionsOf = (facts: AuditFacts): readonly Assumption[] => {
   const hosts = facts.hosts.ok ? facts.hosts.value.filter(isRead) : [];
-  return ASSUMPTIONS.filter(({ isMadeOn }) => hosts.some((host) => isMadeOn(host, facts)));
+  return [...ASSUMPTIONS, belowSizeLimits(hosts, facts)].filter(({ isMadeOn }) =>
+    hosts.some((host) => isMadeOn(host, facts)),
+  );
 };

@@ -100,6 +100,18 @@ export interface MapFacts {
   readonly backups: number;
   readonly syncBackups: number;
   readonly mergePolicy: string;
+  /** Absent if the map has none, or if the host's script is too old to print the setting `size-limits`. */
+  readonly sizeLimit?: SizeLimit;
+}
+
+/** The size above which Hazelcast evicts a map's entries. */
+export interface SizeLimit {
+  /** Hazelcast's max-size policy, such as `PER_NODE`, or `default` if the configuration names none. `null`: a placeholder. */
+  readonly policy: string | null;
+  /** `null`: the size or the eviction policy is a placeholder. */
+  readonly size: string | null;
+  /** A MapStore can load the evicted entries again. */
+  readonly isStored: boolean;
 }
 
 export interface ProtectionFacts {

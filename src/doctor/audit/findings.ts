@@ -257,6 +257,21 @@ export const RULES: readonly AuditRule[] = [
     source: `${HAZELCAST}/network-partitioning/split-brain-recovery`,
   },
   {
+    name: 'size limit',
+    action: 'Remove the size limit of the session maps',
+    of: 'keepsCapacity',
+    // The loss depends on how full the map is, which the audit does not read.
+    effect: {
+      effect: 'the other members take over its entries, and evict the sessions above their size limit',
+      gain: 'no session is evicted',
+      when: 'a member leaves while the map is near its limit',
+    },
+    remedy:
+      "set eviction-policy to NONE for the maps that hold sessions, and remove any eviction class. If a limit in default or a wildcard is meant for caches, give the sessions a configuration of their own. Let sessions expire by time-to-live-seconds or max-idle-seconds instead. To keep a cap, use PER_PARTITION, which does not fall with the cluster's size. Restart the members one at a time",
+    price: { risk: 'without a limit, a flood of sessions can fill the heap' },
+    source: `${HAZELCAST}/data-structures/managing-map-memory`,
+  },
+  {
     name: 'shutdown policy',
     action: 'Shut members down gracefully',
     of: 'stopsGracefully',

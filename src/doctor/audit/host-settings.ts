@@ -17,6 +17,7 @@ import {
   type Unread,
 } from './part.ts';
 import { ASSUMED_SETTINGS } from './recovery-settings.ts';
+import { describeSizeLimits, hasUnreadSizeLimit, shrinkingMaps } from './size-limits.ts';
 
 export const HEARTBEAT = 'hazelcast.max.no.heartbeat.seconds';
 export const SHUTDOWN_POLICY = 'hazelcast.shutdownhook.policy';
@@ -64,6 +65,7 @@ export const hostSettings = (hosts: readonly HostFacts[], fleet: Fleet, access: 
     protection(seen),
     heartbeat(seen, fleet),
     memberSettings(seen, fleet),
+    sizeLimits(seen, fleet),
     readability(seen, fleet, access),
     { ...NOTHING, names: { configured: seen.flatMap(({ configured }) => configured), unit: fleet.member.service } },
   );
@@ -332,6 +334,11 @@ const memberSettings = (hosts: readonly HostFacts[], { sessions, member }: Fleet
   );
 };
 
+const sizeLimits = (hosts: readonly HostFacts[], fleet: Fleet): SettingsPart => {
+  const maps = hosts.flatMap((host) => shrinkingMaps(host, fleet));
+  return maps.length === 0 ? NOTHING : flag('keepsCapacity', maps, describeSizeLimits(maps, fleet));
+};
+
 const isZoneAware = (host: HostFacts): boolean | typeof UNKNOWN => {
   const type = elementOf(host, 'zones');
   return type === UNKNOWN ? UNKNOWN : BY_ZONE.includes(type ?? '');
@@ -448,6 +455,11 @@ const unreadConfiguration = (hosts: readonly HostFacts[], fleet: Fleet): readonl
       'some maps and other imported settings',
       hasImports,
       'the configuration file imports others: check the backups and the heartbeat timeout there',
+    ),
+    ...unread(
+      'the size limit of the sessions',
+      (host) => hasUnreadSizeLimit(host, fleet),
+      'the configuration file has a placeholder for it: check the value that replaces it',
     ),
     ...[...new Set(hosts.flatMap(({ configured }) => configured))].flatMap((name) =>
       unread(

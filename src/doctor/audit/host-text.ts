@@ -1,10 +1,10 @@
 /** Parses the output of the host document, which has one setting per line. */
 import { unescape as percentDecoded } from 'node:querystring';
-import type { HostFacts, MapFacts, ProtectionFacts } from './facts.ts';
+import type { HostFacts, MapFacts, ProtectionFacts, SizeLimit } from './facts.ts';
 
 const MAP = /^([^\s?]+) (\d+) (\d+)(?: ([^\s?]+))?$/;
 /** Settings that may occur on several lines. */
-const REPEATED = ['map', 'protection'];
+const REPEATED = ['map', 'size-limit', 'protection'];
 
 /** Whether the script ran to its end, and SSM kept all that it printed. */
 export const isComplete = (output: string): boolean => /^\s*(done\s*$|(failed|refused): )/m.test(output);
@@ -16,14 +16,17 @@ export const readHostText = (instanceId: string, output: string): HostFacts => {
   // line, which may be incomplete.
   const lines = isCut ? all.filter((line) => !/output truncated/i.test(line)).slice(0, -1) : all;
   const pairs = lines.flatMap((line): readonly (readonly [string, string])[] => {
-    const [, name, value] = /^([A-Za-z][\w.]*)=(.*)$/.exec(line) ?? [];
+    const [, name, value] = /^([A-Za-z][\w.-]*)=(.*)$/.exec(line) ?? [];
     return name === undefined || value === undefined ? [] : [[name, value]];
   });
   const valuesOf = (wanted: string): readonly string[] =>
     pairs.flatMap(([name, value]) => (name === wanted ? [value] : []));
   const configuration = pairs.findIndex(([name]) => name === 'configuration');
   const mapLines = valuesOf('map');
-  const maps = mapLines.flatMap(mapOf);
+  const maps = pairs.flatMap(([name, value], index) => {
+    const [previous, limit = ''] = pairs[index - 1] ?? [];
+    return name === 'map' ? mapOf(value, previous === 'size-limit' ? { sizeLimit: sizeLimitOf(limit) } : {}) : [];
+  });
   return {
     instanceId,
     configured: configuration < 0 ? [] : pairs.slice(configuration + 1).map(([name]) => name),
@@ -37,11 +40,21 @@ export const readHostText = (instanceId: string, output: string): HostFacts => {
   };
 };
 
-const mapOf = (text: string): readonly MapFacts[] => {
+const mapOf = (text: string, limit: Pick<MapFacts, 'sizeLimit'>): readonly MapFacts[] => {
   const [, name, copies, spare, mergePolicy = ''] = MAP.exec(text) ?? [];
   if (name === undefined) return [];
   const syncBackups = Number(copies);
-  return [{ name: nameOf(name), backups: syncBackups + Number(spare), syncBackups, mergePolicy }];
+  return [{ name: nameOf(name), backups: syncBackups + Number(spare), syncBackups, mergePolicy, ...limit }];
+};
+
+const sizeLimitOf = (text: string): SizeLimit => {
+  const [policy = '', size = '', store] = text.split(' ');
+  return {
+    policy: /^\w+$/.test(policy) ? policy : null,
+    // Before 4.0, a heap size may have a unit.
+    size: /^\d+[mg]?$/i.test(size) ? size : null,
+    isStored: store === 'stored',
+  };
 };
 
 const protectionOf = (text: string): ProtectionFacts => {

@@ -70,6 +70,8 @@ export interface RecoverySettings {
   readonly isZoneAware: boolean;
   /** After a split-brain, writes to the minority partition are merged. */
   readonly mergesWrites: boolean;
+  /** No session map has a size limit for each member, which the others could exceed when one leaves. */
+  readonly keepsCapacity: boolean;
   /** A member migrates its data before it stops. */
   readonly stopsGracefully: boolean;
   /**
@@ -170,6 +172,7 @@ export const ASSUMED_SETTINGS: RecoverySettings = {
   backups: 1,
   isZoneAware: true,
   mergesWrites: true,
+  keepsCapacity: true,
   stopsGracefully: true,
   protectedMembers: 0,
   limitsMetaspace: true,

@@ -5,6 +5,7 @@
 const TITLES: Readonly<Record<string, string>> = {
   'heart-beat time-out': 'long heartbeat timeout',
   'copies in one zone': 'backups in the same availability zone',
+  'size limit': 'size limit on a session map',
   'no limit of Metaspace': 'no Metaspace limit',
   'lives on without memory': 'JVM does not exit on OutOfMemoryError',
   'no way to refuse a peer': 'no packet filter for fencing',

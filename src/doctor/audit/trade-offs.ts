@@ -57,6 +57,7 @@ const READ_AT_START: readonly (keyof RecoverySettings)[] = [
   'heartbeatS',
   'backups',
   'mergesWrites',
+  'keepsCapacity',
   'stopsGracefully',
   'protectedMembers',
   'limitsMetaspace',

@@ -17,6 +17,8 @@ const SETTINGS = `
   <map name="sessions"><backup-count>0</backup-count><async-backup-count>1</async-backup-count>
     <merge-policy>DiscardMergePolicy</merge-policy></map>
   <map name="_web_My Shop"><backup-count>0</backup-count>
+    <eviction eviction-policy="LRU" max-size-policy="PER_NODE" size="1000"/>
+    <near-cache><eviction eviction-policy="LFU" max-size-policy="ENTRY_COUNT" size="5"/></near-cache>
     <split-brain-protection-ref>all</split-brain-protection-ref></map>
   <split-brain-protection name="all" enabled="true"><minimum-cluster-size>3</minimum-cluster-size></split-brain-protection>
 </hazelcast>`;
@@ -72,6 +74,9 @@ describe.skipIf(isMissing).each(selectedClientReleases(['5.7.0']))('a member of 
       mergePolicy: 'DiscardMergePolicy',
     });
     expect(maps).toContainEqual(expect.objectContaining({ name: '_web_My Shop', backups: 0 }));
+    expect(maps.flatMap(({ sizeLimit }) => sizeLimit ?? [])).toEqual([
+      { policy: 'PER_NODE', size: '1000', isStored: false },
+    ]);
     expect(protections).toEqual([{ name: 'all', members: 3 }]);
     expect(output).not.toContain('hunter2');
     // SSM truncates longer output.

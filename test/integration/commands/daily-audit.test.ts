@@ -82,6 +82,16 @@ describe('the daily audit', () => {
     ]);
   });
 
+  it('stores only the names of its findings, and accepts those of another version', async () => {
+    const { name } = GOOD_FACTS.fleet;
+    await store.notes.write(name, 'audit', '["of a later version","heart-beat time-out"]');
+    const host = HOST.replace('seconds=60', 'seconds=300').replace('map=', 'size-limit=PER_NODE 1000\nmap=');
+    answer({ ListCommandInvocations: outputOf(host) });
+
+    expect(await audit()).toMatchObject([{ lines: [expect.stringMatching(/^size limit on a session map: /)] }]);
+    expect(await store.notes.read(name, 'audit')).toBe('["size limit","heart-beat time-out"]');
+  });
+
   it('keeps a new finding for a day without an incident', async () => {
     answer({ ListCommandInvocations: slowHeartbeat });
     store.put(GOOD_FACTS.fleet.name, { state: withActiveGroup(quorate(), { cluster: 'QuorumLost' }) });

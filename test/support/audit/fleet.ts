@@ -21,6 +21,7 @@ hazelcast.max.no.heartbeat.seconds=60
 hazelcast.shutdownhook.policy=GRACEFUL
 rest=true
 zones=ZONE_AWARE
+size-limits=read
 map=sessions 1 0 PutIfAbsentMergePolicy
 done`;
 

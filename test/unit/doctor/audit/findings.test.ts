@@ -41,6 +41,7 @@ const PLANTED: Readonly<Record<string, Partial<AuditFacts>>> = {
     }),
   },
   'merge policy': goodFactsWith.hosts('PutIfAbsent', 'Discard'),
+  'size limit': goodFactsWith.hosts('map=', 'size-limit=PER_NODE 1000\nmap='),
   'shutdown policy': {
     ...goodFactsWith.hosts('GRACEFUL', 'TERMINATE'),
     ...goodFactsWith.group({ min: 1 }),
