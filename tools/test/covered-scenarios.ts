@@ -76,11 +76,6 @@ export const COVERED: Readonly<Record<string, readonly Cover[]>> = {
     ['test/simulation/stories/pinned/named.txt', 'restart: the service fails again |'],
     'scenario.several-events',
   ],
-  'two-of-five': [
-    ['test/simulation/stories/pinned/named.txt', 'two of five hang, standby |'],
-    'scenario.two-hosts-vanish',
-    'failover',
-  ],
   'rolling-restart': [
     ['test/simulation/stories/pinned/named.txt', 'a rolling deploy |'],
     'scenario.ordinary-day',

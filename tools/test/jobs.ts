@@ -111,6 +111,7 @@ const CI: readonly Job[] = [
     tier: 'ci',
     paths: ['test/simulation/{stories,failover,less-evidence,search}'],
     environment: { STORIES: 'rest' },
+    reads: ['docs'],
   },
   {
     name: 'search',

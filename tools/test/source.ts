@@ -1,7 +1,7 @@
 /** Reads the checkout: the digest of each file, and the files that it names. */
 import { execFileSync } from 'node:child_process';
 import { hash } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { join, posix } from 'node:path';
 
 export interface SourceFile {
@@ -23,12 +23,15 @@ const PATH = /[\w./-]+\.(?:[cm]?[jt]s|json)\b/g;
 /** A test that starts `npm run NAME` reads the file of that script. */
 const NPM_RUN = /'run',(?: '--[\w-]+',)* '([\w:-]+)'/g;
 
+const isFile = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isFile() === true;
+const isExecutable = (path: string): boolean => (statSync(path).mode & 0o100) !== 0;
+
 /** @throws Error outside a git checkout */
 export const readSource = (checkout: string): Source => {
   const git = (...args: readonly string[]): string =>
     execFileSync('git', args, { cwd: checkout, encoding: 'utf8', stdio: 'pipe' });
   const listed = git('ls-files', '-z', '--cached', '--others', '--exclude-standard').split('\0');
-  const present = listed.filter((file) => file !== '' && existsSync(join(checkout, file))).toSorted();
+  const present = listed.filter((file) => file !== '' && isFile(join(checkout, file))).toSorted();
   const byName = Map.groupBy(present, (file) => posix.basename(file));
   const manifest = present.includes('package.json') ? readFileSync(join(checkout, 'package.json'), 'utf8') : '{}';
   const { scripts = {} }: { scripts?: Readonly<Record<string, string>> } = JSON.parse(manifest);
@@ -46,7 +49,8 @@ export const readSource = (checkout: string): Source => {
     const code = CODE.test(file) ? content.toString().replaceAll(COMMENT_LINE, '') : '';
     const commands = [...code.matchAll(NPM_RUN)].map(([, name = '']) => scripts[name] ?? '');
     const paths = [code, ...commands].flatMap((text) => text.match(PATH) ?? []);
-    return { digest: hash('sha256', content), names: paths.flatMap((path) => resolve(path, file)) };
+    const digest = `${hash('sha256', content)} ${isExecutable(join(checkout, file))}`;
+    return { digest, names: paths.flatMap((path) => resolve(path, file)) };
   };
   return {
     revision: git('describe', '--always', '--abbrev=12', '--exclude=*', '--dirty=-changed').trim(),

@@ -106,7 +106,7 @@ it('a job says so if its tests read the docs', () => {
     return [...found];
   };
   const readsDocs = (file: string) =>
-    /(\(|= )\s*['`](docs\/|[A-Z]+\.md)/.test(readFileSync(file, 'utf8').replaceAll(/toContain\(\s*/g, ''));
+    /(\(|= )\s*['`]((\.\.\/)*docs\/|[A-Z]+\.md)/.test(readFileSync(file, 'utf8').replaceAll(/toContain\(\s*/g, ''));
 
   const undeclared = vitestJobs
     .filter(({ reads = [] }) => !reads.includes('docs'))

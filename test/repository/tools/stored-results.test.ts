@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import {
   appendFileSync,
+  chmodSync,
   cpSync,
   existsSync,
   mkdirSync,
@@ -82,6 +83,13 @@ describe('the inputs of a job', () => {
 
   it('include a file that is deleted', () => {
     expect(voidedBy('lab/scenarios/ssm.ts', rmSync)).toEqual(new Set([...CODE, 'scenario.no-agent']));
+  });
+
+  it.skipIf(process.platform === 'win32')('include whether a script is executable, except on Windows', () => {
+    const script = 'lab/hosts/bin/systemctl';
+    const voided = voidedBy(script, (path) => chmodSync(path, 0o644));
+    chmodSync(join(folder, script), 0o755);
+    expect(voided).toContain('scenario.no-agent');
   });
 
   it.each([
