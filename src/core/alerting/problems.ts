@@ -106,7 +106,7 @@ const outage = (situation: Situation, impacts: readonly Impact[]): Problem | nul
   const { kind, sinceMs, seenAtMs, notifyAtMs, pageAtMs } = first;
   const { suspects = [], holds = [] } = summary;
   // While quorum is in doubt, no member is blamed, because it may be the one with the data. Nor does the outage page,
-  // because the page about quorum follows within seconds.
+  // because the page about quorum follows within seconds. That wait ends, because quorum may keep returning just in time.
   const lacksQuorum = impactOf(summary, 'quorum') !== undefined;
   const blamed =
     kind === 'member' && !lacksQuorum ? forms.flatMap((each) => (each.kind === kind ? each.instanceIds : [])) : [];
@@ -122,10 +122,11 @@ const outage = (situation: Situation, impacts: readonly Impact[]): Problem | nul
     victims: blamed.length > 0 ? blamed : suspects.map(({ instanceId }) => instanceId),
     isRepeated: true,
   } as const;
+  const isOverdue = nowMs >= (pageAtMs ?? Infinity) + ALERT_TIMES.quorumPageMs;
   const isDue =
     seenAtMs === nowMs &&
     nowMs >= (pageAtMs ?? Infinity) + pageDelayOf(situation) &&
-    (!lacksQuorum || told.topics.includes('no quorum'));
+    (!lacksQuorum || told.topics.includes('no quorum') || isOverdue);
   const key = `page ${sinceMs}`;
   if (told.topics.includes(key)) return { ...about, level: 'page', keys: [key] };
   if (isDue && hasOutgrownPage(situation)) return { ...about, level: 'page', keys: [key, 'users'], isWorse: true };

@@ -14,6 +14,7 @@ import {
   FAULTS,
   failingAction,
   paused,
+  processFault,
   putInStandby,
   threadFault,
 } from '../stories/faults.ts';
@@ -96,6 +97,12 @@ describe('one page is sent, with a few short lines, one step, and a command that
 
 it.each(['tell', 'rebuild'] as const)('a stalled cluster pages within 30 s (failover: %s)', async (failover) => {
   expect(kindsOf(await play(0.5, { failover, hasElbChecks: true }, ALL_STALL))).toEqual(['notice', 'page']);
+});
+
+it('an outage pages although its quorum keeps returning before that loss can page', async () => {
+  const starved = [1, 2, 3].map((member) => processFault({ kind: 'waves', pauseMs: 5_000, everyMs: 6_000 })(member));
+  const { messages } = await play(1, TELL, starved);
+  expect(messages.map(({ kind }) => kind)).toEqual(['notice', 'page']);
 });
 
 it.each(['member', 'all'] as const)('slowness sends a notification and no page (on: %s)', async (on) => {
