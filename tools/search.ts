@@ -17,6 +17,7 @@ interface Options {
   readonly story?: number;
   readonly setUp?: SetUp;
   readonly withoutFaults?: true;
+  readonly curable?: true;
   readonly bail?: true;
   readonly json?: true;
 }
@@ -46,6 +47,11 @@ const options = new Command('npm run test:search --')
     ).choices(Object.keys(SET_UPS)),
   )
   .option('--without-faults', 'play only load, scaling and deployments, and fail on any needless page or action')
+  .addOption(
+    new Option('--curable', 'play only failures of applications that restarts cure, under load').conflicts(
+      'withoutFaults',
+    ),
+  )
   .option('--bail', 'stop at the first new class, and shrink only new classes')
   .option('--json', 'print the result as JSON, and the progress to stderr')
   .showHelpAfterError()
@@ -53,7 +59,7 @@ const options = new Command('npm run test:search --')
   .parse()
   .opts<Options>();
 
-const { seed, setUp, withoutFaults, bail, json } = options;
+const { seed, setUp, withoutFaults, curable, bail, json } = options;
 const say = json ? console.error : console.log;
 const tally = new Tally();
 const threads = new Threads();
@@ -70,7 +76,7 @@ function* storiesToPlay(): Generator<Extract<Task, { seed: number }>> {
   for (let number = first; number < first + stories; number += 1) {
     const isTimeUp = stories === Infinity && elapsedS() >= 60 * minutes;
     if (isInterrupted || isTimeUp || (bail && tally.newClasses.length > 0)) return;
-    yield { seed, number, setUp, withoutFaults };
+    yield { seed, number, setUp, withoutFaults, curable };
   }
 }
 
@@ -98,14 +104,14 @@ if (json) {
     ...found,
     example: describeStory(found.name, shrunk.get(found.name) ?? example),
   }));
-  const search = { seed, setUp, withoutFaults, seconds, stories, ticks, simulatedMs, withFindings };
+  const search = { seed, setUp, withoutFaults, curable, seconds, stories, ticks, simulatedMs, withFindings };
   const result = { ...search, verdicts, losingMore, elbTwin, costs, classes, failures };
   console.log(JSON.stringify(result, null, 2));
 } else {
   // The new classes come last, next to the summary.
   for (const { name, example } of toShrink.toReversed()) say(`\n${describeStory(name, shrunk.get(name) ?? example)}`);
   say(`\n${(withoutFaults ? faultlessLines : summaryLines)(tally, seconds).join('\n')}`);
-  const kind = `${withoutFaults ? ' --without-faults' : ''}${setUp ? ` --set-up ${setUp}` : ''}`;
+  const kind = `${withoutFaults ? ' --without-faults' : ''}${curable ? ' --curable' : ''}${setUp ? ` --set-up ${setUp}` : ''}`;
   say(`To play one story again: npm run test:search -- --seed ${seed}${kind} --story N`);
   const failed = ['FAILED (test/simulation/README.md, "Random search", says what to do):', ...failures].join('\n  ');
   say(`\n${failures.length === 0 ? 'Passed.' : failed}`);

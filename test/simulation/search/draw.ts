@@ -6,6 +6,7 @@ import type { Trouble } from '../world/faults.ts';
 import { at } from '../world/faults.ts';
 import { SET_UP } from '../world/fleet.ts';
 import { is, seconds } from '../world/random-faults.ts';
+import { curableFailure } from './draw-curable.ts';
 import { aimed, ordinaryFault, wideFaults, zoneVanishes } from './draw-faults.ts';
 import { mediumSize, ordinaryFleet, wideFleet } from './draw-fleets.ts';
 import { ordinaryLife } from './draw-life.ts';
@@ -67,6 +68,12 @@ export const drawWithoutFaults = (searchSeed: number, number: number, setUp?: Se
   const checks = life.some(({ what }) => what === 'deployment') && { hasElbChecks: false };
   const fleet = { ...drawn, ...checks, stopsGracefully, seed, ...(setUp && SET_UPS[setUp]) };
   return { kind: 'faultless', fleet, troubles: inOrder(life) };
+};
+
+export const drawCurable = (searchSeed: number, number: number, setUp?: SetUp): RandomStory => {
+  const seed = seedOf(searchSeed, number, 'curable');
+  const story = sample(curableFailure, seed);
+  return { ...story, fleet: { ...story.fleet, seed, ...(setUp && SET_UPS[setUp]) } };
 };
 
 export const SET_UPS = {

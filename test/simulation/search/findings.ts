@@ -2,10 +2,10 @@
 
 import type { Breach } from '../../../lab/user-judge/view.ts';
 import { T0 } from '../../support/core/observations.ts';
-import { drive, type Played, type Script } from '../world/drive.ts';
+import { drive, type Played, type Script, unendedIn } from '../world/drive.ts';
 import { leftOversIn, unrecoveredIn } from '../world/ending.ts';
 import { describeHarm, type Harm, type HarmRule } from '../world/harm.ts';
-import { type Comparison, compareWithTwin } from '../world/twin.ts';
+import { type Comparison, compareWithTwin, goneShareOf } from '../world/twin.ts';
 import { needlessIn } from './needless.ts';
 
 export type Rule =
@@ -13,6 +13,8 @@ export type Rule =
   | Exclude<Breach['rule'], 'harm'>
   | 'worse'
   | 'left-over'
+  | 'unended'
+  | 'lost-sessions'
   | 'not-recovered'
   | 'page-without-harm'
   | 'action-without-harm'
@@ -43,12 +45,16 @@ export const judge = async (script: Script): Promise<Judged> => {
     details.length === 0 ? [] : [{ rule, atMs: truth.nowMs, detail: details.join('; ') }];
   const isRepaired = script.healAtMs !== undefined;
   const unrecovered = isRepaired ? unrecoveredIn(played) : [];
+  const unended = await unendedIn(script, played);
+  const lostPercent = script.isCurable ? Math.ceil(100 * goneShareOf(played)) : 0;
   const findings = [
     // A harmful action takes several steps, each of which breaks the same rule.
     ...[...Map.groupBy(harms, ({ rule }) => rule).values()]
       .map(([first]) => first!)
       .map((harm) => ({ rule: harm.rule, atMs: harm.atMs, detail: describeHarm(harm), harm })),
     ...atEnd('worse', comparison?.verdict === 'worse' ? [comparison.detail] : []),
+    ...(unended === null ? [] : [{ rule: 'unended', ...unended } as const]),
+    ...atEnd('lost-sessions', lostPercent > 0 ? [`${lostPercent} % of the sessions are lost`] : []),
     ...atEnd('not-recovered', unrecovered),
     ...atEnd('left-over', isRepaired && unrecovered.length === 0 ? leftOversIn(played, script) : []),
     ...breaches.map(({ rule, atS, detail }) => ({

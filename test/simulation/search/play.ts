@@ -2,7 +2,7 @@
 import { lineOf } from '../stories/line.ts';
 import { type Comparison, compareWithElbTwin, goneShareOf, type World } from '../world/twin.ts';
 import { type ClassedFinding, classify } from './classes.ts';
-import { drawStory, drawWithoutFaults, drawWithSetUp, type SetUp } from './draw.ts';
+import { drawCurable, drawStory, drawWithoutFaults, drawWithSetUp, type SetUp } from './draw.ts';
 import { type Judged, judge } from './findings.ts';
 import { shrink } from './shrink.ts';
 import { type RandomStory, scriptOf } from './stories.ts';
@@ -73,12 +73,14 @@ export type Task =
       readonly number: number;
       readonly setUp?: SetUp | undefined;
       readonly withoutFaults?: true | undefined;
+      readonly curable?: true | undefined;
     }
   | { readonly example: Outcome; readonly className: string };
 
 export const perform = async (task: Task): Promise<Outcome> => {
   if ('seed' in task) {
-    const { seed, number, setUp, withoutFaults } = task;
+    const { seed, number, setUp, withoutFaults, curable } = task;
+    if (curable) return await playStory(drawCurable(seed, number, setUp));
     if (withoutFaults) return await playStory(drawWithoutFaults(seed, number, setUp));
     return await playStory(setUp === undefined ? drawStory(seed, number) : drawWithSetUp(seed, number, setUp));
   }

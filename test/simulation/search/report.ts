@@ -72,10 +72,14 @@ export const summaryLines = (tally: Tally, seconds: number): readonly string[] =
       ? [`${row('', 'Class', 'Stories', 'Of all', 'Of ordinary')}  First numbers`, ...classes.map(rowOf), '']
       : []),
     `${stories} stories and ${ticks} ticks in ${Math.round(seconds)} s: ${(stories / seconds).toFixed(1)} stories a second.`,
-    `${ordinary} ordinary stories, compared with doing nothing: ${shares.join(', ')}.`,
-    `Stories that lose more sessions than their twin: ${tally.losingMore} (${percent(tally.losingMore, ordinary)}).`,
-    `Trade-offs excuse ${percent(excused, ordinary)} of the ordinary stories; the budget is ${100 * TRADE_OFF_BUDGET} %.`,
-    `${percent(tally.overpaged, ordinary)} have a needless or repeated page; the budget is ${100 * PAGE_BUDGET} %.`,
+    ...(ordinary === 0
+      ? []
+      : [
+          `${ordinary} ordinary stories, compared with doing nothing: ${shares.join(', ')}.`,
+          `Stories that lose more sessions than their twin: ${tally.losingMore} (${percent(tally.losingMore, ordinary)}).`,
+          `Trade-offs excuse ${percent(excused, ordinary)} of the ordinary stories; the budget is ${100 * TRADE_OFF_BUDGET} %.`,
+          `${percent(tally.overpaged, ordinary)} have a needless or repeated page; the budget is ${100 * PAGE_BUDGET} %.`,
+        ]),
   ];
 };
 

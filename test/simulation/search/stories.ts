@@ -1,9 +1,10 @@
-/** The three kinds of story that the search plays. What it prints is a call of one of these functions. */
+/** The kinds of story that the search plays. What it prints is a call of one of these functions. */
 import { T0 } from '../../support/core/observations.ts';
 import { type Story, story } from '../stories/story.ts';
 import type { Script } from '../world/drive.ts';
 import { endOf, lastEndOf, type Trouble } from '../world/faults.ts';
 import { type Fleet, HEALTHY_FLEET, PRODUCTION } from '../world/fleet.ts';
+import { ENDS_WITHIN_MS } from '../world/unended.ts';
 
 export interface Settings extends Partial<Fleet> {
   /** In a wide story, the time from the end of the last fault until operators repair everything; default 6 min. */
@@ -12,7 +13,7 @@ export interface Settings extends Partial<Fleet> {
 
 /** A story as plain data, which can be shrunk, printed and sent to another thread. */
 export interface RandomStory {
-  readonly kind: 'ordinary' | 'wide' | 'faultless';
+  readonly kind: 'ordinary' | 'wide' | 'faultless' | 'curable';
   readonly fleet: Settings;
   readonly troubles: readonly Trouble[];
 }
@@ -62,6 +63,14 @@ export const faultlessStory = (name: string, fleet: Settings, troubles: readonly
   script: { ...ordinaryStory(name, fleet, troubles).script, isWithoutFaults: true },
 });
 
+/** Restarts cure the failures of this story. It lasts until they have, and may lose no session. */
+export const curableStory = (name: string, fleet: Settings, troubles: readonly Trouble[]): Story => {
+  const quietFromMs = lastEndOf(troubles);
+  const minutes = (quietFromMs + ENDS_WITHIN_MS + MINUTE_MS - T0) / MINUTE_MS;
+  const script = { placesByZone: true, isCurable: true, quietFromMs };
+  return story(name, minutes, { ...defaultsFor(fleet), ...script, ...fleet }, troubles);
+};
+
 /** Any fleet with any faults. Operators repair them in the end, and the fleet must then recover. */
 export const wideStory = (name: string, settings: Settings, troubles: readonly Trouble[]): Story => {
   const { repairsAfterMs = REPAIRS_AFTER_MS, ...fleet } = settings;
@@ -74,4 +83,8 @@ export const wideStory = (name: string, settings: Settings, troubles: readonly T
 };
 
 export const scriptOf = ({ kind, fleet, troubles }: RandomStory): Script =>
-  ({ ordinary: ordinaryStory, wide: wideStory, faultless: faultlessStory })[kind]('random', fleet, troubles).script;
+  ({ ordinary: ordinaryStory, wide: wideStory, faultless: faultlessStory, curable: curableStory })[kind](
+    'random',
+    fleet,
+    troubles,
+  ).script;

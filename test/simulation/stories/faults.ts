@@ -83,6 +83,13 @@ export const databaseFailover = (atS = 0): Trouble => ({
   answersErrors: true,
 });
 
+/** One server answers with errors until its process ends. */
+export const applicationBreaks: FaultInjector = (member, atS) =>
+  ({ ...databaseFailover(atS), nodes: [member - 1] }) as Trouble;
+
+/** The same as a failover of the database, but the JVMs that start within this time fail too. */
+export const dependencyAway = (forS: number): Trouble => ({ ...databaseFailover(), awayMs: forS * 1_000 }) as Trouble;
+
 /** Every application answers with errors, and no process can start. */
 export const databaseOutage = (fromS: number, forS: number): Trouble => ({
   ...APPLICATION,

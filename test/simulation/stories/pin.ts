@@ -8,13 +8,15 @@ import { isSelected, pinnedLineOf, pinnedTraceOf } from './sample.ts';
 import type { Story } from './story.ts';
 import { traceOf } from './trace.ts';
 
-const ABOUT_WHOLE_STORY: readonly Rule[] = ['worse', 'not-recovered', 'left-over'];
+const ABOUT_WHOLE_STORY: readonly Rule[] = ['worse', 'not-recovered', 'left-over', 'unended', 'lost-sessions'];
 const HINT = 'after an intended change, run `npm run test:decisions -- -u` and give the reason in the commit';
 
 /** What the judges find in a story, apart from the trade-offs of the manual. */
 const findingsOf = (judged: Judged): readonly string[] => {
   const isExcused = classify(judged).some(({ standing }) => standing === 'trade-off');
-  const whole = judged.findings.filter(({ rule }) => ABOUT_WHOLE_STORY.includes(rule) && !isExcused);
+  const whole = judged.findings.filter(
+    ({ rule }) => ABOUT_WHOLE_STORY.includes(rule) && (!isExcused || rule === 'unended'),
+  );
   return [...whole.map(({ rule, detail }) => `${rule}: ${detail}`), ...failuresOf(judged.played).map(describeBreach)];
 };
 

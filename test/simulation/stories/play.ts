@@ -5,19 +5,22 @@ import { type Action, blocksOf } from '../../../src/core/model/actions.ts';
 import { activeGroupState } from '../../../src/core/model/state.ts';
 import { reasonToUndo } from '../../../src/core/model/stored/failover.ts';
 import { T0 } from '../../support/core/observations.ts';
-import { drive, failuresOf, type Played, type Script } from '../world/drive.ts';
+import { drive, failuresOf, type Played, type Script, unendedIn } from '../world/drive.ts';
 import type { Trouble } from '../world/faults.ts';
 import { nameOf } from './line.ts';
 import { story } from './story.ts';
 
 /**
- * Plays a story (see `story`), and fails the running test on a harmful action or a breach of the users' judge.
+ * Plays a story (see `story`), and fails the running test on a harmful action, a breach of the users' judge, or an outage
+ * that restarts would have ended.
  */
 export const play = async (minutes: number, fleet: Partial<Script>, troubles: readonly Trouble[]): Promise<Played> => {
   const name = expect.getState().currentTestName ?? '';
-  const played = await drive(story(name, minutes, fleet, troubles).script);
+  const { script } = story(name, minutes, fleet, troubles);
+  const played = await drive(script);
   const unknown = failuresOf(played);
   expect(unknown.map(describeBreach)).toEqual([]);
+  expect(await unendedIn(script, played)).toBeNull();
   return played;
 };
 

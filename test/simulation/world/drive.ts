@@ -15,6 +15,7 @@ import { harmfulConsequences } from './consequences.ts';
 import { describeHarm, type Harm } from './harm.ts';
 import { recordViewOf } from './record-view.ts';
 import { Died, type Done, Stage } from './stage.ts';
+import type { OutageWatch, Unended } from './unended.ts';
 import { userViewOf } from './user-view.ts';
 import type { Users } from './users.ts';
 import type { Story, Truth } from './world.ts';
@@ -35,6 +36,8 @@ export interface Script extends Story {
   readonly hasTwin?: boolean;
   /** Nothing in the story is a fault, so search/needless.ts is its only judge. */
   readonly isWithoutFaults?: boolean;
+  /** Restarts cure every fault of the story, so it may lose no session. */
+  readonly isCurable?: boolean;
   readonly recorder?: Deps['recorder'];
   /** Wraps the controller's ports, for a fault that only one story needs. Throw `Died` to crash the controller. */
   readonly adapt?: (deps: Deps, stage: Stage) => Deps;
@@ -51,6 +54,7 @@ export interface Played {
   /** Descriptions of the harmful actions. */
   readonly wrongs: readonly string[];
   readonly users: Users;
+  readonly outages: OutageWatch;
   readonly messages: readonly SeenMessage[];
   readonly statuses: readonly SeenStatus[];
   readonly store: MemoryStore;
@@ -70,22 +74,36 @@ export const failuresOf = ({ wrongs: [first], breaches }: Played): readonly Brea
 
 export const drive = async (script: Script): Promise<Played> => await inSimulatedTime(async () => await play(script));
 
+/**
+ * The outage that restarts would have ended, and Quorate has not. Most stories end, or are repaired by operators, before
+ * the deadline. If requests still fail then, the story is played again until the deadline has passed.
+ */
+export const unendedIn = async (script: Script, { outages }: Played): Promise<Unended | null> => {
+  const { healAtMs = Infinity, ...unrepaired } = script;
+  const endMs = Math.min(healAtMs, script.untilMs);
+  const untilMs = outages.dueAtMs + MINUTE_MS;
+  const isOpen = untilMs > endMs && untilMs < Infinity && outages.failedAtMs > endMs - MINUTE_MS;
+  // A story's own code may count its calls, and so cannot run twice.
+  if (outages.unended !== null || !isOpen || script.adapt !== undefined || script.recorder !== undefined)
+    return outages.unended;
+  return (await drive({ ...unrepaired, untilMs })).outages.unended;
+};
+
 const play = async (script: Script): Promise<Played> => {
   const stage = new Stage(script);
   const { truth } = stage;
   truth.advance(script.startAtMs);
   if (script.hidesBackupCount !== true) await stage.readBackupCount();
   const { policy } = truth;
-  let isHealed = false;
   const own = { ...stage.deps(), ...(script.recorder && { recorder: script.recorder }) };
   const deps = script.adapt?.(own, stage) ?? own;
   for (let n = 1; truth.nowMs < script.untilMs && !stage.over.signal.aborted; n += 1) {
     const begunMs = truth.nowMs;
-    if (!isHealed && begunMs >= (script.healAtMs ?? Infinity)) {
+    if (!stage.isHealed && begunMs >= (script.healAtMs ?? Infinity)) {
       truth.heal();
-      isHealed = true;
+      stage.isHealed = true;
     }
-    if (isHealed) stage.evictFencedMember();
+    if (stage.isHealed) stage.evictFencedMember();
     const untilMs = Math.min(script.untilMs, begunMs + INVOCATION_MS);
     try {
       await stage.invoke(deps, { fleet: 'api', policy, id: `invocation-${n}`, untilMs });
@@ -98,7 +116,7 @@ const play = async (script: Script): Promise<Played> => {
     }
   }
   if (stage.hasPendingEvents) throw new Error('the story ended before one of its events was due');
-  const { acts, queries, reports, users, onCall, store } = stage;
+  const { acts, queries, reports, users, outages, onCall, store } = stage;
   const harms = [...stage.harms, ...harmfulConsequences(truth, acts)].toSorted((a, b) => a.atMs - b.atMs);
   const wrongs = harms.map(describeHarm);
   const { messages, statuses } = onCall;
@@ -115,6 +133,7 @@ const play = async (script: Script): Promise<Played> => {
     harms,
     wrongs,
     users,
+    outages,
     messages,
     statuses,
     store,

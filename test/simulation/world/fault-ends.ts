@@ -1,13 +1,17 @@
 /** The faults that end with their process or their instance, or when operators repair them. */
 import type { Trouble } from './faults.ts';
-import { hasAddress, type Node } from './node.ts';
+import { hasAddress, NEVER, type Node } from './node.ts';
 import type { Truth } from './world.ts';
 
 type ApplicationFault = Extract<Trouble, { what: 'application' }>;
 
+/** The time from which a new process works; `NEVER` if none does while the fault lasts. */
+export const returnOf = ({ at, endsWithProcess, awayMs = 0 }: ApplicationFault): number =>
+  endsWithProcess ? at + awayMs : NEVER;
+
 /** Whether the fault concerns the member's present process. */
 export const affectsApplication = (truth: Truth, fault: ApplicationFault, node: Node): boolean =>
-  (fault.nodes === undefined || truth.hit(fault, node)) && !(fault.endsWithProcess && node.spawnedAtMs > fault.at);
+  (fault.nodes === undefined || truth.hit(fault, node)) && node.spawnedAtMs <= returnOf(fault);
 
 export const canEndEarly = (fault: Trouble): boolean =>
   fault.what === 'packetLoss' ||
@@ -16,5 +20,6 @@ export const canEndEarly = (fault: Trouble): boolean =>
 
 export const hasEndedEarly = (truth: Truth, fault: Trouble): boolean =>
   fault.what === 'application'
-    ? !truth.nodes.some((node) => hasAddress(node, truth.nowMs) && affectsApplication(truth, fault, node))
+    ? truth.nowMs >= returnOf(fault) &&
+      !truth.nodes.some((node) => hasAddress(node, truth.nowMs) && affectsApplication(truth, fault, node))
     : truth.struckBy(fault).some((node) => !hasAddress(node, truth.nowMs));

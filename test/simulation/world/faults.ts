@@ -168,6 +168,8 @@ export type Trouble =
       readonly nodes?: readonly number[];
       /** Only the JVMs that run when the fault begins are affected. */
       readonly endsWithProcess?: true;
+      /** With `endsWithProcess`: a dependency is away for this long, and the JVMs that start meanwhile are affected too. */
+      readonly awayMs?: number;
       /** The application answers with errors. By default its requests time out. */
       readonly answersErrors?: true;
       /** A process that starts meanwhile fails before its member joins. */
@@ -329,8 +331,10 @@ export const STALL: Strain = {
 /** The time of a fault in a story. It is slightly after the whole second, so that no fault coincides with a tick. */
 export const at = (seconds = 0): number => T0 + seconds * 1_000 + 137;
 
-/** When a fault is over; for a permanent fault, when it begins. */
+/** When a fault is over; for a permanent fault, when it begins or its dependency returns. */
 export const endOf = (trouble: Trouble): number =>
-  'lastsMs' in trouble && trouble.lastsMs !== Infinity ? trouble.at + trouble.lastsMs : trouble.at;
+  'lastsMs' in trouble && trouble.lastsMs !== Infinity
+    ? trouble.at + trouble.lastsMs
+    : trouble.at + (('awayMs' in trouble && trouble.awayMs) || 0);
 
 export const lastEndOf = (troubles: readonly Trouble[]): number => Math.max(T0, ...troubles.map(endOf));

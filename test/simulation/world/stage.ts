@@ -20,6 +20,7 @@ import type { Node } from './node.ts';
 import { NEVER, replyMsOf } from './node.ts';
 import { OnCall } from './on-call.ts';
 import { isAutomaticStop, Remedies } from './remedies.ts';
+import { OutageWatch } from './unended.ts';
 import { COUNTED_FOR_MS, Users } from './users.ts';
 import { Truth } from './world.ts';
 
@@ -57,10 +58,13 @@ export class Stage {
   readonly reports: TickReport[] = [];
   readonly harms: Harm[] = [];
   readonly users: Users;
+  readonly outages: OutageWatch;
   readonly onCall = new OnCall(() => this.store.row('api'));
   readonly over = new AbortController();
   /** An earlier version has run, which keeps no record of its actions. */
   hasRunOtherVersion = false;
+  /** Operators have repaired every fault. */
+  isHealed = false;
   #calmSinceMs: number;
   readonly #calmMs: number;
   readonly #isRepaired: boolean;
@@ -80,6 +84,7 @@ export class Stage {
     this.#guarantee = new Guarantee(this.truth);
     this.#remedies = new Remedies(this.truth);
     this.users = new Users(this.truth);
+    this.outages = new OutageWatch(this.truth);
     // Snapshots and a story's own code act on a healthy fleet too, and rare ticks leave nothing to skip.
     const isEveryTickNeeded = this.truth.policy.vault !== null || script.adapt !== undefined || script.ticksRarely;
     this.#calmTicks = script.skipsCalmTicks && !isEveryTickNeeded ? new CalmTicks(this.truth, READ_MS) : null;
@@ -93,7 +98,9 @@ export class Stage {
       // Request failures before Quorate is deployed are not counted.
       if (nowMs < script.startAtMs) return;
       this.users.look();
-      const areRequestsFailing = (this.users.requests.at(-1)?.failed ?? 0) > 0;
+      const { failed = 0, total = 1 } = this.users.requests.at(-1) ?? {};
+      const areRequestsFailing = failed > 0;
+      if (!this.isHealed) this.outages.look(failed / total, this.acts, this.reports.at(-1));
       if (!this.#calmTicks?.isSkipping) this.onCall.watch(nowMs, areRequestsFailing);
       if (areRequestsFailing) this.#calmSinceMs = Math.max(this.#calmSinceMs, nowMs);
     };

@@ -236,6 +236,11 @@ export class Truth {
     return Math.min('lastsMs' in fault ? fault.at + fault.lastsMs : NEVER, this.#earlyEnds.get(fault) ?? NEVER);
   }
 
+  /** The faults that have begun, whether or not they are over. */
+  begun(): readonly Trouble[] {
+    return [...this.#struck.keys()];
+  }
+
   /** Whether a fault of this kind began after `fromMs`. */
   began(what: Trouble['what'], fromMs: number): boolean {
     return this.#troubles.some(({ what: each, at }) => each === what && at > fromMs && at <= this.nowMs);
