@@ -89,10 +89,12 @@ export const outageAfter = (known: Outage | undefined, sample: OutageSample): Ou
     nowMs - sinceMs >= ALERT_TIMES.unconfirmedPageMs &&
     mostMsOf(affected, nowMs - MINUTE_MS) >= ALERT_TIMES.outagePageMs;
   const rounded = Math.ceil(share * 100) / 100;
+  const hasReturned = weight > 0 && same?.pageAtMs !== undefined && !haveMostFailedLately(same, nowMs);
   return {
     ...(mostMsOf(affected) + unseenMs(sample) >= ALERT_TIMES.outageNotifyMs && { notifyAtMs: nowMs }),
     ...((confirmedMsOf(affected) >= ALERT_TIMES.outagePageMs || isLongDoubt) && { pageAtMs: nowMs }),
     ...same,
+    ...(hasReturned && { returnedAtMs: nowMs }),
     ...(isRecurring && { isRecurring, isRolling: isRollingOn(same, signs) }),
     ...(share > 0 && { failing: { atMs: nowMs, share: rounded, peak: Math.max(rounded, same?.failing?.peak ?? 0) } }),
     sinceMs,

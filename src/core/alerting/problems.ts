@@ -97,7 +97,7 @@ const quorumSectionOf = ({ state, group, summary }: Situation): Section => {
   return isWaiting ? 'dropped-members' : 'missing-members';
 };
 
-/** An outage gets one notification and one page, whatever forms it takes. Any other message serves as its notification. */
+/** An outage gets one notification and one page, whatever forms it takes, and a notification if it returns. */
 const outage = (situation: Situation, impacts: readonly Impact[]): Problem | null => {
   const { summary, told, nowMs } = situation;
   const forms = impacts.filter(isOutage);
@@ -128,7 +128,10 @@ const outage = (situation: Situation, impacts: readonly Impact[]): Problem | nul
     nowMs >= (pageAtMs ?? Infinity) + pageDelayOf(situation) &&
     (!lacksQuorum || told.topics.includes('no quorum') || isOverdue);
   const key = `page ${sinceMs}`;
-  if (told.topics.includes(key)) return { ...about, level: 'page', keys: [key] };
+  // A further failure is news, but does not page a second time.
+  const { returnedAtMs = 0 } = summary.outage ?? {};
+  const further = returnedAtMs > (told.atMs ?? Infinity) ? [`again ${returnedAtMs}`] : [];
+  if (told.topics.includes(key)) return { ...about, level: 'page', keys: [key, ...further] };
   if (isDue && hasOutgrownPage(situation)) return { ...about, level: 'page', keys: [key, 'users'], isWorse: true };
   if (isDue) return { ...about, level: 'page', keys: (told.pagedAtMs ?? 0) >= sinceMs ? [] : [key, 'users'] };
   if (nowMs < notifyAtMs) return { ...about, level: 'quiet', keys: [] };
@@ -247,8 +250,12 @@ const applicationProblemsOf = ({ state, group, summary }: Situation): readonly (
   ];
 };
 
-export const isCapacityShort = ({ state, nowMs }: Situation): boolean =>
-  nowMs - (state.applicationRemedies?.load?.seenAtMs ?? -Infinity) < GAP_MS;
+/** Unless a drain has shown it, load that follows a member's failure is expected to end with that member's remedy. */
+export const isCapacityShort = ({ state, group, nowMs }: Situation): boolean => {
+  const { seenAtMs = -Infinity, after = '', provenAtMs } = state.applicationRemedies?.load ?? {};
+  const followsFailure = provenAtMs === undefined && group.nodes[after]?.checkFailure?.brokenSinceMs !== undefined;
+  return nowMs - seenAtMs < GAP_MS && !followsFailure;
+};
 
 /** The notices about a wait that an operator may want to prolong, and about load. */
 const applicationRemedyProblemsOf = (situation: Situation): readonly (Problem | null)[] => {

@@ -9,6 +9,7 @@ import { followsGracefulStop } from '../remediation/eviction.ts';
 const TRIAL_REASONS: Readonly<Record<string, string>> = {
   trial: ', as others do: one restart will show whether a new process serves',
   followUp: ', and the last restart has helped',
+  retry: ', and a dependency may have returned since its last restart',
 };
 
 /** @param isPlanned the state is what act mode would have stored, so no final check has confirmed its evictions */

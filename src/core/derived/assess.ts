@@ -21,7 +21,7 @@ import { hasRecentFailures, type MemberState } from '../model/stored/group.ts';
 import { absenceOf, isDeregisteredByOthers, mayBeRunning } from './absence.ts';
 import { backupCoverOf, syncedMembers } from './backup-cover.ts';
 import { hangsOutsideCluster, quorumThatDropped, runsOutsideCluster } from './dropped-member.ts';
-import { holdsUpSplit, isDeadAndUnlisted, isFailedLaunch, isOneOfTwo, reachesNoPeer } from './quorum.ts';
+import { holdsUpSplit, isDeadAndUnlisted, isEmptyIsland, isFailedLaunch, isOneOfTwo, reachesNoPeer } from './quorum.ts';
 
 /** Assesses a diagnosis that comes without its facts, such as the result of `step`. */
 export const withFacts = (diagnosed: Omit<Diagnosed, 'facts'>): Assessment => {
@@ -119,7 +119,7 @@ const memberFacts = (
       isSilent &&
       Object.values(memory.streaks).filter(({ reached, quietSinceMs }) => reached && quietSinceMs === null).length >= 2,
     wasRechecked: memory.rechecks !== undefined,
-    isDegraded: node?.degraded !== undefined,
+    degradedBy: node?.degraded?.symptom ?? null,
     servesReads: findings.some(({ work }) => work === 'done'),
     isCutOff,
     hasVanished: isListed && (condition === 'Ghost' || (isCutOff && probes.port === 'unreachable')),
@@ -136,6 +136,7 @@ const memberFacts = (
     isDeparting: instance !== undefined && inventory.ok && departureOf(instance, inventory.value, nowMs) !== null,
     reachesNoPeer: reachesNoPeer(diagnosed, instanceId),
     isOneOfTwo: isOneOfTwo(diagnosed, instanceId),
+    isEmptyIsland: isEmptyIsland(diagnosed, instanceId, memory),
     holdsUpSplit: holdsUpSplit(diagnosed, instanceId),
     hangsOutsideCluster: node !== undefined && hangsOutsideCluster(diagnosed, node),
     runsOutsideCluster: node !== undefined && runsOutsideCluster(diagnosed, node),

@@ -12,6 +12,8 @@ import { instanceIn } from '../model/observation.ts';
 import { type InstanceId, isSame } from '../model/observed/identity.ts';
 import { activeGroupState } from '../model/state.ts';
 import { hasRecentFailures, type MemberState } from '../model/stored/group.ts';
+import { isConfirmedOut } from '../model/stored/reversible-changes.ts';
+import { backupCoverOf } from './backup-cover.ts';
 
 /**
  * Whether the instance has failed without ever becoming an expected member. The caller must have checked that it has no
@@ -75,6 +77,24 @@ export const isOneOfTwo = ({ state, cluster }: Diagnosed, instanceId: InstanceId
       members.length === 2 &&
       members.every(({ address }) => pair.includes(address)) &&
       members.some(({ address, sinceMs }) => address === pair[0] && sinceMs === nodes[survivor]?.uuidSinceMs))
+  );
+};
+
+/**
+ * Whether the member is an island that is no half of a split-brain. In a fleet of two, its process has never joined, and
+ * Quorate keeps it out of traffic. The other member still runs the process that has all the data.
+ */
+export const isEmptyIsland = (diagnosed: Diagnosed, instanceId: InstanceId, memory: MemberState): boolean => {
+  const { state, cluster } = diagnosed;
+  const { seats, nodes } = activeGroupState(state);
+  const [survivor = ''] = cluster.core;
+  const other = nodes[survivor];
+  if (memory.condition !== 'Island' || seats.length !== 2 || cluster.core.length !== 1 || other === undefined)
+    return false;
+  return (
+    state.aside.some((each) => isSame({ instanceId })(each) && isConfirmedOut(each)) &&
+    backupCoverOf(diagnosed, instanceId, memory) === 'empty' &&
+    backupCoverOf(diagnosed, survivor, other) === 'synced'
   );
 };
 

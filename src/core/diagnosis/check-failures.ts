@@ -1,6 +1,6 @@
 /** Times the failure of each member's application check, for its remedy (remediation/application/). */
 
-import { answersWithError, certainlyServes } from '../facts/serving.ts';
+import { answersLate, answersWithError, certainlyServes } from '../facts/serving.ts';
 import type { MemberState } from '../model/stored/group.ts';
 import type { Policy } from '../policy.ts';
 import { STEADY_MS } from './degradation.ts';
@@ -33,9 +33,12 @@ export const withCheckFailure = (node: ProbedNode, policy: Policy, nowMs: number
   if (!failsApplication(node)) return { ...memory, ...(known && { checkFailure: known }) };
   const { traffic } = node.facts.serving;
   const idleSinceMs = { yes: undefined, no: known?.idleSinceMs ?? nowMs, unread: known?.idleSinceMs }[traffic];
+  const isBroken = answersWithError(node.facts) || (memory.slowCheck?.isUnanswered ?? known?.isBroken);
+  const broken = { brokenSinceMs: known?.brokenSinceMs ?? nowMs, ...(isBroken && { isBroken }) };
   const checkFailure = {
     sinceMs: known?.sinceMs ?? nowMs,
     seenAtMs: nowMs,
+    ...(!answersLate(node.facts) && broken),
     ...(answersWithError(node.facts) && { isError: true as const }),
   };
   return { ...memory, checkFailure: { ...checkFailure, ...(idleSinceMs !== undefined && { idleSinceMs }) } };

@@ -40,7 +40,14 @@ export const slowCheckAfter = (
   const { result, atMs = nowMs } = repeat ? { result: repeat.result, atMs: nowMs } : isCurrent ? (before ?? {}) : {};
   const hasJustFailed = (before?.result ?? 'passed') === 'passed' && (result ?? 'passed') !== 'passed';
   const failsFromMs = hasJustFailed && isCurrent ? before?.atMs : undefined;
-  const known = { atMs, ...(result !== undefined && { result }), ...(failsFromMs !== undefined && { failsFromMs }) };
+  // Only a check that has failed already is repeated with the longest deadline.
+  const isUnanswered = result === 'failed' && (repeat ? !hasJustFailed : before?.isUnanswered === true);
+  const known = {
+    atMs,
+    ...(result !== undefined && { result }),
+    ...(failsFromMs !== undefined && { failsFromMs }),
+    ...(isUnanswered && { isUnanswered }),
+  };
   const answers = findingsOf(instanceId, rounds).map(({ application }) => application.answer);
   if (answers.length === 0) return before === undefined ? {} : { slowCheck: known };
   // A check that is slow only now and then keeps its last pass, so that each miss does not raise a new doubt.

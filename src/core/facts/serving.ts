@@ -79,6 +79,10 @@ export const certainlyFailsUsers = (facts: Served): boolean => facts?.serving.ap
 export const answersWithError = ({ serving }: Pick<BasicFacts, 'serving'>): boolean =>
   serving.errors.some((each) => each !== 'timeout');
 
+/** The check succeeds, but only after the load balancer's timeout, as it does in a queue. */
+export const answersLate = (facts: Pick<BasicFacts, 'serving'>): boolean =>
+  facts.serving.delay === 'late' && !answersWithError(facts);
+
 /** The check fails, and has passed in this group before. One that has never passed may only have a wrong path. */
 export const hasStoppedServing = (facts: Served, { usersFail }: Pick<GroupState, 'usersFail'>): boolean =>
   usersFail !== undefined && possiblyFailsUsers(facts);

@@ -26,3 +26,9 @@ export const restartsToAwait = (state: State): readonly Restart[] =>
   restartsInProgress(state).filter(
     ({ phase, remedy }) => phase === 'drain' || phase === 'stop' || remedy?.symptom !== 'application',
   );
+
+/** Whether a member is being restarted for its application, or is about to be. */
+export const areRestartsPending = ({ applicationRemedies }: State): boolean =>
+  applicationRemedies !== undefined &&
+  (applicationRemedies.helped !== undefined ||
+    applicationRemedies.members.some(({ step, next }) => [step, next?.step].includes('restart')));

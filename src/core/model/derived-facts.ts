@@ -7,6 +7,7 @@ import type { ClusterDiagnosis, Diagnosis } from './diagnosis.ts';
 import type { BasicFacts, GroupFacts } from './facts.ts';
 import type { InstanceId } from './observed/identity.ts';
 import type { UnservedData } from './observed/probes.ts';
+import type { Symptom } from './symptoms.ts';
 
 export interface MemberFacts extends BasicFacts, Pick<Diagnosis, 'instanceId' | 'address' | 'condition' | 'suspicion'> {
   /**
@@ -43,8 +44,8 @@ export interface MemberFacts extends BasicFacts, Pick<Diagnosis, 'instanceId' | 
    * responsive.
    */
   readonly wasRechecked: boolean;
-  /** The member has spent its budget of failing time. */
-  readonly isDegraded: boolean;
+  /** The symptom on which the member has spent its budget of failing time; `null`: none. */
+  readonly degradedBy: Symptom | null;
   /** The member has served a canary read in this tick. */
   readonly servesReads: boolean;
   /** Its peers get no answer from the member, its JVM is out of memory, or its instance is down. */
@@ -81,6 +82,8 @@ export interface MemberFacts extends BasicFacts, Pick<Diagnosis, 'instanceId' | 
    * quorum.
    */
   readonly holdsUpSplit: boolean;
+  /** One of two members has run alone and without traffic since it started, and the other has all the data. */
+  readonly isEmptyIsland: boolean;
   /** The process that was a member still runs, answers nothing, and is no longer listed. */
   readonly hangsOutsideCluster: boolean;
   /**

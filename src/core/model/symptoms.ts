@@ -19,11 +19,15 @@ export interface Degradation {
 /**
  * - `restart`, `replacement`: the first remedies of a degraded member.
  * - `trial`: the restart of one of several members whose applications fail.
- * - `followUp`: the restart or replacement of a further one, after that step has helped another.
+ * - `followUp`: the restart or replacement of a further one, after a step has helped another.
+ * - `retry`: a further step on a member whose application the last one has not cured.
  */
-export type RemedyKind = 'restart' | 'replacement' | 'trial' | 'followUp';
+export type RemedyKind = 'restart' | 'replacement' | 'trial' | 'followUp' | 'retry';
 
-export const isTrial = (kind: string | undefined): boolean => kind === 'trial' || kind === 'followUp';
+/** The step belongs to an outage that an earlier one has begun, and so is no new incident for the rate limit (I9). */
+export const continuesOutage = (kind: string | undefined): boolean => kind === 'followUp' || kind === 'retry';
+
+export const isTrial = (kind: string | undefined): boolean => kind === 'trial' || continuesOutage(kind);
 
 /** Whether requests fail on the other members too, for as long as the member is in the cluster. */
 export const stallsPeers = (symptom: string): boolean => symptom !== 'application';

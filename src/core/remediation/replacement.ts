@@ -27,6 +27,7 @@ import {
   type PlanContext,
   type SafetyBlock,
 } from '../model/actions.ts';
+import { areRestartsPending } from '../model/application-remedies.ts';
 import type { Diagnosis } from '../model/diagnosis.ts';
 import { instanceIn } from '../model/observation.ts';
 import { type InstanceId, isSame, targetOf } from '../model/observed/identity.ts';
@@ -313,6 +314,9 @@ const restoreSize = (tick: PlanContext, retirement: GracefulReplacement, invento
   if (spare !== undefined && others.length > desired) {
     const { instanceId } = spare;
     const holds = blocksFor(tick, { kind: 'replace', purpose: 'replacement', instanceId });
+    // A terminated spare leaves the cluster only after its drain, when a restart may have taken the other copy away.
+    const awaitsRestarts = areRestartsPending(state) || holds.some(({ code }) => code === 'syncing');
+    if (retirement.awaitsCheck === true && awaitsRestarts) return idlePlan(tick, state);
     if (holds.length > 0) return blockedPlan(tick, state, holds);
     return planAction(tick, withNode(state, instanceId, { isDismissed: true }), retirement, {
       kind: 'replace',

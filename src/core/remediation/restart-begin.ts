@@ -43,6 +43,16 @@ export const isHostFit = ({ observation }: Assessment, instanceId: InstanceId): 
   );
 };
 
+/** The member is in Standby while its spare has yet to pass its check. Until then, it may be restarted on its host. */
+export const awaitsSpare = ({ retirement }: State, instanceId: InstanceId): boolean =>
+  retirement?.instanceId === instanceId && retirement.awaitsCheck === true;
+
+/** After this many new instances have been replaced whose service ran but never joined, the next one gets a restart first. */
+const FUTILE_LAUNCHES = 2;
+
+const haveLaunchesFailed = ({ failedLaunches, kills }: State, instanceId: InstanceId): boolean =>
+  (failedLaunches?.slowStarts ?? 0) - Number(kills.some(isSame({ instanceId }))) >= FUTILE_LAUNCHES;
+
 /**
  * Whether this eviction will restart the member on its host instead of replacing the instance, as far as is known now.
  * A fence does not prevent that, but a failed kill or an unreachable host does.
@@ -62,9 +72,10 @@ export const endsInRestart = (situation: Assessment, eviction: Eviction): boolea
     nodes.find(isSame(eviction))?.hostSilent !== true &&
     evictionStepOf(eviction, 'replace') === undefined &&
     state.failover === null &&
-    state.retirement?.instanceId !== instanceId &&
-    facts.members.get(instanceId)?.hasJoined === true &&
-    isHostFit(situation, instanceId)
+    (facts.members.get(instanceId)?.hasJoined === true || haveLaunchesFailed(state, instanceId)) &&
+    (state.retirement?.instanceId === instanceId
+      ? isRestart === true && awaitsSpare(state, instanceId)
+      : isHostFit(situation, instanceId))
   );
 };
 

@@ -36,9 +36,10 @@ const OBSERVATION_DEADLINES_MAX = 3;
 /** Without a healthy majority, Quorate cannot tell which member is the unhealthy one. */
 export const blocksUnjudgedCluster = (
   { facts: { cluster } }: Assessment,
-  { instanceId, holdsUpSplit, droppedBy, isOneOfTwo, isFailedLaunch }: MemberFacts,
+  { instanceId, holdsUpSplit, droppedBy, isOneOfTwo, isFailedLaunch, isEmptyIsland }: MemberFacts,
 ): readonly SafetyBlock[] => {
   if (!UNJUDGED.includes(cluster.condition) || holdsUpSplit || droppedBy.length > 0) return [];
+  if (cluster.condition === 'Split' && isEmptyIsland) return [];
   // A failed launch may be replaced in a group that has no members at all, because there is no cluster that a wrong
   // diagnosis could harm.
   if (isFailedLaunch && cluster.expected.length === 0 && cluster.majority.length === 0) return [];

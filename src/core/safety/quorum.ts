@@ -36,6 +36,7 @@ export const blocksQuorumLoss = (
   const { majority, expected, desired, isRepairable, isStalled } = facts.cluster;
   if (member.isFailedLaunch || (member.isGone && (isRepairable || isStalled))) return [];
   if (member.holdsUpSplit || member.droppedBy.length > 0) return [];
+  if (member.isEmptyIsland && majority.every((id) => facts.members.get(id)?.servesReads === true)) return [];
   if (condition === 'Island' && slot === null && majority.length < quorumOf(desired)) {
     const reason = `${majority.length} of ${desired} members are together, which is no quorum: the separated members may be the real cluster`;
     return [blockedBy('I3', reason, instanceId)];

@@ -11,7 +11,7 @@ import { isSame } from '../model/observed/identity.ts';
 import { activeGroupState, type State } from '../model/state.ts';
 import type { TriedRemedy } from '../model/stored/degraded.ts';
 import type { Eviction } from '../model/stored/eviction.ts';
-import { type RemedyKind, type Symptom, stallsPeers } from '../model/symptoms.ts';
+import { continuesOutage, type RemedyKind, type Symptom, stallsPeers } from '../model/symptoms.ts';
 import { seconds } from '../seconds.ts';
 import { incidentsOf } from './incidents.ts';
 import { SYMPTOM_GONE_AFTER_MS } from './remedy.ts';
@@ -83,11 +83,14 @@ export const blocksMovedSymptom = (
   return [blockedBy('I14', `after ${tried}, the same symptom appeared on ${remedy.movedTo}`, instanceId)];
 };
 
-/** One member's remedies count as one incident, together with those that follow because one has helped. */
+/**
+ * One member's remedies count as one incident. For applications each outage is one, whichever members it concerns.
+ * @param isCounted given for the remedy of an application: whether it belongs to an outage that is already counted
+ */
 export const blocksTooManyRemedies = (
   { policy, state, facts, observation: { nowMs } }: Assessment,
   instanceId: InstanceId,
-  isFollowUp = false,
+  isCounted?: boolean,
 ): readonly SafetyBlock[] => {
   const { triedRemedies = [] } = state;
   const kills = state.kills.filter(({ isFailedLaunch }) => isFailedLaunch !== true);
@@ -106,9 +109,12 @@ export const blocksTooManyRemedies = (
   ];
   const slot = facts.members.get(instanceId)?.slot ?? NaN;
   const ofSlot = [...kills, ...triedRemedies].filter((each) => each.seat === slot && each.instanceId !== instanceId);
-  const goesOn =
-    isFollowUp || nowMs - (lastRemedyOn(state, instanceId)?.atMs ?? -Infinity) < policy.fleetBudgetWindowMs;
-  const incidents = [...incidentsOf(kills), ...onePerMember(triedRemedies.filter(({ kind }) => kind !== 'followUp'))];
+  const goesOn = isCounted ?? nowMs - (lastRemedyOn(state, instanceId)?.atMs ?? -Infinity) < policy.fleetBudgetWindowMs;
+  const incidents = [
+    ...incidentsOf(kills),
+    ...onePerMember(triedRemedies.filter(({ symptom }) => stallsPeers(symptom))),
+    ...triedRemedies.filter(({ symptom, kind }) => !stallsPeers(symptom) && !continuesOutage(kind)),
+  ];
   return [
     ...blocksAt(policy.seatKillsMax, policy.seatBudgetWindowMs, `member slot ${slot}`, onePerMember(ofSlot)),
     ...blocksAt(policy.fleetKillsMax, policy.fleetBudgetWindowMs, 'the fleet', goesOn ? [] : incidents),

@@ -17,7 +17,7 @@ export const APPLICATIONS = {
       summary.mode === 'act' ? `waiting to ${step}` : `only monitoring (shadow mode); in act mode it would ${step}`;
     return {
       title: `the application check of ${instanceId} answers with an error`,
-      why: ['it gets no traffic, and the error may be deliberate', ...checkStatusOf({ summary })],
+      why: ['the error may be deliberate', ...checkStatusOf({ summary })],
       idle: next === undefined ? 'waiting; the safety rules allow no restart or replacement at present' : waiting,
       step: {
         text: 'if the member is out of service on purpose and for longer, keep Quorate away from it',

@@ -86,7 +86,7 @@ export const MEMBERS = {
   'slow-starts': ({ state }) => ({
     title: 'new instances are terminated before they have started',
     why: [`${state.failedLaunches?.slowStarts} instances had not joined when their startup grace ended`],
-    idle: 'keeps replacing such instances, at growing intervals',
+    idle: 'keeps replacing such instances, at growing intervals. With policy.restart, it restarts each one first',
     step: check("read an instance's boot log. If it only needs longer, raise policy.startupGrace"),
   }),
   'member-runs-alone': (situation, { victims = [] }) => {

@@ -10,6 +10,7 @@ import { isAtOwner, NO_TARGET_HEALTH } from '../../core/alerting/signs.ts';
 import { lossWithOnly } from '../../core/data/loss.ts';
 import { degradationOf } from '../../core/diagnosis/degradation.ts';
 import { overrideCommand } from '../../core/model/actions.ts';
+import { applicationRemediesOf } from '../../core/model/application-remedies.ts';
 import { isSame } from '../../core/model/observed/identity.ts';
 import { restartsInProgress } from '../../core/model/restarts.ts';
 import { evictionsOf } from '../../core/model/state.ts';
@@ -31,8 +32,10 @@ const SEE_APPLICATION = check("check the application's log, its dependencies and
 
 const NOTHING_TO_REMEDY = 'takes no action, because every member passes its probes';
 
-const restartOptionOf = ({ summary: { symptoms = [], mode }, group }: Situation): Pick<Step, 'option'> => {
-  const instanceId = symptoms.findLast((id) => group.core.includes(id));
+/** The member that Quorate has tried comes first, because its recovery lets the others have their restart. */
+const restartOptionOf = ({ state, summary: { symptoms = [], mode }, group }: Situation): Pick<Step, 'option'> => {
+  const tried = applicationRemediesOf(state).filter(({ step }) => step !== 'drain');
+  const instanceId = [...symptoms, ...tried.map((each) => each.instanceId)].findLast((id) => group.core.includes(id));
   if (instanceId === undefined || mode !== 'act' || group.core.length < 2) return {};
   const command = shell`restart ${instanceId} --reason "..."`;
   return { option: { text: 'restart one member, to see whether a new process serves', command } };
@@ -215,6 +218,8 @@ export const OUTAGES = {
     const others = members.filter((each) => !degrading.some(isSame(each))).map((each) => each.instanceId);
     const block = mainBlock(lastingBlocksOf(situation), state);
     const hasOwnStep = (block?.code ?? block?.override) !== undefined;
+    const cause = causeStepOf(degrading.find(isSame({ instanceId })) ?? { symptom });
+    const mayRestart = isBlocked && symptom === 'application' && restartsInProgress(state).length === 0;
     const isFailing = topic === 'users' && usersClaimOf(summary).state === 'failing';
     return {
       title: subjectFromData(`${instanceId} ${because}${isFailing ? ': requests are failing' : ''}`),
@@ -224,7 +229,7 @@ export const OUTAGES = {
         ...diagnosesOf(situation, others),
       ],
       idle: 'remedies a degraded member only while its peers are healthy, and policy.failureBudget is on',
-      step: hasOwnStep ? blockStepOf(situation) : causeStepOf(degrading.find(isSame({ instanceId })) ?? { symptom }),
+      step: hasOwnStep ? blockStepOf(situation) : { ...cause, ...(mayRestart && restartOptionOf(situation)) },
       isManual: isBlocked,
     };
   },
@@ -272,7 +277,7 @@ export const OUTAGES = {
       title,
       why: [['every member answers its probes now', ...checkStatusOf(situation)].join(', but '), ...outsiders],
       idle: mayTry
-        ? 'restarts one member if this lasts and nothing shows load, and others only if that helps'
+        ? 'restarts one member if this lasts, and others only if that helps'
         : 'is watching the application checks',
       step: mayTry || restartsInProgress(state).length > 0 ? step : { ...step, ...restartOptionOf(situation) },
       isManual,

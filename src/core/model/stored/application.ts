@@ -9,6 +9,8 @@ export const SlowCheck = v.looseObject({
   isDue: OptionalTrue,
   /** The `RepeatedCheck.result` of the last repeat. Absent: none has ended yet. */
   result: v.exactOptional(v.string()),
+  /** A repeat with the longest deadline got no answer either. */
+  isUnanswered: OptionalTrue,
   /** When that repeat ended, or else when the check first missed the deadline. */
   atMs: Ms,
   /** In the tick of the first repeat that does not pass: the earliest time from which the check can have failed. */
@@ -22,6 +24,10 @@ export const CheckFailure = v.looseObject({
   seenAtMs: Ms,
   /** The last answer was an error or a refusal, and not a timeout. */
   isError: OptionalTrue,
+  /** Since the last late answer, the check has got an error, or no answer even within the longest deadline. */
+  isBroken: OptionalTrue,
+  /** The first error or silence since the last late answer. Absent: the check last answered late. */
+  brokenSinceMs: v.exactOptional(Ms),
   /** Since when the load balancer has sent the member no requests. */
   idleSinceMs: v.exactOptional(Ms),
 });
@@ -33,7 +39,7 @@ const ApplicationRemedy = v.looseObject({
   /** A `RemedyStep`, and when it began. */
   step: v.string(),
   sinceMs: Ms,
-  /** The step that follows a drain unless the check passes, and its earliest time. Absent: no step is planned. */
+  /** The step that follows unless the check passes, and its earliest time. Absent: no step is planned. */
   next: v.exactOptional(v.looseObject({ step: v.string(), atMs: Ms })),
   /** The check answers with an error, and the member gets no traffic. Operators get a notice, and time to object. */
   mayBeDeliberate: OptionalTrue,
@@ -41,11 +47,16 @@ const ApplicationRemedy = v.looseObject({
   hadTraffic: OptionalTrue,
   /** Its restart is imminent, so Quorate deregisters it too. That also keeps Auto Scaling from replacing it first. */
   isRestartNear: OptionalTrue,
+  /** Users were hurt when the restart became imminent. It goes ahead, even if the load then eases for a moment. */
+  isUrgent: OptionalTrue,
+  /** When the first restart was found not to have helped, and how often the member has been restarted since. */
+  failedAtMs: v.exactOptional(Ms),
+  retries: v.exactOptional(v.number()),
   /** The check has failed again each time that the member got traffic, so passing without traffic is no recovery. */
   isStuck: OptionalTrue,
   /** When other members' checks last failed along with this one. Absent: none did during this step. */
   sharedAtMs: v.exactOptional(Ms),
-  /** Since when the restarted member, or its spare, has passed its check without a break. */
+  /** Since when the restarted member, or its spare, has had its check succeed without an error. */
   passesSinceMs: v.exactOptional(Ms),
 });
 export type ApplicationRemedy = DataOf<typeof ApplicationRemedy>;
@@ -56,12 +67,18 @@ export const ApplicationRemedies = v.looseObject({
   relapses: v.exactOptional(v.array(v.looseObject({ instanceId: InstanceId, atMs: Ms }))),
   /** The step that has helped one member while others still fail, and when it began. */
   helped: v.exactOptional(v.looseObject({ step: v.string(), sinceMs: Ms })),
-  /** When the checks last showed load. `isProven`: a drain has shown it, and not only late answers. */
-  load: v.exactOptional(v.looseObject({ seenAtMs: Ms, isProven: OptionalTrue })),
-  /** When all checks last recovered together during a step. */
-  recoveredTogetherAtMs: v.exactOptional(Ms),
+  load: v.exactOptional(
+    v.looseObject({
+      /** When the checks last showed load. */
+      seenAtMs: Ms,
+      /** When a drain last showed it, and not only late answers. */
+      provenAtMs: v.exactOptional(Ms),
+      /** The member whose check had failed longest when the load began. Absent: the load came first. */
+      after: v.exactOptional(InstanceId),
+    }),
+  ),
 });
 export type ApplicationRemedies = DataOf<typeof ApplicationRemedies>;
 
-/** In their order. After `givenUp`, Quorate only pages. */
+/** In their order. After `spare` or `givenUp`, the member is restarted again while users are hurt. */
 export type RemedyStep = 'drain' | 'restart' | 'spare' | 'givenUp';

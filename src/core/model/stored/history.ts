@@ -145,6 +145,8 @@ const Outage = v.looseObject({
   isRecurring: v.exactOptional(v.literal(true)),
   /** The failures have moved from target to target, as in a rolling restart. */
   isRolling: v.exactOptional(v.boolean()),
+  /** When most requests last began to fail again after the page, following a minute in which few or none had. */
+  returnedAtMs: v.exactOptional(Ms),
 });
 export type Outage = DataOf<typeof Outage>;
 

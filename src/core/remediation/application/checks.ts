@@ -1,12 +1,13 @@
-/** What the members' application checks show together: who fails, whether most do, and whether the cause is load. */
+/** What the members' application checks show together: who fails, since when, and whether most do. */
 
-import { answersWithError, certainlyServes, possiblyFailsUsers } from '../../facts/serving.ts';
+import { answersLate, answersWithError, certainlyServes } from '../../facts/serving.ts';
 import { isHealthyTarget } from '../../facts/targets.ts';
 import type { Assessment, Member } from '../../model/actions.ts';
+import { applicationRemediesOf } from '../../model/application-remedies.ts';
 import { instanceIn } from '../../model/observation.ts';
 import { isSame } from '../../model/observed/identity.ts';
 import { activeGroupState } from '../../model/state.ts';
-import type { ApplicationRemedies, CheckFailure } from '../../model/stored/application.ts';
+import type { CheckFailure } from '../../model/stored/application.ts';
 
 /**
  * The times of the remedy, in budgets (`policy.failureBudget`). The comments give them for the default of 15 s.
@@ -20,8 +21,10 @@ const BUDGETS = {
   detection: 4,
   /** 1 min: how long a restarted member's check may still fail. */
   warmUp: 4,
-  /** 2 min: the failover of a database is over by then. */
-  most: 8,
+  /** 1 min: the wait before the first retry. It doubles with each further one. */
+  retry: 4,
+  /** 2 min: the longest wait while users are hurt, and the least while most checks fail. A database has failed over by then. */
+  hurt: 8,
   /** 5 min: a deployment has put its server back into service by then, and an operator has had time to object. */
   deliberate: 20,
   /** 5 min: how long load is assumed after its last sign. */
@@ -38,26 +41,55 @@ export const failureOf = (
   { instanceId }: Pick<Member, 'instanceId'>,
 ): CheckFailure | undefined => activeGroupState(state).nodes[instanceId]?.checkFailure;
 
-const listedIn = ({ nodes }: Assessment): readonly Member[] => nodes.filter(({ facts }) => facts.isListed);
+export const listedIn = ({ nodes }: Assessment): readonly Member[] => nodes.filter(({ facts }) => facts.isListed);
 
-/** The members whose check has passed before and now fails. */
+/** The members whose check has passed before, and now fails or answers late. */
 export const failingMembers = (tick: Assessment): readonly Member[] =>
   listedIn(tick).filter((node) => failureOf(tick, node) !== undefined);
 
-export const doOthersFail = (tick: Assessment, node: Pick<Member, 'instanceId'>): boolean =>
-  failingMembers(tick).some((each) => !isSame(node)(each));
+/** Whether the check gets an error, or no answer at all. A silence that may yet end in a late answer does not count. */
+export const isBroken = (tick: Assessment, node: Member): boolean => failureOf(tick, node)?.isBroken === true;
 
-/** Since when the check has failed on more than half of the members; `null`: it does not. */
-export const mostFailSinceMs = (tick: Assessment): number | null =>
-  failingMembers(tick)
-    .flatMap((node) => failureOf(tick, node)?.sinceMs ?? [])
-    .toSorted((a, b) => a - b)[Math.floor(listedIn(tick).length / 2)] ?? null;
+/** When the member's check first got an error or no answer; `Infinity`: it passes, or answers late. */
+export const brokenSinceMs = (tick: Assessment, node: Pick<Member, 'instanceId'>): number =>
+  failureOf(tick, node)?.brokenSinceMs ?? Infinity;
+
+/** The member that has been broken longest comes first. */
+export const brokenMembers = (tick: Assessment): readonly Member[] =>
+  listedIn(tick)
+    .filter((node) => isBroken(tick, node))
+    .toSorted((a, b) => brokenSinceMs(tick, a) - brokenSinceMs(tick, b));
+
+/** A new process's check has not passed yet. That may be its startup, or the cause that fails the others. */
+export const failsSinceStart = ({ state }: Assessment, { instanceId, facts }: Member): boolean =>
+  activeGroupState(state).nodes[instanceId]?.isWarmingUp === true && !answersLate(facts);
+
+/**
+ * The members that may share a cause, including one whose step has yet to help. This only ever makes a step wait longer,
+ * or need more evidence.
+ */
+const possiblyBroken = (tick: Assessment): readonly Member[] => {
+  const isTried = (node: Member): boolean =>
+    applicationRemediesOf(tick.state).some((each) => isSame(node)(each) && each.step === 'restart');
+  return listedIn(tick).filter(
+    (node) => brokenSinceMs(tick, node) < Infinity || failsSinceStart(tick, node) || isTried(node),
+  );
+};
+
+export const doOthersFail = (tick: Assessment, node: Pick<Member, 'instanceId'>): boolean =>
+  possiblyBroken(tick).some((each) => !isSame(node)(each));
+
+export const doMostFail = (tick: Assessment): boolean => possiblyBroken(tick).length > listedIn(tick).length / 2;
+
+/** Whether the member failed along with the one that a step has helped. */
+export const followsHelpedStep = (tick: Assessment, node: Member): boolean =>
+  brokenSinceMs(tick, node) <= (tick.state.applicationRemedies?.helped?.sinceMs ?? -Infinity);
 
 export const hasRecovered = (tick: Assessment, node: Member): boolean =>
   node.facts.membership === 'member' && certainlyServes(node.facts) && failureOf(tick, node) === undefined;
 
 /** A check that answers, with an error or too late, is not stuck. A deployment or the member's own work may be the cause. */
-export const stillAnswers = ({ facts }: Member): boolean => answersWithError(facts) || facts.serving.delay === 'late';
+export const stillAnswers = ({ facts }: Member): boolean => answersWithError(facts) || answersLate(facts);
 
 /**
  * Whether the load balancer may yet take a healthy target out for the failures that began at this time. With ELB health
@@ -80,31 +112,4 @@ export const isLeftToBalancer = (tick: Assessment, node: Member): boolean => {
   const { serving, process } = node.facts;
   if (stopErrorsSinceMs === undefined) return false;
   return serving.traffic === 'no' || (process === 'ended' && mayBalancerNotice(tick, node, stopErrorsSinceMs));
-};
-
-/** Whether another member is slow, fails or gets no traffic, so that the fleet may have no capacity to spare. */
-export const isPeerStrained = ({ nodes }: Assessment, node: Member): boolean =>
-  nodes.some(
-    ({ instanceId, facts }) =>
-      instanceId !== node.instanceId &&
-      facts.slot !== null &&
-      (facts.serving.delay !== 'none' || facts.serving.traffic === 'no' || possiblyFailsUsers(facts)),
-  );
-
-/**
- * Keeps the record of load up to date. A check that still answers, only too late, waits in a queue. Beside another slow
- * or failing check that shows load without a drain, which would only add to the others' queues.
- */
-export const loadAfter = (tick: Assessment, known: ApplicationRemedies['load']): ApplicationRemedies['load'] => {
-  const { nowMs } = tick.observation;
-  const current = known !== undefined && nowMs - known.seenAtMs < timeOf(tick, 'load') ? known : undefined;
-  // A slow or silent peer delays deep checks too. They then spend no budget.
-  const isOwnFailure = ({ instanceId }: Member): boolean =>
-    activeGroupState(tick.state).nodes[instanceId]?.failingTime?.['application']?.atMs === nowMs;
-  // The load balancer takes overloaded targets out in turn, and each then passes its check again.
-  const goesOn = ({ facts }: Member): boolean =>
-    current !== undefined && (current.isProven === true || certainlyServes(facts));
-  const showsLoad = (node: Member): boolean =>
-    (goesOn(node) || (node.facts.serving.delay === 'late' && isOwnFailure(node))) && isPeerStrained(tick, node);
-  return failingMembers(tick).some(showsLoad) ? { ...current, seenAtMs: nowMs } : current;
 };

@@ -3,11 +3,13 @@
  * (docs/adr/0032). `TRANSITIONS` has all of it:
  *
  *   drain -> restart -> spare -> givenUp
+ *               ^---------'---------'        while users are hurt (retries.ts)
  *
  * Any number of members may be drained. Only one at a time is restarted or gets a spare. This module only writes
  * records, from which registrations.ts, restart.ts and replacement.ts plan the actions.
  */
 
+import { answersLate, answersWithError } from '../../facts/serving.ts';
 import { hasTrafficLeft } from '../../group-by-tag.ts';
 import { blockedBy, type Member, type PlanContext, type SafetyBlock } from '../../model/actions.ts';
 import { isPaused } from '../../model/observation.ts';
@@ -17,16 +19,18 @@ import { activeGroupState, type State } from '../../model/state.ts';
 import type { ApplicationRemedies, ApplicationRemedy, RemedyStep } from '../../model/stored/application.ts';
 import { isHostFit } from '../restart-begin.ts';
 import {
+  brokenMembers,
+  brokenSinceMs,
+  doMostFail,
   doOthersFail,
   failingMembers,
   failureOf,
   hasRecovered,
-  isPeerStrained,
-  loadAfter,
-  mostFailSinceMs,
+  isBroken,
   stillAnswers,
   timeOf,
 } from './checks.ts';
+import { retryAtMs } from './retries.ts';
 import {
   awaitsBalancer,
   blocksStep,
@@ -39,6 +43,14 @@ import {
   stepAfterDrain,
   withStepBegun,
 } from './steps.ts';
+import {
+  areMostBroken,
+  areUsersHurt,
+  isExplainedByLoad,
+  isPeerStrained,
+  loadAfter,
+  withSignOfLoad,
+} from './urgency.ts';
 
 /** One member's remedy in this tick. The state holds the records of the other members only. */
 interface Case {
@@ -58,14 +70,28 @@ interface Result {
 
 const isReleased = ({ tick, node }: Case): boolean => isLeftAlone(tick, node);
 
+/** Whether another member's step has yet to help. One that was given up stops only the members that failed along with it. */
+const waitsForOther = (tick: PlanContext, node: Member, others: readonly ApplicationRemedy[]): boolean =>
+  others.some(
+    ({ step, sinceMs, failedAtMs = sinceMs }) =>
+      step !== 'drain' && (step !== 'givenUp' || (failureOf(tick, node)?.sinceMs ?? 0) <= failedAtMs),
+  );
+
+/** While most checks fail, the others cannot take a member's requests. So only the member whose step is next is drained. */
+const mustKeepTraffic = (tick: PlanContext, node: Member, others: readonly ApplicationRemedy[]): boolean =>
+  doMostFail(tick) &&
+  (tick.observation.nowMs < sharedWaitEndMs(tick, node) ||
+    waitsForOther(tick, node, others) ||
+    others.some((each) => each.step === 'drain' && brokenSinceMs(tick, each) <= brokenSinceMs(tick, node)));
+
 /** The drained process or its failure has gone, or the drain would only keep a busy fleet short of a member. */
-const isDrainPointless = ({ tick, node, record, remedies, nowMs }: Case): boolean =>
+const isDrainPointless = ({ tick, node, record, remedies }: Case): boolean =>
   isPaused(tick.observation) ||
   !node.facts.isListed ||
   processSinceMs(tick, node) > record.sinceMs ||
   (record.isStuck !== true && (failureOf(tick, node)?.sinceMs ?? 0) > record.sinceMs) ||
-  (remedies.load !== undefined && record.hadTraffic === true) ||
-  (mostFailSinceMs(tick) !== null && (remedies.members.length > 0 || nowMs < sharedWaitEndMs(tick)));
+  (record.hadTraffic === true && record.isUrgent !== true && isExplainedByLoad(tick, node)) ||
+  ((record.hadTraffic ?? areMostBroken(tick)) && mustKeepTraffic(tick, node, remedies.members));
 
 const passesAgain = ({ tick, node, record }: Case): boolean => record.isStuck !== true && hasRecovered(tick, node);
 
@@ -75,8 +101,20 @@ const passesWithoutTraffic = ({ tick, node, record, nowMs }: Case): boolean =>
 
 const showsLoad = (it: Case): boolean => passesWithoutTraffic(it) && isPeerStrained(it.tick, it.node);
 
-const hasPassedForBudget = ({ tick, record, nowMs }: Case): boolean =>
-  nowMs - (record.passesSinceMs ?? nowMs) >= timeOf(tick, 'steady');
+/** The members whose check shows whether the step has helped. */
+const subjectsOf = ({ state, nodes }: PlanContext, node: Member, { step }: ApplicationRemedy): readonly Member[] => {
+  if (step === 'spare')
+    return nodes.filter(({ instanceId }) => state.retirement?.veterans.includes(instanceId) === false);
+  return step === 'restart' && !isRestarting(state, node.instanceId) ? [node] : [];
+};
+
+/** The first member that is cured gets all requests, so a late answer counts too. */
+const succeeds = (tick: PlanContext, node: Member): boolean =>
+  hasRecovered(tick, node) || (node.facts.membership === 'member' && answersLate(node.facts));
+
+const hasHelped = ({ tick, node, record, nowMs }: Case): boolean =>
+  nowMs - (record.passesSinceMs ?? nowMs) >= timeOf(tick, 'steady') &&
+  subjectsOf(tick, node, record).some((each) => succeeds(tick, each));
 
 /** The other checks failed too, and have recovered without a remedy. */
 const haveOthersRecovered = ({ tick, node, record }: Case): boolean =>
@@ -106,8 +144,22 @@ const cannotStartBesideOthers = ({ tick, node, nowMs }: Case): boolean => {
   return isOverdue && isRestarting(tick.state, node.instanceId) && doOthersFail(tick, node);
 };
 
-const hasSpareFailed = ({ tick: { state }, node }: Case): boolean =>
-  state.retirement?.instanceId !== node.instanceId || state.retirement.phase === 'undo';
+const hasSpare = ({ tick: { state }, node }: Case): boolean =>
+  state.retirement?.instanceId === node.instanceId && state.retirement.phase !== 'undo';
+
+/** The member's replacement can no longer be called off. */
+const isStopping = (it: Case): boolean => hasSpare(it) && it.tick.state.retirement?.phase === 'stop';
+
+const isRetryDue = ({ tick, node, record, remedies, nowMs }: Case): boolean =>
+  record.passesSinceMs === undefined &&
+  nowMs >= (record.next?.atMs ?? Infinity) &&
+  !waitsForOther(
+    tick,
+    node,
+    remedies.members.filter(({ step }) => step !== 'givenUp'),
+  ) &&
+  isFleetReady(tick, node, 'restart') &&
+  blocksStep(tick, node, 'restart', true).length === 0;
 
 const isForgotten = ({ tick, record, nowMs }: Case): boolean => nowMs - record.sinceMs >= timeOf(tick, 'remembered');
 
@@ -121,16 +173,20 @@ const changed = ({ tick: { state }, remedies }: Case, change: Partial<Applicatio
 
 const stays = (it: Case, record = it.record): Result => changed(it, { members: [...it.remedies.members, record] });
 
+const ends = (it: Case): Result => changed(it, {});
+
+/** A spare that has already passed its check is terminated too, because the member has not been stopped yet. */
 const calledOff = (it: Case, change: Partial<ApplicationRemedies> = {}): Result => {
   const { state } = changed(it, change);
   const { retirement } = state;
-  if (retirement?.awaitsCheck !== true || !isSame(it.node)(retirement) || retirement.phase === 'undo') return { state };
-  return { state: { ...state, retirement: { ...retirement, phase: 'undo', phaseSinceMs: it.nowMs, isAsked: false } } };
+  const isOwn = it.record.step === 'spare' || retirement?.awaitsCheck === true;
+  if (retirement === null || !isOwn || !hasSpare(it) || isStopping(it)) return { state };
+  const undo = { phase: 'undo', phaseSinceMs: it.nowMs, isAsked: false, awaitsCheck: true } as const;
+  return { state: { ...state, retirement: { ...retirement, ...undo } } };
 };
 
-const overloaded = (it: Case): Result => calledOff(it, { load: { seenAtMs: it.nowMs, isProven: true } });
-
-const recoveredTogether = (it: Case): Result => calledOff(it, { recoveredTogetherAtMs: it.nowMs });
+const overloaded = (it: Case): Result =>
+  calledOff(it, { load: { ...withSignOfLoad(it.tick, it.remedies.load, it.node), provenAtMs: it.nowMs } });
 
 /** A member that has failed again after this many drains is stuck. */
 const RELAPSES_MAX = 3;
@@ -142,22 +198,30 @@ const mayRelapse = (it: Case): Result => {
   return calledOff(it, { relapses: relapses.slice(-RELAPSES_KEPT) });
 };
 
-/** The other members get the same step. A spare that serves may now take its member's place. */
-const helped = (it: Case): Result => {
-  const { step, sinceMs } = it.record;
-  const { state } = changed(it, doOthersFail(it.tick, it.node) ? { helped: { step, sinceMs } } : {});
-  if (state.retirement === null || !isSame(it.node)(state.retirement)) return { state };
+/** The other members that fail now get their restart. */
+const helpOf = ({ tick, node, record: { step, sinceMs } }: Case): Partial<ApplicationRemedies> =>
+  brokenMembers(tick).some((each) => !isSame(node)(each)) ? { helped: { step, sinceMs } } : {};
+
+/** The spare may now take the member's place. The record stays until the stop, because the member may yet recover. */
+const spareHelped = (it: Case): Result => {
+  const { state } = stays({ ...it, remedies: { ...it.remedies, ...helpOf(it) } });
+  if (state.retirement === null) return { state };
   const { awaitsCheck: _, ...retirement } = state.retirement;
   return { state: { ...state, retirement } };
 };
 
-const enter = ({ record: { instanceId, isStuck }, tick, node, nowMs }: Case, step: RemedyStep): ApplicationRemedy => ({
-  instanceId,
-  step,
-  sinceMs: nowMs,
-  ...(isStuck && { isStuck }),
-  ...(doOthersFail(tick, node) && { sharedAtMs: nowMs }),
-});
+const enter = ({ record, tick, node, nowMs }: Case, step: RemedyStep): ApplicationRemedy => {
+  const { instanceId, isStuck, failedAtMs, retries } = record;
+  return {
+    instanceId,
+    step,
+    sinceMs: nowMs,
+    ...(isStuck && { isStuck }),
+    ...(record.step !== 'drain' && { failedAtMs: failedAtMs ?? nowMs }),
+    ...(retries !== undefined && { retries }),
+    ...(doOthersFail(tick, node) && { sharedAtMs: nowMs }),
+  };
+};
 
 const givesUp = (it: Case): Result => stays(it, enter(it, 'givenUp'));
 
@@ -171,39 +235,51 @@ const pages =
     return { ...stays(it), blocks: [blockedBy('I14', reason, other?.instanceId ?? instanceId)] };
   };
 
-/** Whether another member's step has yet to help. One that was given up stops only the members that failed along with it. */
-const waitsForOther = ({ tick, node, remedies }: Case): boolean =>
-  remedies.members.some(
-    ({ step, sinceMs }) => step !== 'drain' && (step !== 'givenUp' || (failureOf(tick, node)?.sinceMs ?? 0) <= sinceMs),
-  );
-
 const begins = (it: Case, step: Step): Result => {
-  const { tick, node, record } = it;
-  if (waitsForOther(it) || !isFleetReady(tick, node, step)) return stays(it);
-  const blocks = blocksStep(tick, node, step);
+  const { tick, node, record, remedies } = it;
+  if ((record.step === 'drain' && waitsForOther(tick, node, remedies.members)) || !isFleetReady(tick, node, step))
+    return stays(it);
+  const blocks = blocksStep(tick, node, step, record.step !== 'drain');
   if (blocks.length > 0) return { ...stays(it), blocks };
   return stays({ ...it, tick: { ...tick, state: withStepBegun(tick, node, step, record) } }, enter(it, step));
 };
 
+const retries = (it: Case): Result =>
+  begins({ ...it, record: { ...it.record, retries: (it.record.retries ?? 0) + 1 } }, 'restart');
+
+/** An outage gets one spare. While users are hurt, one that cannot begin must not hold the next restart up. */
+const escalates = (it: Case): Result => {
+  const { tick, node, record } = it;
+  if (hasSpare(it)) return stays(it, enter(it, 'spare'));
+  const isHeldUp = !isFleetReady(tick, node, 'spare') || blocksStep(tick, node, 'spare', true).length > 0;
+  const isInVain = record.retries !== undefined || !maySpareHelp(tick) || (isHeldUp && areUsersHurt(tick));
+  return isInVain ? givesUp(it) : begins(it, 'spare');
+};
+
 const drains = (it: Case): Result => {
   const { tick, node, nowMs } = it;
-  const { next: _next, mayBeDeliberate: _deliberate, isRestartNear: _near, ...known } = it.record;
+  const { mayBeDeliberate: _deliberate, isRestartNear: _near, isUrgent: _urgent, ...known } = it.record;
   const step = stepAfterDrain(tick, node);
   // Shadow mode blocks every step, and goes on to say which one it would have taken.
   const blocks = step === null || tick.policy.mode === 'shadow' ? [] : blocksStep(tick, node, step);
   const isPossible = step !== null && blocks.length === 0;
   // While most checks fail, a drain only prepares the next step. The others would get its requests, and fail them too.
-  if (!isPossible && mostFailSinceMs(tick) !== null) return { ...calledOff(it), blocks };
+  if (!isPossible && doMostFail(tick) && (it.record.hadTraffic ?? areMostBroken(tick)))
+    return { ...calledOff(it), blocks };
   const { atMs, mayBeDeliberate } = drainEndOf(tick, node, it.record);
-  const isNext = isPossible && step === 'restart' && !waitsForOther(it);
-  const isNear = isNext && nowMs >= atMs - tick.policy.drainMs && it.remedies.load === undefined;
+  const isWaiting = waitsForOther(tick, node, it.remedies.members);
+  const isNext = isPossible && step === 'restart' && !isWaiting;
+  const isUrgent = it.record.isUrgent ?? areUsersHurt(tick);
+  const isNear =
+    isNext && nowMs >= atMs - tick.policy.drainMs && (it.record.isUrgent ?? !isExplainedByLoad(tick, node));
   // The member is deregistered a tick before its stop, even if it gets no traffic now.
   const isOut = !isNear || it.record.isRestartNear === true;
   const record = {
     ...known,
     ...(step && blocks.every(({ untilMs }) => (untilMs ?? Infinity) <= atMs) && { next: { step, atMs } }),
-    ...(mayBeDeliberate && { mayBeDeliberate }),
+    ...(mayBeDeliberate && !isWaiting && { mayBeDeliberate }),
     ...(isNear && { isRestartNear: true as const }),
+    ...(isNear && isUrgent && { isUrgent }),
   };
   // The final check: this very round shows the failure.
   const fails = record.isStuck === true || failureOf(tick, node)?.seenAtMs === nowMs;
@@ -223,24 +299,25 @@ const TRANSITIONS: Readonly<Record<RemedyStep, readonly (readonly [(it: Case) =>
   ],
   restart: [
     [isReleased, calledOff],
-    [both(hasPassedForBudget, haveOthersRecovered), recoveredTogether],
-    [hasPassedForBudget, helped],
+    [hasHelped, (it) => calledOff(it, helpOf(it))],
     [cannotStartBesideOthers, pages('restarted @, but it has not started yet')],
-    [hasRestartFailed, (it) => (maySpareHelp(it.tick) ? begins(it, 'spare') : givesUp(it))],
+    [hasRestartFailed, escalates],
     [always, stays],
   ],
   spare: [
+    [isStopping, ends],
     [isReleased, calledOff],
-    [both(passesAgain, haveOthersRecovered), recoveredTogether],
     [passesAgain, calledOff],
-    [hasSpareFailed, givesUp],
-    [hasPassedForBudget, helped],
+    [(it) => !hasSpare(it), givesUp],
+    [hasHelped, spareHelped],
+    [isRetryDue, retries],
     [always, stays],
   ],
   givenUp: [
     [isReleased, calledOff],
     [isForgotten, calledOff],
     [({ tick, node }) => hasRecovered(tick, node), calledOff],
+    [isRetryDue, retries],
     [always, pages('no remedy has helped the application of @')],
   ],
 };
@@ -250,21 +327,26 @@ const processSinceMs = ({ state }: PlanContext, { instanceId }: Member): number 
 
 /** Adds what this tick shows to the record. */
 const observed = (tick: PlanContext, node: Member, known: ApplicationRemedy): ApplicationRemedy => {
-  const { state, nodes, observation } = tick;
-  const { passesSinceMs = observation.nowMs, hadTraffic, ...record } = known;
-  const doMostFail = mostFailSinceMs(tick) !== null;
-  const isSpare = ({ instanceId }: Member): boolean => state.retirement?.veterans.includes(instanceId) === false;
-  const isRestarted = record.step === 'restart' && !isRestarting(state, node.instanceId);
-  const subjects = record.step === 'spare' ? nodes.filter(isSpare) : isRestarted ? [node] : [];
+  const { nowMs } = tick.observation;
+  const { passesSinceMs, hadTraffic, next: _, ...record } = known;
+  const { step } = record;
+  const isShared = doMostFail(tick);
+  // It takes two repeats to tell a late check from a silent one.
+  const mayBeLate = (each: Member): boolean =>
+    passesSinceMs !== undefined && each.facts.isListed && !(answersWithError(each.facts) || isBroken(tick, each));
+  const passes = subjectsOf(tick, node, known).some((each) => succeeds(tick, each) || mayBeLate(each));
+  // Under load, a server whose page is closed on purpose may be needed.
+  const isNeeded =
+    tick.state.applicationRemedies?.load !== undefined && (record.mayBeDeliberate ?? answersWithError(node.facts));
   const isKeptOut =
-    tick.policy.leavesDegraded !== true && (record.step === 'drain' || (record.step === 'givenUp' && !doMostFail));
+    tick.policy.leavesDegraded !== true && (step === 'drain' ? !isNeeded : step === 'givenUp' && !isShared);
+  const atMs = step === 'spare' || step === 'givenUp' ? retryAtMs(tick, node, known) : null;
   return {
     ...record,
-    ...(subjects.some((each) => hasRecovered(tick, each)) && { passesSinceMs }),
+    ...(atMs !== null && { next: { step: 'restart', atMs } }),
+    ...(passes && { passesSinceMs: passesSinceMs ?? nowMs }),
     ...(isKeptOut && (hadTraffic ?? node.facts.serving.traffic !== 'no') && { hadTraffic: true }),
-    ...((doMostFail || (record.sharedAtMs !== undefined && doOthersFail(tick, node))) && {
-      sharedAtMs: observation.nowMs,
-    }),
+    ...((isShared || (record.sharedAtMs !== undefined && doOthersFail(tick, node))) && { sharedAtMs: nowMs }),
   };
 };
 
@@ -272,10 +354,10 @@ const observed = (tick: PlanContext, node: Member, known: ApplicationRemedy): Ap
 const newDrain = (tick: PlanContext, remedies: ApplicationRemedies): readonly ApplicationRemedy[] => {
   const { state, policy, observation } = tick;
   const { nowMs } = observation;
-  const { members, relapses = [], load } = remedies;
-  // The last drain must have had time to show load, and most members cannot do without more than one.
+  const { members, relapses = [] } = remedies;
+  // The last drain must have had time to show load.
   const isLastOpen = members.some(({ hadTraffic, sinceMs }) => hadTraffic && nowMs - sinceMs < 2 * policy.drainMs);
-  if (isLastOpen || (members.length > 0 && mostFailSinceMs(tick) !== null)) return [];
+  if (isLastOpen) return [];
   const sinceMsOf = (node: Member): number => failureOf(tick, node)?.sinceMs ?? nowMs;
   const rankOf = ({ instanceId, address }: Member): number =>
     activeGroupState(state).nodes[instanceId]?.view?.indexOf(address) ?? 0;
@@ -284,10 +366,18 @@ const newDrain = (tick: PlanContext, remedies: ApplicationRemedies): readonly Ap
     .filter((each) => each.degraded?.symptom === 'application' && each.facts.isHealthy)
     .filter((each) => ![...members, state.retirement].some((record) => record?.instanceId === each.instanceId))
     .filter((each) => !isRestarting(state, each.instanceId) && failureOf(tick, each)?.seenAtMs === nowMs)
-    .filter((each) => nowMs >= Math.max(sinceMsOf(each) + timeOf(tick, 'steady'), sharedWaitEndMs(tick)))
-    .filter((each) => !isLeftAlone(tick, each) && (load === undefined || each.facts.serving.traffic === 'no'))
+    .filter((each) => nowMs >= sinceMsOf(each) + timeOf(tick, 'steady') && !mustKeepTraffic(tick, each, members))
+    .filter(
+      (each) => !isLeftAlone(tick, each) && (!isExplainedByLoad(tick, each) || each.facts.serving.traffic === 'no'),
+    )
     .filter((each) => !awaitsBalancer(tick, each))
-    .toSorted((a, b) => unfitness(a) - unfitness(b) || sinceMsOf(a) - sinceMsOf(b) || rankOf(b) - rankOf(a));
+    .toSorted(
+      (a, b) =>
+        unfitness(a) - unfitness(b) ||
+        brokenSinceMs(tick, a) - brokenSinceMs(tick, b) ||
+        sinceMsOf(a) - sinceMsOf(b) ||
+        rankOf(b) - rankOf(a),
+    );
   if (node === undefined) return [];
   const isStuck = relapses.filter(isSame(node)).length >= RELAPSES_MAX && !stillAnswers(node);
   return [{ instanceId: node.instanceId, step: 'drain', sinceMs: nowMs, ...(isStuck && { isStuck }) }];
@@ -296,24 +386,17 @@ const newDrain = (tick: PlanContext, remedies: ApplicationRemedies): readonly Ap
 /** Forgets what no longer counts. */
 const current = (tick: PlanContext): ApplicationRemedies => {
   const { state, facts, observation } = tick;
-  const {
-    members: all = [],
-    relapses: past = [],
-    helped: last,
-    load: known,
-    recoveredTogetherAtMs = 0,
-  } = state.applicationRemedies ?? {};
+  const { members: all = [], relapses: past = [], helped: last, load: known } = state.applicationRemedies ?? {};
   const isRemembered = (atMs: number): boolean => observation.nowMs - atMs < timeOf(tick, 'remembered');
   const members = all.filter(({ instanceId }) => facts.members.has(instanceId));
   const relapses = past.filter(({ atMs }) => isRemembered(atMs));
   const load = loadAfter(tick, known);
-  const goesOn = last !== undefined && isRemembered(last.sinceMs) && members.length + failingMembers(tick).length > 0;
+  const goesOn = last !== undefined && isRemembered(last.sinceMs) && members.length + brokenMembers(tick).length > 0;
   return {
     members,
     ...(relapses.length > 0 && { relapses }),
     ...(goesOn && { helped: last }),
     ...(load && { load }),
-    ...(isRemembered(recoveredTogetherAtMs) && { recoveredTogetherAtMs }),
   };
 };
 

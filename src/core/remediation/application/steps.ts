@@ -1,18 +1,17 @@
 /** The steps that disturb a member whose application fails: which one is next, when it is due, what blocks it, and its start. */
 
 import { areBackupsInSync, backupsOf } from '../../diagnosis/backups.ts';
-import { answersWithError } from '../../facts/serving.ts';
+import { answersLate, answersWithError } from '../../facts/serving.ts';
 import { isHealthyTarget, lacksTargetHealth } from '../../facts/targets.ts';
 import { type Assessment, blockedBy, type Member, type PlanContext, type SafetyBlock } from '../../model/actions.ts';
 import { currentCountsOf } from '../../model/copies.ts';
-import { MIN_MEMBERS_FOR_QUORUM } from '../../model/diagnosis.ts';
 import { instanceIn } from '../../model/observation.ts';
 import { isSame } from '../../model/observed/identity.ts';
-import { withRestart } from '../../model/restarts.ts';
+import { isUnfinished, withRestart } from '../../model/restarts.ts';
 import { activeGroupState, type State } from '../../model/state.ts';
 import type { ApplicationRemedy } from '../../model/stored/application.ts';
 import { isConfirmedOut } from '../../model/stored/reversible-changes.ts';
-import { APPLICATION_FAILS } from '../../model/symptoms.ts';
+import { APPLICATION_FAILS, continuesOutage } from '../../model/symptoms.ts';
 import { awaitsTermination, operationsOf } from '../../operations.ts';
 import { blocksWithoutBackups } from '../../safety/last-copy.ts';
 import { isDeploying } from '../../safety/operator-intent.ts';
@@ -21,14 +20,16 @@ import { blocksTooManyRemedies, withTriedRemedy } from '../../safety/tried-remed
 import { blocksGracefulReplacement, newReplacement } from '../replacement.ts';
 import { isHostFit, newRestart, wasRestarted } from '../restart-begin.ts';
 import {
+  doMostFail,
   doOthersFail,
   failingMembers,
   failureOf,
+  followsHelpedStep,
   mayBalancerNotice,
-  mostFailSinceMs,
   stillAnswers,
   timeOf,
 } from './checks.ts';
+import { areMostBroken, areUsersHurt, hurtWaitEndMs, isExplainedByLoad } from './urgency.ts';
 
 export type Step = 'restart' | 'spare';
 
@@ -37,9 +38,12 @@ export const stepAfterDrain = (tick: Assessment, node: Member): Step | null => {
   const { policy, state } = tick;
   const isShared = doOthersFail(tick, node);
   if (isShared && !mayGuess(tick)) return null;
-  const mayHelp = isShared || !wasRestarted(state, node.instanceId);
-  const isRestart = policy.restart === true && mayHelp && isHostFit(tick, node.instanceId);
-  if (isRestart && state.applicationRemedies?.helped?.step !== 'spare') return 'restart';
+  // Beside another check that fails or is late, a late answer shows load, which no step ends.
+  const { brokenSinceMs, sinceMs } = failureOf(tick, node) ?? {};
+  const isLate = sinceMs !== undefined && brokenSinceMs === undefined;
+  if (isLate && (isShared || failingMembers(tick).length > 1)) return null;
+  const mayHelp = isShared || areUsersHurt(tick) || !wasRestarted(state, node.instanceId);
+  if (policy.restart === true && mayHelp && isHostFit(tick, node.instanceId)) return 'restart';
   return maySpareHelp(tick) ? 'spare' : null;
 };
 
@@ -49,13 +53,13 @@ export const maySpareHelp = ({ nodes, observation }: Assessment): boolean =>
     .filter(({ facts }) => facts.isListed)
     .every((node) => answersWithError(node.facts) && isHealthyTarget(instanceIn(observation, node.instanceId)));
 
-/** While several applications fail, a step rests on a guess. So it needs a cluster that can spare a member, and a counted copy of every map. */
-const mayGuess = ({ state, observation }: Assessment): boolean => {
+/** While several applications fail, a step rests on a guess. So it needs a counted copy of every map. */
+export const mayGuess = ({ state, observation }: Assessment): boolean => {
   const group = activeGroupState(state);
   const counts = currentCountsOf(backupsOf(group), observation.nowMs);
   // Shadow mode reads no configuration from the hosts, so the entry counts alone decide what it would have done.
   const copies = state.summary?.mode === 'shadow' ? counts?.copies : backupsOf(group).copies;
-  return group.seats.length >= MIN_MEMBERS_FOR_QUORUM && areBackupsInSync(group) && (copies ?? 0) > 1;
+  return areBackupsInSync(group) && (copies ?? 0) > 1;
 };
 
 /** Deployments and operators take an application down on purpose. */
@@ -66,10 +70,6 @@ export const isLeftAlone = ({ state, observation }: Assessment, { instanceId, fa
   facts.isDeregisteredByOthers ||
   facts.absence === 'stopped' ||
   instanceIn(observation, instanceId)?.kept !== undefined;
-
-/** Whether the member failed along with the one that a step has helped. */
-const followsHelpedStep = (tick: Assessment, node: Member): boolean =>
-  (failureOf(tick, node)?.sinceMs ?? Infinity) <= (tick.state.applicationRemedies?.helped?.sinceMs ?? -Infinity);
 
 /**
  * Whether the load balancer may yet take out a member whose check still answers. A target that is registered again skips
@@ -87,17 +87,20 @@ const waitStartOf = (tick: Assessment, node: Member): number => {
 
 /** Exhausted memory, or a failure that others share or have shared, is nothing that a deployment or a batch job causes. */
 const mayWaitFor = (tick: Assessment, node: Member): boolean =>
-  node.facts.process !== 'outOfMemory' && mostFailSinceMs(tick) === null && !followsHelpedStep(tick, node);
+  node.facts.process !== 'outOfMemory' && !areMostBroken(tick) && !followsHelpedStep(tick, node);
 
 /** Before this time, the failure of most checks may still be that of a dependency that returns by itself. */
-export const sharedWaitEndMs = (tick: Assessment): number =>
-  isFollowUp(tick.state) ? 0 : (mostFailSinceMs(tick) ?? -Infinity) + timeOf(tick, 'most');
+export const sharedWaitEndMs = (tick: Assessment, node: Member): number => {
+  const { sinceMs = tick.observation.nowMs, brokenSinceMs } = failureOf(tick, node) ?? {};
+  const isOver = hasHelped(tick.state) && brokenSinceMs !== undefined;
+  return doMostFail(tick) && !isOver ? (brokenSinceMs ?? sinceMs) + timeOf(tick, 'hurt') : 0;
+};
 
 /** When the drain is over, and whether it lasts long because the error may be deliberate. */
 export const drainEndOf = (
   tick: Assessment,
   node: Member,
-  { sinceMs, isStuck, mayBeDeliberate: wasDeliberate }: ApplicationRemedy,
+  { sinceMs, isStuck, isUrgent, mayBeDeliberate: wasDeliberate }: ApplicationRemedy,
 ): { readonly atMs: number; readonly mayBeDeliberate: boolean } => {
   const { policy, state, observation } = tick;
   const { inventory } = observation;
@@ -109,16 +112,22 @@ export const drainEndOf = (
   const instance = instanceIn(observation, node.instanceId);
   const isUnchecked = instance === undefined || lacksTargetHealth(instance);
   // A queue that still moves needs time to empty after its last request has arrived.
-  const drainMs = policy.drainMs * (node.facts.serving.delay === 'late' ? 2 : 1);
+  const drainMs = policy.drainMs * (answersLate(node.facts) ? 2 : 1);
   const unroutedMs = sinceMs + (isUnchecked ? 0 : timeOf(tick, 'balancer'));
   const atMs =
     idleSinceMs === Infinity ? Math.max(sinceMs + drainMs, unroutedMs) : Math.max(sinceMs, idleSinceMs + drainMs);
-  const isHarmless = idleSinceMs !== Infinity || node.facts.serving.traffic === 'unread';
+  // Under load a member keeps its traffic on purpose, because a server whose page is closed may still be working.
+  const isLoaded = state.applicationRemedies?.load !== undefined;
+  const isHarmless = idleSinceMs !== Infinity || node.facts.serving.traffic === 'unread' || isLoaded;
   const mayWait = isHarmless && isStuck !== true && mayWaitFor(tick, node);
   const mayBeDeliberate = mayWait && (wasDeliberate ?? answersWithError(node.facts));
   // A check that still answers is not stuck. A batch job may delay it, and gets the same time as a deployment.
-  const isBusy = mayWait && node.facts.serving.delay === 'late';
-  const waitEndMs = mayBeDeliberate || isBusy ? sinceMs + timeOf(tick, 'deliberate') : sharedWaitEndMs(tick);
+  const isBusy = mayWait && answersLate(node.facts);
+  const patientMs = Math.max(
+    mayBeDeliberate || isBusy ? sinceMs + timeOf(tick, 'deliberate') : 0,
+    sharedWaitEndMs(tick, node),
+  );
+  const waitEndMs = (isUrgent ?? areUsersHurt(tick)) ? Math.min(patientMs, hurtWaitEndMs(tick, node)) : patientMs;
   return { atMs: Math.max(atMs, waitEndMs), mayBeDeliberate };
 };
 
@@ -126,37 +135,46 @@ export const drainEndOf = (
 export const isFleetReady = ({ state, nodes }: Assessment, node: Member, step: Step): boolean =>
   nodes.every(({ facts }) => !facts.isListed || facts.isHealthy) &&
   operationsOf(state).every((operation) => {
-    if (operation.kind === 'restart') return step === 'spare' && isSame(node)(operation.record);
-    if (operation.kind === 'replacement') return step === 'restart' && state.evictions.some(isSame(operation.record));
+    // The first member that is cured gets all requests, and may become a healthy target only once the next one helps.
+    if (operation.kind === 'restart')
+      return isSame(node)(operation.record)
+        ? step === 'spare' || !isUnfinished(operation.record)
+        : hasHelped(state) && !isUnfinished(operation.record);
+    // A spare whose check has not passed takes no member away.
+    if (operation.kind === 'replacement')
+      return step === 'restart' && (operation.record.awaitsCheck ?? state.evictions.some(isSame(operation.record)));
     return operation.kind === 'witnessedKill' || operation.kind === 'refreshHold' || awaitsTermination(operation);
   });
 
 /** Whether most checks fail, and nothing that is known now keeps Quorate from restarting one of their members. */
 export const willRestartOne = (tick: Assessment): boolean => {
-  const { members = [], load } = tick.state.applicationRemedies ?? {};
-  if (mostFailSinceMs(tick) === null || load !== undefined || members.some(({ step }) => step !== 'drain'))
-    return false;
+  const { members = [] } = tick.state.applicationRemedies ?? {};
+  if (!doMostFail(tick) || members.some(({ step }) => step !== 'drain')) return false;
   const node = failingMembers(tick).find(
-    (each) => !isLeftAlone(tick, each) && stepAfterDrain(tick, each) === 'restart',
+    (each) => !(isLeftAlone(tick, each) || isExplainedByLoad(tick, each)) && stepAfterDrain(tick, each) === 'restart',
   );
   return node !== undefined && blocksStep(tick, node, 'restart').length === 0;
 };
 
-export const blocksStep = (tick: Assessment, node: Member, step: Step): readonly SafetyBlock[] => {
+/** @param isTried an earlier step on this member has not helped */
+export const blocksStep = (tick: Assessment, node: Member, step: Step, isTried = false): readonly SafetyBlock[] => {
   const { policy, state, observation } = tick;
   const { instanceId } = node;
   if (policy.leavesDegraded === true) return [blockedBy('I5', 'policy.failureBudget is off', instanceId)];
-  const restEndMs = (state.applicationRemedies?.recoveredTogetherAtMs ?? -Infinity) + timeOf(tick, 'remembered');
-  if (observation.nowMs < restEndMs && doOthersFail(tick, node))
-    return [blockedBy('I14', 'all checks recovered together last time, so the cause is shared', instanceId, restEndMs)];
-  const limits = blocksTooManyRemedies(tick, instanceId, isFollowUp(state));
+  const limits = blocksTooManyRemedies(tick, instanceId, isTried || isFollowUp(state, node));
   if (step === 'restart') return [...limits, ...blocksFor(tick, { kind: 'stop', purpose: 'degraded', instanceId })];
   return observation.nowMs < state.retireAfterMs
     ? [blockedBy('I16', 'the last replacement got no spare', instanceId, state.retireAfterMs)]
     : [...limits, ...blocksGracefulReplacement(tick, instanceId), ...blocksWithoutBackups(tick, node.facts)];
 };
 
-const isFollowUp = ({ applicationRemedies }: State): boolean => applicationRemedies?.helped !== undefined;
+const hasHelped = ({ applicationRemedies }: State): boolean => applicationRemedies?.helped !== undefined;
+
+/** Whether the member's step follows one that has helped another. A member that was cured and fails again begins a new outage. */
+const isFollowUp = (state: State, node: Member): boolean => {
+  const tries = (state.triedRemedies ?? []).filter(({ symptom }) => symptom === 'application');
+  return hasHelped(state) && !tries.slice(tries.findLastIndex(({ kind }) => !continuesOutage(kind))).some(isSame(node));
+};
 
 /** Records the operation that carries the step out. restart.ts and replacement.ts plan its actions. */
 export const withStepBegun = (
@@ -165,13 +183,16 @@ export const withStepBegun = (
   step: Step,
   { step: last }: ApplicationRemedy,
 ): State => {
-  const first = step === 'spare' ? 'replacement' : failingMembers(tick).length > 1 ? 'trial' : 'restart';
-  const kind = isFollowUp(tick.state) ? 'followUp' : first;
+  const first = step === 'spare' ? 'replacement' : doOthersFail(tick, node) ? 'trial' : 'restart';
+  const kind = last === 'drain' ? (isFollowUp(tick.state, node) ? 'followUp' : first) : 'retry';
   const fence = tick.state.fence + 1;
   const state = { ...withTriedRemedy(tick, { instanceId: node.instanceId, symptom: 'application', kind }), fence };
   if (step === 'restart') {
     const restart = newRestart(tick, node, { fence, cause: 'degraded', phase: 'stop', orderId: null });
-    return withRestart(state, { ...restart, remedy: { kind, symptom: 'application', because: APPLICATION_FAILS } });
+    return withRestart(state, {
+      ...restart,
+      remedy: { kind, symptom: 'application', because: APPLICATION_FAILS },
+    });
   }
   const unhelped = node.facts.isListed
     ? 'its application still fails after a restart'
