@@ -92,6 +92,41 @@ const databaseFailover: Scenario = {
   },
 };
 
+const BREAKS_APART_MS = 60_000;
+
+const twoApplicationsBreak: Scenario = {
+  ...RESTARTS_ALL,
+  name: 'two-applications-break',
+  title: 'Two of three Tomcat servers break, a minute apart',
+  story:
+    'One server answers every request with an error until it is restarted, and a minute later so does a second. Quorate must ' +
+    'restart the first two minutes after its failure, however late the second came, and then the second. No session may be lost.',
+  app: 'spring',
+  healthCheck: SPRING.readiness,
+  fleetFields: { application: SPRING.readiness },
+  victims: 2,
+  strike: async ({ faults }, { victims }) => {
+    for (const [index, { instanceId }] of victims.entries()) {
+      soon(async () => {
+        await sleep(index * BREAKS_APART_MS);
+        await faults.database(instanceId, 'down');
+      });
+    }
+    return await Promise.resolve(Date.now());
+  },
+  expect: (played) => {
+    const { stage, victim, faultAtMs } = played;
+    const [stoppedAtMs = Infinity] = timesOf(stage, 'stop', victim.instanceId);
+    printTimes(played, 'all serve within 5 min');
+    return [
+      ...restartedOneAtATime(played),
+      ...notStoppedBefore(played, () => TRIAL_AFTER_MS),
+      ...(stoppedAtMs < faultAtMs + BREAKS_APART_MS + TRIAL_AFTER_MS ? [] : ['the second failure renewed the wait']),
+      ...usersServed(played),
+    ];
+  },
+};
+
 const OUTAGE_MS = 600_000;
 
 const databaseOutage: Scenario = {
@@ -128,4 +163,9 @@ const databaseOutage: Scenario = {
   ],
 };
 
-export const FAILING_APPLICATIONS: readonly Scenario[] = [poolsFill, databaseFailover, databaseOutage];
+export const FAILING_APPLICATIONS: readonly Scenario[] = [
+  poolsFill,
+  twoApplicationsBreak,
+  databaseFailover,
+  databaseOutage,
+];
