@@ -96,7 +96,9 @@ it('half of the stories are ordinary', () => {
   expect(valuesOf(({ hasElbChecks = false }) => hasElbChecks)).toEqual(new Set([true, false]));
   expect(valuesOf(({ profile = 'balanced' }) => profile)).toEqual(new Set(['balanced', 'fast']));
   const withoutLife = STORIES.filter(({ kind }, number) => kind === 'ordinary' && number % 5 !== 4);
-  expect(new Set(withoutLife.map(({ troubles }) => troubles.length))).toEqual(new Set([1, 2, 3]));
+  expect(new Set(withoutLife.map(({ troubles }) => troubles.length))).toEqual(new Set([1, 2, 3, 4]));
+  expect(valuesOf(({ zones = 3, placesByZone }) => placesByZone && zones)).toEqual(new Set([false, 2, 3]));
+  expect(valuesOf(({ troubles }) => troubles.some(({ what }) => what === 'membersUnreadable')).size).toBe(2);
 });
 
 it.each(['offline', 'hostGone'])('the fault %s of a whole zone has a twin, with either placement', (kind) => {

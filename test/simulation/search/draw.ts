@@ -46,14 +46,27 @@ const sample = <T>(arbitrary: fc.Arbitrary<T>, seed: number): T =>
 
 const inOrder = (troubles: readonly Trouble[]): readonly Trouble[] => troubles.toSorted((a, b) => a.at - b.at);
 
-/** Stories with an even number are ordinary. In every fifth story, the faults meet a fleet that has ordinary life too. */
+/**
+ * Stories with an even number are ordinary. In every fifth story, the faults meet a fleet that has ordinary life too.
+ * About one fleet in four has two zones, and one ordinary story in 20 has unreadable members.
+ */
 export const drawStory = (searchSeed: number, number: number): RandomStory => {
   const seed = seedOf(searchSeed, number);
   const { kind, fleet, troubles } = sample(number % 2 === 0 ? ordinary : wide, seed);
-  const story = withMajorityRestart({ kind, fleet: { ...fleet, seed }, troubles: inOrder(troubles) }, seed);
+  const zones = seedOf(seed, 'zones') % 4 === 0 && !needsThreeZones(troubles) && { zones: 2 as const };
+  const story = withMajorityRestart({ kind, fleet: { ...fleet, ...zones, seed }, troubles: inOrder(troubles) }, seed);
   const life = number % 5 === 4 ? sample(ordinaryLife, seedOf(seed, 'life')) : [];
-  return { ...story, troubles: inOrder([...story.troubles, ...life]) };
+  const isUnreadable = kind === 'ordinary' && seedOf(seed, 'unreadable') % 20 === 0;
+  return { ...story, troubles: inOrder([...story.troubles, ...life, ...(isUnreadable ? [UNREADABLE] : [])]) };
 };
+
+/** The members close the probers' connections during the other faults, and go on serving their users. */
+const UNREADABLE: Trouble = { at: at(), what: 'membersUnreadable', side: 'blue', lastsMs: 300_000 };
+
+/** The faults of a zone's hosts are aimed at every third member. */
+const needsThreeZones = (troubles: readonly Trouble[]): boolean =>
+  troubles.some((each) => each.what === 'cut' && each.zone === 'c') ||
+  troubles.filter((each) => each.what === 'node' && ['hostGone', 'offline'].includes(each.fault.kind)).length > 1;
 
 /**
  * Two settings would be faults: a unit that stays down after a reboot, and ELB health checks during a deployment in

@@ -39,6 +39,8 @@ export interface Size {
    * instance in the zone that has the fewest.
    */
   readonly placesByZone?: boolean;
+  /** The number of zones in which the group launches instances; default 3. */
+  readonly zones?: 1 | 2;
   /** The unit has `Restart=always`. */
   readonly restartsAlways?: boolean;
   /** User data has started the unit without enabling it, so it stays down after a reboot. */

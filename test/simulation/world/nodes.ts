@@ -118,7 +118,7 @@ export class Nodes {
     const taken = new Set(this.all.filter((node) => hasAddress(node, nowMs)).map((x) => x.address));
     // The address pool is small, so that a new instance soon reuses the address of an earlier one.
     const few = Array.from({ length: this.desired + 3 }, (_, index) => w.addressOf(first + index));
-    const zones = ZONES.filter((zone) => zone !== this.#cut?.zone);
+    const zones = ZONES.slice(0, this.size.zones).filter((zone) => zone !== this.#cut?.zone);
     const address = few.find((each) => !taken.has(each)) ?? w.addressOf(n + 50);
     const inTurn = zones.map((_, index) => zones[(n + index) % zones.length]!);
     const sizeOf = (name: string): number => this.#counted(nowMs).filter((each) => each.zone === name).length;
