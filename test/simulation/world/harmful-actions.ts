@@ -179,7 +179,9 @@ const isIsland = (truth: Truth, node: Node): boolean =>
   truth.nodes.filter((each) => each !== node && each.hasJoined && truth.isGood(each)).length > 1;
 
 const impatience = (truth: Truth, node: Node): Violation | null => {
-  const servedMs = servesFor(truth, node);
+  // The actions of one plan follow each other without a further check, and the first of them is the deregistration.
+  const planMs = truth.nowMs - node.deregisteredAtMs;
+  const servedMs = servesFor(truth, node) - (planMs >= 0 && planMs < TICK_MS ? planMs : 0);
   // Over a lossy network path the probers do not see a recovery at once, and the load balancer reports it some checks
   // later.
   const seenMs = truth.wasLossy(node, truth.nowMs - FINAL_CHECK_GAP_MS) ? UNSEEN_MS : FINAL_CHECK_GAP_MS;
