@@ -1,4 +1,4 @@
-/** `npm run test:search`: plays random stories on all cores, and fails on a finding of a new class (test/simulation/README.md). */
+/** `npm run test:search`: plays random stories on all cores, and fails on a finding that must be zero, or over a budget (test/simulation/README.md). */
 import { randomInt } from 'node:crypto';
 import { Command, Option } from 'commander';
 import { SET_UPS, type SetUp } from '../test/simulation/search/draw.ts';
@@ -98,14 +98,14 @@ await threads.run(storiesToShrink(), (outcome, { className }) =>
 );
 await threads.end();
 
-const { stories, ticks, simulatedMs, withFindings, verdicts, losingMore, elbTwin, costs, failures } = tally;
+const { stories, ticks, simulatedMs, withFindings, verdicts, losingMore, elbTwin, costs, budgets, failures } = tally;
 if (json) {
   const classes = tally.classes.map(({ example, ...found }) => ({
     ...found,
     example: describeStory(found.name, shrunk.get(found.name) ?? example),
   }));
   const search = { seed, setUp, withoutFaults, curable, seconds, stories, ticks, simulatedMs, withFindings };
-  const result = { ...search, verdicts, losingMore, elbTwin, costs, classes, failures };
+  const result = { ...search, verdicts, losingMore, elbTwin, costs, classes, budgets, failures };
   console.log(JSON.stringify(result, null, 2));
 } else {
   // The new classes come last, next to the summary.

@@ -15,6 +15,7 @@ export type Rule =
   | 'left-over'
   | 'unended'
   | 'lost-sessions'
+  | 'false-loss-page'
   | 'not-recovered'
   | 'page-without-harm'
   | 'action-without-harm'
@@ -34,6 +35,9 @@ export interface Judged {
   readonly comparison: Comparison | null;
   readonly findings: readonly Finding[];
 }
+
+export const lossPagesOf = ({ messages }: Played): Played['messages'] =>
+  messages.filter(({ kind, briefing }) => kind === 'page' && ['lost', 'allLost'].includes(briefing.data?.state ?? ''));
 
 export const judge = async (script: Script): Promise<Judged> => {
   const played = await drive(script);
@@ -55,6 +59,10 @@ export const judge = async (script: Script): Promise<Judged> => {
     ...atEnd('worse', comparison?.verdict === 'worse' ? [comparison.detail] : []),
     ...(unended === null ? [] : [{ rule: 'unended', ...unended } as const]),
     ...atEnd('lost-sessions', lostPercent > 0 ? [`${lostPercent} % of the sessions are lost`] : []),
+    ...(goneShareOf(played) > 0 ? [] : lossPagesOf(played)).map(
+      ({ atMs, subject }) =>
+        ({ rule: 'false-loss-page', atMs, detail: `"${subject}", but no session is lost` }) as const,
+    ),
     ...atEnd('not-recovered', unrecovered),
     ...atEnd('left-over', isRepaired && unrecovered.length === 0 ? leftOversIn(played, script) : []),
     ...breaches.map(({ rule, atS, detail }) => ({

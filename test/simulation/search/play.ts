@@ -3,7 +3,7 @@ import { lineOf } from '../stories/line.ts';
 import { type Comparison, compareWithElbTwin, goneShareOf, type World } from '../world/twin.ts';
 import { type ClassedFinding, classify } from './classes.ts';
 import { drawCurable, drawStory, drawWithoutFaults, drawWithSetUp, type SetUp } from './draw.ts';
-import { type Judged, judge } from './findings.ts';
+import { type Judged, judge, lossPagesOf } from './findings.ts';
 import { shrink } from './shrink.ts';
 import { type RandomStory, scriptOf } from './stories.ts';
 
@@ -35,6 +35,8 @@ export interface Outcome {
   readonly verdict: Comparison['verdict'] | null;
   /** More sessions are gone for good than in the twin. */
   readonly losesMore: boolean;
+  /** The pages that say that sessions were lost. */
+  readonly lossPages: number;
   /** Absent for a story without a twin. */
   readonly twins?: Twins;
   readonly findings: readonly ClassedFinding[];
@@ -56,6 +58,7 @@ export const playStory = async (story: RandomStory): Promise<Outcome> => {
       simulatedMs,
       verdict,
       losesMore,
+      lossPages: lossPagesOf(played).length,
       ...twins,
       findings: classify(judged),
       line: lineOf('played', played),
@@ -63,7 +66,7 @@ export const playStory = async (story: RandomStory): Promise<Outcome> => {
   } catch (error) {
     const detail = (error instanceof Error && error.stack) || String(error);
     const findings = [{ name: 'exception', standing: 'new', detail } as const];
-    return { story, ticks: 0, simulatedMs: 0, verdict: null, losesMore: false, findings, line: '' };
+    return { story, ticks: 0, simulatedMs: 0, verdict: null, losesMore: false, lossPages: 0, findings, line: '' };
   }
 };
 

@@ -1,8 +1,7 @@
 /** The text that a search prints. */
 import { type Outcome, WORLDS } from './play.ts';
 import { printStory } from './print.ts';
-import { type FoundClass, PAGE_BUDGET, type Tally, type Verdicts } from './tally.ts';
-import { TRADE_OFF_BUDGET } from './trade-offs.ts';
+import type { FoundClass, Tally, Verdicts } from './tally.ts';
 
 const NUMBERS_SHOWN = 4;
 
@@ -55,8 +54,14 @@ const twinLines = ({ elbTwin, costs }: Tally): readonly string[] => [
   ]),
 ];
 
+const budgetLines = ({ budgets }: Tally): readonly string[] =>
+  budgets.map(
+    ({ title, used, of, unit, share }) =>
+      `${title}: ${used} of ${of} ${unit} (${percent(used, of)}; the budget is ${100 * share} %).`,
+  );
+
 export const summaryLines = (tally: Tally, seconds: number): readonly string[] => {
-  const { stories, ticks, ordinary, verdicts, excused, classes } = tally;
+  const { stories, ticks, ordinary, verdicts, classes } = tally;
   const width = Math.max('Class'.length, ...classes.map(({ name }) => name.length));
   const row = (standing: string, name: string, ...figures: readonly string[]): string =>
     [standing.padEnd(9), name.padEnd(width), ...figures.map((each) => each.padStart(11))].join('  ');
@@ -77,21 +82,17 @@ export const summaryLines = (tally: Tally, seconds: number): readonly string[] =
       : [
           `${ordinary} ordinary stories, compared with doing nothing: ${shares.join(', ')}.`,
           `Stories that lose more sessions than their twin: ${tally.losingMore} (${percent(tally.losingMore, ordinary)}).`,
-          `Trade-offs excuse ${percent(excused, ordinary)} of the ordinary stories; the budget is ${100 * TRADE_OFF_BUDGET} %.`,
-          `${percent(tally.overpaged, ordinary)} have a needless or repeated page; the budget is ${100 * PAGE_BUDGET} %.`,
         ]),
+    ...budgetLines(tally),
   ];
 };
 
-/** The summary of a search without faults, in which any finding fails. */
-export const faultlessLines = (
-  { stories, simulatedMs, withFindings, classes }: Tally,
-  seconds: number,
-): readonly string[] => [
-  ...classes.map(
+export const faultlessLines = (tally: Tally, seconds: number): readonly string[] => [
+  ...tally.classes.map(
     (found) =>
       `${found.name}: ${found.stories.length} stories, first ${found.stories.slice(0, NUMBERS_SHOWN).join(' ')}`,
   ),
-  `${stories} stories without faults and ${(simulatedMs / 3_600_000).toFixed(1)} simulated hours in ${Math.round(seconds)} s.`,
-  `Stories in which Quorate did not leave a working fleet alone: ${withFindings} (${percent(withFindings, stories)}).`,
+  `${tally.stories} stories without faults and ${(tally.simulatedMs / 3_600_000).toFixed(1)} simulated hours in ${Math.round(seconds)} s.`,
+  `Stories in which Quorate did not leave a working fleet alone: ${tally.withFindings} (${percent(tally.withFindings, tally.stories)}).`,
+  ...budgetLines(tally),
 ];

@@ -3,8 +3,8 @@ import { spawnSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
 import { FAULTS, poolFills } from '../stories/faults.ts';
 import { at } from '../world/faults.ts';
-import type { Standing } from './classes.ts';
-import { drawStory } from './draw.ts';
+import type { BudgetName } from './budgets.ts';
+import { drawStory, drawWithoutFaults } from './draw.ts';
 import { type Outcome, playStory } from './play.ts';
 import { printStory } from './print.ts';
 import { summaryLines } from './report.ts';
@@ -46,13 +46,15 @@ describe('a search', () => {
     ticks: 1,
     verdict: 'equal',
     losesMore: false,
+    lossPages: 1,
     findings: [],
     line: '',
   };
-  const failuresWith = (standing: Standing, found: number, of: number) => {
+  const failuresWith = (budget: BudgetName | undefined, found: number, of: number, story = passed.story) => {
     const tally = new Tally();
-    const failed: Outcome = { ...passed, verdict: 'worse', findings: [{ name: 'worse', standing, detail: '' }] };
-    for (let number = 0; number < of; number += 1) tally.add(number < found ? failed : passed, number);
+    const finding = { name: 'worse', detail: '', ...(budget ? { standing: 'budget', budget } : { standing: 'new' }) };
+    for (let number = 0; number < of; number += 1)
+      tally.add({ ...passed, story, findings: number < found ? [finding] : [] } as Outcome, number);
     return tally.failures;
   };
 
@@ -74,22 +76,24 @@ describe('a search', () => {
     expect([outcome.verdict, tally.failures]).toEqual(['equal', []]);
   });
 
-  it('fails on one finding of a new class', () => {
-    expect(failuresWith('new', 1, 1_000)).toEqual(['a finding of the rule worse is in no known class']);
+  it('fails on one finding that must be zero', () => {
+    expect(failuresWith(undefined, 1, 1_000)).toEqual(['a finding of the rule worse, which must be zero']);
   });
 
-  it('passes with findings that are only counted', () => {
-    expect(failuresWith('counted', 100, 1_000)).toEqual([]);
+  it.each([
+    ['statements', 20, passed.story],
+    ['lossPages', 100, passed.story],
+    ['worse', 20, passed.story],
+    ['worseUnderLoad', 80, drawStory(1, 4)],
+    ['overload', 5, drawWithoutFaults(1, 0)],
+  ] as const)('has a budget for %s of %i in 1,000', (budget, allowed, story) => {
+    expect(failuresWith(budget, allowed, 1_000, story)).toEqual([]);
+    expect(failuresWith(budget, allowed + 1, 1_000, story)).toHaveLength(1);
   });
 
-  it('fails if over 1 % of the ordinary stories have a needless or repeated page', () => {
-    expect(failuresWith('budget', 10, 1_000)).toEqual([]);
-    expect(failuresWith('budget', 11, 1_000)).toHaveLength(1);
-  });
-
-  it('fails if trade-offs excuse over 2 % of the ordinary stories', () => {
-    expect(failuresWith('trade-off', 20, 1_000)).toEqual([]);
-    expect(failuresWith('trade-off', 21, 1_000)).toEqual(['trade-offs excuse over 2 % of the ordinary stories']);
+  it('of a few stories gets the allowance of 500', () => {
+    expect(failuresWith('statements', 10, 100)).toEqual([]);
+    expect(failuresWith('statements', 11, 100)).toHaveLength(1);
   });
 });
 

@@ -1,8 +1,8 @@
 /** Adds up the outcomes of a search, and decides whether it has failed. */
+import { BUDGETS, type Budget } from './budgets.ts';
 import type { ClassedFinding, Standing } from './classes.ts';
 import { faultClassesOf } from './fault-classes.ts';
 import { type Outcome, WORLDS } from './play.ts';
-import { TRADE_OFF_BUDGET } from './trade-offs.ts';
 
 export interface FoundClass extends Pick<ClassedFinding, 'name' | 'standing'> {
   /** The numbers of the stories in which the class was found. */
@@ -13,11 +13,13 @@ export interface FoundClass extends Pick<ClassedFinding, 'name' | 'standing'> {
   example: Outcome;
 }
 
-const WORST_FIRST: readonly Standing[] = ['new', 'trade-off', 'budget', 'counted'];
-/** In fewer ordinary stories, a few trade-offs exceed their budget by chance. */
-const BUDGET_FROM_STORIES = 500;
-/** The share of the ordinary stories that may have a needless or repeated page. */
-export const PAGE_BUDGET = 0.01;
+export interface UsedBudget extends Pick<Budget, 'title' | 'share' | 'unit'> {
+  readonly name: string;
+  used: number;
+  of: number;
+}
+
+const WORST_FIRST: readonly Standing[] = ['new', 'trade-off', 'budget'];
 
 const noVerdicts = () => ({ better: 0, equal: 0, worse: 0, incomparable: 0 });
 const noCosts = () => ({ storiesWithLoss: 0, lostShare: 0, failedSeconds: 0 });
@@ -30,8 +32,6 @@ export class Tally {
   simulatedMs = 0;
   /** The stories with a finding of any class. */
   withFindings = 0;
-  /** The ordinary stories with a needless or repeated page. */
-  overpaged = 0;
   /** The ordinary stories that lose more sessions for good than their twin, whether or not a trade-off excuses that. */
   losingMore = 0;
   readonly verdicts = noVerdicts();
@@ -39,6 +39,7 @@ export class Tally {
   readonly elbTwin = { verdicts: noVerdicts(), byFault: {} as Record<string, Verdicts> };
   /** Sums over the stories that are comparable with both twins. */
   readonly costs = { stories: 0, quorate: noCosts(), twin: noCosts(), elbTwin: noCosts() };
+  readonly #budgets = new Map<Budget, UsedBudget>();
   readonly #classes = new Map<string, FoundClass>();
 
   add(outcome: Outcome, number: number): void {
@@ -49,13 +50,23 @@ export class Tally {
     if (outcome.findings.length > 0) this.withFindings += 1;
     if (outcome.losesMore) this.losingMore += 1;
     if (outcome.verdict !== null) this.verdicts[outcome.verdict] += 1;
-    if (outcome.verdict !== null && outcome.findings.some(({ standing }) => standing === 'budget')) this.overpaged += 1;
+    this.#addToBudgets(outcome);
     for (const { name, standing } of outcome.findings) {
       const found = this.#classes.get(name) ?? { name, standing, stories: [], ordinary: 0, example: outcome };
       found.stories.push(number);
       if (outcome.story.kind === 'ordinary') found.ordinary += 1;
       if (outcome.ticks < found.example.ticks) found.example = outcome;
       this.#classes.set(name, found);
+    }
+  }
+
+  #addToBudgets(outcome: Outcome): void {
+    for (const [name, budget] of Object.entries<Budget>(BUDGETS)) {
+      const { title, share, unit, counts, uses } = budget;
+      const known = this.#budgets.get(budget) ?? { name, title, share, unit, used: 0, of: 0 };
+      known.of += counts(outcome);
+      if (outcome.findings.some((each) => each.budget === name)) known.used += uses?.(outcome) ?? 1;
+      this.#budgets.set(budget, known);
     }
   }
 
@@ -86,9 +97,9 @@ export class Tally {
     return [...this.#classes.values()].toSorted((a, b) => rank(a) - rank(b) || b.stories.length - a.stories.length);
   }
 
-  /** The ordinary stories that a trade-off has excused. */
-  get excused(): number {
-    return this.classes.reduce((sum, { standing, ordinary }) => sum + (standing === 'trade-off' ? ordinary : 0), 0);
+  /** The budgets that apply to this kind of search. */
+  get budgets(): readonly UsedBudget[] {
+    return [...this.#budgets.values()].filter(({ of }) => of > 0);
   }
 
   get newClasses(): readonly FoundClass[] {
@@ -97,13 +108,11 @@ export class Tally {
 
   /** Why the search has failed; empty if it has passed. */
   get failures(): readonly string[] {
-    const isOverBudget = this.ordinary >= BUDGET_FROM_STORIES && this.excused > TRADE_OFF_BUDGET * this.ordinary;
     return [
-      ...this.newClasses.map(({ name }) => `a finding of the rule ${name} is in no known class`),
-      ...(isOverBudget ? [`trade-offs excuse over ${100 * TRADE_OFF_BUDGET} % of the ordinary stories`] : []),
-      ...(this.ordinary >= BUDGET_FROM_STORIES && this.overpaged > PAGE_BUDGET * this.ordinary
-        ? [`over ${100 * PAGE_BUDGET} % of the ordinary stories have a needless or repeated page`]
-        : []),
+      ...this.newClasses.map(({ name }) => `a finding of the rule ${name}, which must be zero`),
+      ...[...this.#budgets]
+        .filter(([{ atLeast }, { used, share, of }]) => used > share * Math.max(of, atLeast))
+        .map(([, { title, share, unit }]) => `${title}: over ${100 * share} % of the ${unit}`),
     ];
   }
 }

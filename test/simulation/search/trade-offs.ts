@@ -14,9 +14,6 @@ import { actionsOn, blockedReplacements, faultsDuring, wasUnhealthy } from './gr
 import { isSecondFailure, isWrongAfterWait } from './second-failure.ts';
 import { ordinaryStory } from './stories.ts';
 
-/** The share of the ordinary stories that all trade-offs together may excuse. */
-export const TRADE_OFF_BUDGET = 0.02;
-
 export interface TradeOff {
   /** The story that shows the trade-off. Its name is the trade-off's id. */
   readonly story: Story;
