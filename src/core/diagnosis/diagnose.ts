@@ -94,7 +94,7 @@ const diagnoseGroup = (
     memory: {
       ...each.memory,
       strayingSinceMs: islandSince({ ...each, isWorking: each.verdict.verdict === 'works' }, members, nowMs),
-      ...applicationFailureAfter(each, unserved, nowMs),
+      ...applicationFailureAfter(each, { ...operations, ...state }, unserved, nowMs),
       ...applicationResultAfter(each, rounds),
       ...noTrafficAfter(each, state, nowMs),
       ...memoryUsageOf(state.nodes[each.instance.instanceId], each, operations, observation),

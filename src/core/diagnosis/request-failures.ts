@@ -12,6 +12,7 @@ import type { BasicFacts, GroupFacts } from '../model/facts.ts';
 import type { Observation } from '../model/observation.ts';
 import type { Address, InstanceId } from '../model/observed/identity.ts';
 import type { Instance, Inventory } from '../model/observed/inventory.ts';
+import type { State } from '../model/state.ts';
 import type { GroupState, MemberState } from '../model/stored/group.ts';
 
 /**
@@ -113,15 +114,19 @@ export const onlyMemberFailingRequests = (core: readonly InstanceId[], { members
 
 /**
  * Tracks since when the application has failed on this member alone (`unservedSinceMs`). The field stays absent until
- * the application has worked once on the member, because replacing the instance would not fix an application that never
- * worked.
+ * the application has worked once on the member, or has worked in its group and the member's startup grace is over.
+ * Before that, the check may only have a wrong path.
  */
 export const applicationFailureAfter = (
   { instance: { instanceId }, memory: { unservedSinceMs: before }, facts }: TrackedMember,
+  { usersFail, retirement }: Pick<GroupState, 'usersFail'> & Pick<State, 'retirement'>,
   alone: InstanceId | null,
   nowMs: number,
 ): Pick<MemberState, 'unservedSinceMs'> => {
-  if (before === undefined && !possiblyServes(facts)) return {};
+  // A spare whose check never passes is terminated by the replacement that launched it.
+  const isSpare = retirement?.veterans.includes(instanceId) === false;
+  const isExpected = usersFail !== undefined && facts.grace === 'none' && facts.membership === 'member' && !isSpare;
+  if (before === undefined && !possiblyServes(facts) && !isExpected) return {};
   return { unservedSinceMs: alone === instanceId ? (before ?? nowMs) : null };
 };
 
@@ -137,7 +142,7 @@ export const applicationResultAfter = (
 };
 
 interface TrackedMember {
-  readonly facts: Pick<BasicFacts, 'serving'>;
+  readonly facts: Pick<BasicFacts, 'serving' | 'grace' | 'membership'>;
   readonly instance: Pick<Instance, 'instanceId'>;
   readonly memory: Pick<MemberState, 'unservedSinceMs' | 'hasApplicationFailed'>;
 }

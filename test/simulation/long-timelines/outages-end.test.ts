@@ -163,3 +163,49 @@ it('the third new instance whose member appears only at a second start is restar
     3,
   ]);
 });
+
+describe('under load', () => {
+  const away = (forS: number, more: object = {}) => ({ ...dependencyAway(forS), ...more }) as Trouble;
+
+  it.each([
+    ['a server that its own restart has broken', 11, [away(360, { reconnects: true })]],
+    ['a server whose failure follows a peak', 11, [load(1.2, 60), away(200, { at: at(200), nodes: [1] })]],
+    ['an instance that was launched in the outage', 13, [FAULTS['ec2-ends'](1, 10), away(180, { at: at(20) })]],
+  ])('Quorate cures %s', async (_, minutes, troubles) => {
+    const { truth } = await watch(minutes, RECOMMENDED, load(0.75, 1_000), ...troubles);
+    expect(truth.staying().filter((node) => truth.failsApplication(node, 'users'))).toEqual([]);
+  });
+
+  it('a second server that breaks after the first is cured gets two minutes too', async () => {
+    const played = await watch(7, RECOMMENDED, load(0.75, 420), applicationBreaks(1, 10), applicationBreaks(2, 240));
+    expect(secondOf(played, 'stop i-2')).toBeLessThan(380);
+  });
+
+  it('a deployment that stops a restarted server is not overruled', async () => {
+    const slow = deployment('closingPage', { at: at(20), drainMs: 150_000 });
+    expect(actionsOf(await watch(4, RECOMMENDED, load(0.75, 240), slow), 'start')).toEqual(['start i-1']);
+  });
+});
+
+it('members whose new processes serve only briefly get growing intervals, and count as one incident', async () => {
+  const adapt: Script['adapt'] = (deps, { truth }) => {
+    truth.failsApplication = ({ spawnedAtMs }) => truth.nowMs > Math.max(at(10), spawnedAtMs + 60_000) && spawnedAtMs < at(400);
+    truth.answersErrors = () => true;
+    return deps;
+  };
+  const fleet = { ...RECOMMENDED, policy: { fleetKillsMax: 1 }, quietFromMs: at(600), adapt };
+  const { truth, acts } = await drive(story('', 11, fleet, []).script);
+  const stopsMs = acts.flatMap(({ act, atMs }) => (act.kind === 'stop' && act.target.instanceId === 'i-3' ? atMs : []));
+  expect(truth.staying().filter((node) => truth.failsApplication(node, 'users'))).toEqual([]);
+  expect(stopsMs.slice(1).map((atMs, index) => atMs - stopsMs[index]! >= 60_000 + 60_000 * 2 ** index)).toEqual([true, true]);
+});
+
+it("one member that nothing cures does not keep its spare after the others' restarts", async () => {
+  const adapt: Script['adapt'] = (deps, { truth }) => {
+    const fails = truth.failsApplication.bind(truth);
+    truth.failsApplication = (node, ...more) => node.n > 5 || fails(node, ...more);
+    return deps;
+  };
+  const troubles = [applicationBreaks(1, 10), applicationErrors(2, 9_000, 20)];
+  expect(stepsOf(await watch(19, { ...RECOMMENDED, nodes: 5, adapt }, ...troubles))).toContain('replace i-6');
+});

@@ -7,7 +7,7 @@ import { ordinaryFleet } from './draw-fleets.ts';
 import type { RandomStory } from './stories.ts';
 
 const UNTIL_RESTART = { what: 'application', seenBy: 'everyone', endsWithProcess: true, lastsMs: Infinity } as const;
-const FIRST_MS = at(20);
+const FIRST_MS = at(90);
 
 const answer = is({}, { answersErrors: true } as const);
 
@@ -25,19 +25,36 @@ const inTurn = (nodes: number): fc.Arbitrary<readonly Trouble[]> =>
       members.map((member, index) => ({ ...UNTIL_RESTART, ...how, at: FIRST_MS + index * apartMs, nodes: [member] })),
     );
 
-/** Only the processes that start after the dependency's return work. Meanwhile, they may not start at all. */
+/**
+ * Only the processes that start after the dependency's return work, and perhaps those that ran before. Meanwhile, they
+ * may not start at all, and EC2 may end an instance.
+ */
 const dependency: fc.Arbitrary<readonly Trouble[]> = fc
-  .tuple(is(0, 60_000, 180_000, 360_000, 600_000), answer, is(false, false, true))
-  .map(([awayMs, how, preventsStart]) => [
-    { ...UNTIL_RESTART, ...how, at: FIRST_MS, awayMs },
-    ...(preventsStart && awayMs > 0
-      ? [{ at: FIRST_MS, what: 'application', seenBy: 'everyone', ...how, preventsStart, lastsMs: awayMs } as const]
+  .tuple(is(0, 60_000, 180_000, 360_000, 600_000), answer, is('', '', 'preventsStart', 'reconnects', 'replaced'))
+  .map(([awayMs, how, also]) => [
+    { ...UNTIL_RESTART, ...how, at: FIRST_MS, awayMs, ...(also === 'reconnects' && { reconnects: true as const }) },
+    ...(also === 'preventsStart' && awayMs > 0
+      ? [
+          {
+            at: FIRST_MS,
+            what: 'application',
+            seenBy: 'everyone',
+            ...how,
+            preventsStart: true,
+            lastsMs: awayMs,
+          } as const,
+        ]
       : []),
+    ...(also === 'replaced' ? [{ at: FIRST_MS + 10_000, what: 'ended', nodes: [0] } as const] : []),
   ]);
 
+/** A peak may have overloaded the fleet before the first failure. */
 const load: fc.Arbitrary<readonly Trouble[]> = fc
-  .tuple(is(0, 0.3, 0.5, 0.6, 0.7, 0.75, 0.8, LOAD_MAX), is(6_000, 10_000))
-  .map(([level, queueMs]) => (level === 0 ? [] : [{ at: at(), what: 'load', level, queueMs, lastsMs: Infinity }]));
+  .tuple(is(0, 0.3, 0.5, 0.6, 0.7, 0.75, 0.8, LOAD_MAX), is(6_000, 10_000), is(false, false, false, true))
+  .map(([level, queueMs, hasPeak]) => [
+    ...(level === 0 ? [] : [{ at: at(), what: 'load', level, queueMs, lastsMs: Infinity } as const]),
+    ...(hasPeak ? [{ at: at(), what: 'load', level: 1.2, queueMs, lastsMs: 60_000 } as const] : []),
+  ]);
 
 export const curableFailure: fc.Arbitrary<RandomStory> = fc
   .tuple(ordinaryFleet, is(2, 2, 3, 3, 3, 4, 5, 6), fc.boolean())

@@ -11,7 +11,9 @@ export const returnOf = ({ at, endsWithProcess, awayMs = 0 }: ApplicationFault):
 
 /** Whether the fault concerns the member's present process. */
 export const affectsApplication = (truth: Truth, fault: ApplicationFault, node: Node): boolean =>
-  (fault.nodes === undefined || truth.hit(fault, node)) && node.spawnedAtMs <= returnOf(fault);
+  (fault.nodes === undefined || truth.hit(fault, node)) &&
+  node.spawnedAtMs <= returnOf(fault) &&
+  !(fault.reconnects && node.spawnedAtMs < fault.at && truth.nowMs >= returnOf(fault));
 
 export const canEndEarly = (fault: Trouble): boolean =>
   fault.what === 'packetLoss' ||

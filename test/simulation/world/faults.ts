@@ -170,6 +170,8 @@ export type Trouble =
       readonly endsWithProcess?: true;
       /** With `endsWithProcess`: a dependency is away for this long, and the JVMs that start meanwhile are affected too. */
       readonly awayMs?: number;
+      /** With `awayMs`: the JVMs that ran before reconnect by themselves, so only those that start meanwhile stay broken. */
+      readonly reconnects?: true;
       /** The application answers with errors. By default its requests time out. */
       readonly answersErrors?: true;
       /** A process that starts meanwhile fails before its member joins. */

@@ -27,6 +27,8 @@ const BUDGETS = {
   hurt: 8,
   /** 5 min: a deployment has put its server back into service by then, and an operator has had time to object. */
   deliberate: 20,
+  /** 2 min: a member that fails again this soon after its restart has served for about a minute, which ends no outage. */
+  relapse: 8,
   /** 5 min: how long load is assumed after its last sign. */
   load: 20,
   /** 1 h: how long the result of a step is remembered. */
@@ -35,6 +37,13 @@ const BUDGETS = {
 
 export const timeOf = ({ policy }: Assessment, name: keyof typeof BUDGETS): number =>
   BUDGETS[name] * policy.failureBudgetMs;
+
+/** With the default budget, the last retry comes about 40 min after the first failure. */
+export const RETRIES_MAX = 5;
+
+/** The time from a member's restart until the next one in the same outage. */
+export const retryWaitMs = (tick: Assessment, retries: number): number =>
+  timeOf(tick, 'warmUp') + timeOf(tick, 'retry') * 2 ** retries;
 
 export const failureOf = (
   { state }: Assessment,

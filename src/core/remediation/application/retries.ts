@@ -6,12 +6,9 @@ import { isRestarting } from '../../model/restarts.ts';
 import { activeGroupState } from '../../model/state.ts';
 import type { ApplicationRemedy } from '../../model/stored/application.ts';
 import { awaitsSpare, isHostFit } from '../restart-begin.ts';
-import { doOthersFail, timeOf } from './checks.ts';
+import { doOthersFail, RETRIES_MAX, retryWaitMs } from './checks.ts';
 import { mayGuess } from './steps.ts';
-import { areUsersHurt } from './urgency.ts';
-
-/** With the default budget, the last retry comes about 40 min after the first failure. */
-const RETRIES_MAX = 5;
+import { areMostBroken, isLoadedNow } from './urgency.ts';
 
 /** When the member is restarted again; `null`: no retry is planned now. */
 export const retryAtMs = (tick: Assessment, node: Member, { retries = 0 }: ApplicationRemedy): number | null => {
@@ -21,6 +18,8 @@ export const retryAtMs = (tick: Assessment, node: Member, { retries = 0 }: Appli
   const isFit = isHostFit(tick, instanceId) || awaitsSpare(state, instanceId);
   const isPossible = policy.restart === true && isFit && (!doOthersFail(tick, node) || mayGuess(tick));
   const fails = facts.isListed && certainlyFailsUsers(facts) && !answersLate(facts) && !isRestarting(state, instanceId);
-  if (!(isPossible && fails && areUsersHurt(tick)) || retries >= RETRIES_MAX || listedSinceMs === null) return null;
-  return listedSinceMs + timeOf(tick, 'warmUp') + timeOf(tick, 'retry') * 2 ** retries;
+  // A member that a restart has not helped is not being deployed, so it does not matter whether the load came first.
+  const isMissed = areMostBroken(tick) || isLoadedNow(tick);
+  if (!(isPossible && fails && isMissed) || retries >= RETRIES_MAX || listedSinceMs === null) return null;
+  return listedSinceMs + retryWaitMs(tick, retries);
 };

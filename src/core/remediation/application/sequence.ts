@@ -391,7 +391,9 @@ const current = (tick: PlanContext): ApplicationRemedies => {
   const members = all.filter(({ instanceId }) => facts.members.has(instanceId));
   const relapses = past.filter(({ atMs }) => isRemembered(atMs));
   const load = loadAfter(tick, known);
-  const goesOn = last !== undefined && isRemembered(last.sinceMs) && members.length + brokenMembers(tick).length > 0;
+  // A member that its restart has not helped does not keep the outage of the others open.
+  const isOpen = (each: Pick<Member, 'instanceId'>): boolean => members.find(isSame(each))?.failedAtMs === undefined;
+  const goesOn = last !== undefined && isRemembered(last.sinceMs) && [...members, ...brokenMembers(tick)].some(isOpen);
   return {
     members,
     ...(relapses.length > 0 && { relapses }),

@@ -26,6 +26,8 @@ import {
   failureOf,
   followsHelpedStep,
   mayBalancerNotice,
+  RETRIES_MAX,
+  retryWaitMs,
   stillAnswers,
   timeOf,
 } from './checks.ts';
@@ -161,11 +163,26 @@ export const blocksStep = (tick: Assessment, node: Member, step: Step, isTried =
   const { policy, state, observation } = tick;
   const { instanceId } = node;
   if (policy.leavesDegraded === true) return [blockedBy('I5', 'policy.failureBudget is off', instanceId)];
-  const limits = blocksTooManyRemedies(tick, instanceId, isTried || isFollowUp(state, node));
+  const againAtMs = step === 'restart' && !isTried ? relapseRetryAtMs(tick, node) : null;
+  const limits = blocksTooManyRemedies(tick, instanceId, isTried || againAtMs !== null || isFollowUp(state, node));
+  if (againAtMs !== null && observation.nowMs < againAtMs)
+    return [blockedBy('I16', `${instanceId} has failed again soon after its restart`, instanceId, againAtMs)];
   if (step === 'restart') return [...limits, ...blocksFor(tick, { kind: 'stop', purpose: 'degraded', instanceId })];
   return observation.nowMs < state.retireAfterMs
     ? [blockedBy('I16', 'the last replacement got no spare', instanceId, state.retireAfterMs)]
     : [...limits, ...blocksGracefulReplacement(tick, instanceId), ...blocksWithoutBackups(tick, node.facts)];
+};
+
+/**
+ * When a member is restarted again whose new process served only briefly, as when its pool fills again. That is a retry
+ * in the same outage. `null`: the failure is no such relapse, or the retries are used up.
+ */
+const relapseRetryAtMs = (tick: Assessment, node: Member): number | null => {
+  const tries = (tick.state.triedRemedies ?? []).filter((each) => each.symptom === 'application' && isSame(node)(each));
+  const { atMs = -Infinity } = tries.at(-1) ?? {};
+  const retries = tries.length - 1 - tries.findLastIndex(({ kind }) => kind !== 'retry');
+  const isRelapse = (failureOf(tick, node)?.sinceMs ?? Infinity) - atMs < timeOf(tick, 'relapse');
+  return isRelapse && retries < RETRIES_MAX ? atMs + retryWaitMs(tick, retries) : null;
 };
 
 const hasHelped = ({ applicationRemedies }: State): boolean => applicationRemedies?.helped !== undefined;
@@ -184,7 +201,8 @@ export const withStepBegun = (
   { step: last }: ApplicationRemedy,
 ): State => {
   const first = step === 'spare' ? 'replacement' : doOthersFail(tick, node) ? 'trial' : 'restart';
-  const kind = last === 'drain' ? (isFollowUp(tick.state, node) ? 'followUp' : first) : 'retry';
+  const isRetry = last !== 'drain' || (step === 'restart' && relapseRetryAtMs(tick, node) !== null);
+  const kind = isRetry ? 'retry' : isFollowUp(tick.state, node) ? 'followUp' : first;
   const fence = tick.state.fence + 1;
   const state = { ...withTriedRemedy(tick, { instanceId: node.instanceId, symptom: 'application', kind }), fence };
   if (step === 'restart') {

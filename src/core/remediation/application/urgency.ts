@@ -34,12 +34,16 @@ export const isPeerStrained = ({ nodes }: Assessment, node: Member): boolean =>
       (facts.serving.delay !== 'none' || facts.serving.traffic === 'no' || possiblyFailsUsers(facts)),
   );
 
-/** The record after a sign of load on this member. The first sign notes whether another member had failed before it. */
+/** The checks have shown load within the time that a load balancer needs to move it. */
+export const isLoadedNow = (tick: Assessment, load: Load = tick.state.applicationRemedies?.load): boolean =>
+  tick.observation.nowMs - (load?.seenAtMs ?? -Infinity) < timeOf(tick, 'detection');
+
+/** The record after a sign of load on this member. The first sign after a gap notes whether another member had failed before. */
 export const withSignOfLoad = (tick: Assessment, known: Load, node: Member): NonNullable<Load> => {
-  const seenAtMs = tick.observation.nowMs;
-  if (known !== undefined) return { ...known, seenAtMs };
+  const { after: _, ...load } = { ...known, seenAtMs: tick.observation.nowMs };
+  if (known !== undefined && isLoadedNow(tick, known)) return { ...known, ...load };
   const first = brokenMembers(tick).find((each) => !isSame(node)(each));
-  return { seenAtMs, ...(first && { after: first.instanceId }) };
+  return { ...load, ...(first && { after: first.instanceId }) };
 };
 
 /**
@@ -72,11 +76,10 @@ const certainlyBroken = (tick: Assessment): readonly Member[] => {
 
 export const areMostBroken = (tick: Assessment): boolean => certainlyBroken(tick).length > listedIn(tick).length / 2;
 
-/** Most checks get an error or no answer, or the checks show load that began with the failure of a member that still fails. */
+/** Most checks get an error or no answer, or the checks show load that began with a member's failure. */
 export const areUsersHurt = (tick: Assessment): boolean => {
-  const { seenAtMs = -Infinity, after } = tick.state.applicationRemedies?.load ?? {};
-  const isLoaded = tick.observation.nowMs - seenAtMs < timeOf(tick, 'detection');
-  return areMostBroken(tick) || (isLoaded && certainlyBroken(tick).some(({ instanceId }) => instanceId === after));
+  const followsFailure = tick.state.applicationRemedies?.load?.after !== undefined;
+  return areMostBroken(tick) || (followsFailure && isLoadedNow(tick) && certainlyBroken(tick).length > 0);
 };
 
 /** When the member's waits end while users are hurt. No other member's failure, and no sign of load, moves it. */
