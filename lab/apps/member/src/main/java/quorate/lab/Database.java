@@ -46,6 +46,10 @@ final class Database {
     }
   }
 
+  static boolean isDown() {
+    return state == State.DOWN;
+  }
+
   static void ask() throws IOException {
     await();
     if (state == State.DOWN) {

@@ -13,6 +13,8 @@ import jakarta.servlet.http.HttpServletResponse;
 import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.SpringBootConfiguration;
+import org.springframework.boot.actuate.health.Health;
+import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
 import org.springframework.context.annotation.Bean;
@@ -108,6 +110,12 @@ public class SpringShop {
                     .authenticated())
         .formLogin(Customizer.withDefaults())
         .build();
+  }
+
+  /** Reports what the connection pool knows, without a query. So a stalled database does not block it. */
+  @Bean
+  HealthIndicator database() {
+    return () -> (Database.isDown() ? Health.down() : Health.up()).build();
   }
 
   @Bean
