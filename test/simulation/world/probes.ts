@@ -152,7 +152,7 @@ export class Probes {
     if (replyMsOf(node) > deadlineMs) return w.hung;
     if (node.process === 'zombie' && this.#draw(10) >= node.goodIn10) return w.zombie;
     if (this.#truth.lastingOn(node.side, 'membersUnreadable').length > 0)
-      return { ...w.zombie, application: WORKS.application };
+      return { ...w.zombie, application: this.#application(node, deadlineMs) };
     const isTorn = this.#truth.afflicts('torn', node);
     const listed = this.#truth.groups[node.side].listOf(node, this.#truth.nowMs);
     const members = this.#withJoinedStandby(node, listed)
