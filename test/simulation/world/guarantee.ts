@@ -3,12 +3,13 @@
  *
  *   last copy      no action destroys the last copy of a partition that a responsive member holds
  *   one kill       one root cause leads to the kill of at most one responsive member
+ *   prefer data    with `prefer: data`, the same holds for a member that has failed but may return, also towards Auto Scaling
  *   restart grace  a member that reboots or restarts is not terminated within its startup grace period
  */
 import type { Action } from '../../../src/core/model/actions.ts';
 import type { Partition } from './data.ts';
 import { type Violation, violation } from './harm.ts';
-import { hasAddress, isAnswering, isHarmful, isPoweredOff, NEVER, type Node, OUTSIDE } from './node.ts';
+import { hasAddress, isAnswering, isGoneForGood, isHarmful, isPoweredOff, NEVER, type Node, OUTSIDE } from './node.ts';
 import type { Truth } from './world.ts';
 
 /**
@@ -57,6 +58,7 @@ export class Guarantee {
     const about = (node: Node, found: Violation | null) => found && { ...found, member: { ...node } };
     const broken = [
       ...responsive.map((node) => about(node, this.#lastCopy(node, doomed))),
+      ...[...doomed, ...this.#leftToAutoScaling(act)].map((node) => about(node, this.#preferredData(node, doomed))),
       // A group that no longer receives traffic is retired as a whole, so only its data is checked.
       ...responsive.map((node) => (isRetired(node) ? null : about(node, this.#oneKill(node)))),
       ...doomed.map((node) => (isRetired(node) || isRefused(node) ? null : about(node, this.#restartGrace(node)))),
@@ -93,6 +95,25 @@ export class Guarantee {
     const isAimed = 'target' in act && DESTRUCTIVE.includes(act.kind);
     const target = act.kind === 'dismiss' ? act.node : isAimed ? act.target : null;
     return there.filter(({ instanceId }) => instanceId === target?.instanceId);
+  }
+
+  /** The members that ELB health checks will terminate after this action. */
+  #leftToAutoScaling(act: Action): readonly Node[] {
+    const { fleet, active, aws } = this.#truth;
+    const resumes = act.kind === 'unsuspend' && act.side === active && act.processes.includes('ReplaceUnhealthy');
+    return resumes && fleet.hasElbChecks
+      ? this.#truth.staying().filter((node) => aws.targetOf(node) !== 'healthy')
+      : [];
+  }
+
+  /** Without backups, even a single failure has the last copy. */
+  #preferredData(node: Node, doomed: readonly Node[]): Violation | null {
+    const truth = this.#truth;
+    const mayReturn = node.process !== 'dead' && !node.isExhausted && !isGoneForGood(node) && !truth.isResponsive(node);
+    const applies = truth.policy.prefer === 'data' && truth.fleet.backupCount !== 0 && mayReturn;
+    return applies && this.#lastCopy(node, [...doomed, node]) !== null
+      ? violation('prefer-data', `${node.instanceId} may return, and no responsive member has a copy of all its data`)
+      : null;
   }
 
   #isDoomed(node: Node): boolean {

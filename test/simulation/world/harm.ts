@@ -6,6 +6,7 @@ import type { Node } from './node.ts';
 export type HarmRule =
   // guarantee.ts
   | 'last-copy'
+  | 'prefer-data'
   | 'one-kill'
   | 'restart-grace'
   // operator-control.ts
