@@ -234,7 +234,9 @@ export const currentDataClaimOf = ({ state, group, summary }: Situation): DataCl
   if (claim.upToPercent === undefined || !isOpen) return claim;
   const isUnreached = (id: string): boolean => {
     const streaks = Object.values(group.nodes[id]?.streaks ?? {});
-    return group.nodes[id]?.condition === 'Dead' || (streaks.length > 1 && streaks.every(({ reached }) => !reached));
+    // While no member can be read, none is listed by a peer, so all look dead.
+    const isDead = group.nodes[id]?.condition === 'Dead' && group.isUnreadable !== true;
+    return isDead || (streaks.length > 1 && streaks.every(({ reached }) => !reached));
   };
   const holders = (summary.holders ?? []).filter((each) => !isGone(each)).map(({ instanceId }) => instanceId);
   const { percent = 0 } =

@@ -84,8 +84,10 @@ export const outageAfter = (known: Outage | undefined, sample: OutageSample): Ou
   const sinceMs = same?.sinceMs ?? Math.max(fromMs + Math.min(ONSET_MS, passedMs), nowMs - TICK_MAX_MS);
   // Nothing is in doubt about checks that fail on up to half of the targets, as those that a deployment closes do.
   const isMinor = signs.every(({ kind }) => kind === 'application') && upperBoundOf(signs) <= 0.5;
+  // Members that may only be unreadable have had their page, which is about quorum.
   const isLongDoubt =
     !isMinor &&
+    signs.some(({ onlyBy }) => onlyBy !== MEMBER_PORT) &&
     nowMs - sinceMs >= ALERT_TIMES.unconfirmedPageMs &&
     mostMsOf(affected, nowMs - MINUTE_MS) >= ALERT_TIMES.outagePageMs;
   const rounded = Math.ceil(share * 100) / 100;

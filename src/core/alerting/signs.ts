@@ -6,6 +6,7 @@
 import { spentShareOf } from '../diagnosis/degradation.ts';
 import { unprobedMembers } from '../diagnosis/gone.ts';
 import { losesPackets } from '../diagnosis/packet-loss.ts';
+import { mayOnlyBeUnreadable } from '../diagnosis/unreadable.ts';
 import { isLeaving } from '../facts/instance.ts';
 import { hasProcessJoined, isListedByAny } from '../facts/membership.ts';
 import { PATIENCE_MS, passesForAnyProber } from '../facts/probes.ts';
@@ -145,10 +146,7 @@ const findingsAt = (
   const isOmitted = unprobedMembers(nodes, inventory).length > 0;
   if (targets.length === 0)
     return [{ kind: 'noTarget', briefMs: 2 * PATIENCE_MS, ...(isOmitted && { onlyBy: 'AWS' }) }];
-  const ofMembers = doubtedIfAll(
-    owners,
-    owners.flatMap((owner) => atOwner(situation, owner) ?? []),
-  );
+  const ofMembers = owners.flatMap((owner) => atOwner(situation, owner) ?? []);
   const atOwners = [
     ...ofMembers,
     ...cutLinks(situation, owners, ofMembers),
@@ -157,7 +155,8 @@ const findingsAt = (
   // One unresponsive owner can fail a deep application check on every member, so that check adds nothing then,
   // unless it had begun to fail before.
   const isExplained =
-    atOwners.length > 0 && !situation.state.summary?.signs?.some(({ kind }) => kind === 'application');
+    atOwners.some(({ onlyBy }: Finding) => onlyBy !== MEMBER_PORT) &&
+    !situation.state.summary?.signs?.some(({ kind }) => kind === 'application');
 
   const atTargets = targets
     .filter((target) => !ofMembers.some(({ instanceId }) => instanceId === target.instanceId))
@@ -171,16 +170,8 @@ const findingsAt = (
 export const NO_TARGET_HEALTH = 'the probes';
 /** The source of a sign at an application check whose repeat has not ended yet. */
 export const FIRST_CHECK = 'the first check';
-/** The source of a sign that every member shows to every prober, while the application's check passes on all of them. */
+/** The source of a sign at a member that may only be unreadable, and whose application passes its check. */
 export const MEMBER_PORT = 'the member port';
-
-/** Members that all answer wrongly at once, while the application serves, may only be unreadable to Quorate. */
-const doubtedIfAll = (owners: readonly Member[], findings: readonly Finding[]): readonly Finding[] => {
-  const isDoubted =
-    findings.filter(({ kind }) => kind === 'faulty').length === owners.length &&
-    owners.every(({ facts: { serving } }) => serving.application === 'passes' && serving.errors.length === 0);
-  return isDoubted ? findings.map((each) => ({ ...each, onlyBy: MEMBER_PORT })) : findings;
-};
 
 /** Whether requests for the member's data wait. They do not if its port is closed, because its peers drop it at once. */
 const atOwner = (situation: Assessment, node: Member): Finding | null => {
@@ -206,6 +197,9 @@ const atOwner = (situation: Assessment, node: Member): Finding | null => {
     )
   )
     return { ...about, kind: 'cut' };
+  // Only its application's check can show that an unreadable member fails requests.
+  if (mayOnlyBeUnreadable(activeGroupState(state), node.facts))
+    return certainlyFailsUsers(node.facts) ? null : { ...about, kind: 'faulty', onlyBy: MEMBER_PORT };
   if (answer === 'wrong') return witnessed(situation, node, { ...about, kind: 'faulty' });
 
   const before = state.summary?.signs ?? [];

@@ -21,6 +21,8 @@ export interface DataAccount {
   /** Empty if the cluster has no member yet. */
   readonly holders: readonly Holder[];
   readonly backups: BackupCount;
+  /** The group's state, whose backup record has the counted copies. */
+  readonly group: Pick<GroupState, 'nodes' | 'backups'>;
 }
 
 interface AccountContext extends Diagnosed {
@@ -47,6 +49,7 @@ export const dataAccountOf = (state: State): DataAccount => {
   return {
     holders: state.summary?.holders ?? listedHolders(group),
     backups: backupCountOf(state, group.lastTickMs),
+    group,
   };
 };
 
@@ -135,8 +138,10 @@ const listedHolders = ({ nodes, core }: GroupState): readonly Holder[] =>
 const withJoiners = (known: readonly Holder[], listed: readonly Holder[], nowMs: number): readonly Holder[] => {
   const present = new Set(known.filter((each) => !isGone(each)).map(({ instanceId }) => instanceId));
   const isPresent = ({ instanceId }: Holder): boolean => present.has(instanceId);
+  // A process that has ended has no uuid, and stays listed while no peer can be read.
+  const isKnown = (each: Holder): boolean => known.some((it) => isSame(each)(it) && [it.uuid, ''].includes(each.uuid));
   const joiners = listed
-    .filter((each) => !isPresent(each) && !known.some((it) => isSame(each)(it) && it.uuid === each.uuid))
+    .filter((each) => !isPresent(each) && !isKnown(each))
     .map((each) => ({ ...each, emptySinceMs: nowMs }));
   if (joiners.length === 0 || !listed.some(isPresent)) return known;
   const latestFirst = known.filter(isGone).sort((a, b) => (b.goneAtMs ?? 0) - (a.goneAtMs ?? 0));

@@ -3,6 +3,8 @@
  * member with a copy of it has left before a new backup was made.
  */
 
+import { backupsOf } from '../diagnosis/backups.ts';
+import { copyRemains } from '../model/copies.ts';
 import { isSlotFilledFrom } from '../model/diagnosis.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
 import { activeGroupState, type State } from '../model/state.ts';
@@ -37,14 +39,26 @@ export const probableLossOf = (account: DataAccount): LostShare | null => {
   const gone = account.holders
     .filter((each) => isGone(each) && !each.isUnseen && !each.isBackedUp)
     .toSorted((a, b) => (a.goneAtMs ?? 0) - (b.goneAtMs ?? 0));
+  if (hasCountedCopy(gone, account)) return null;
   const share = shareOf(gone, account);
   const isAbrupt = gone.some((each, at) => each.isAbrupt || each.goneAtMs === gone[at - 1]?.goneAtMs);
   return share.percent > 0 && (isAbrupt || (share.percent === 100 && !share.isUpperBound)) ? share : null;
 };
 
+/** The safety rules' answer (safety/remaining-copy.ts). It knows the partition groups, which the estimate does not. */
+const hasCountedCopy = (gone: readonly Holder[], { holders, group }: DataAccount): boolean => {
+  const record = backupsOf(group);
+  const staying = holders.filter((each) => !isGone(each)).flatMap(({ instanceId }) => group.nodes[instanceId] ?? []);
+  const processes = new Set(staying.map(({ address, uuidSinceMs }) => `${address} ${uuidSinceMs}`));
+  const lost = record.members.filter(({ address, sinceMs }) => !processes.has(`${address} ${sinceMs}`));
+  // A record that lacks some of the departures describes the cluster after them.
+  return lost.length >= gone.length && copyRemains(record, lost) === 'yes';
+};
+
 /** The loss if the members that are not in `staying` never return; `null`: none. */
 export const lossWithOnly = (state: State, staying: readonly InstanceId[]): LostShare | null => {
-  const { holders, backups } = dataAccountOf(state);
+  const account = dataAccountOf(state);
+  const { holders, backups } = account;
   const { lastTickMs, seats } = activeGroupState(state);
   if (holders.length === 0) {
     // While no member is listed, the loss is estimated from the empty member slots.
@@ -56,7 +70,7 @@ export const lossWithOnly = (state: State, staying: readonly InstanceId[]): Lost
     isGone(holder) || staying.includes(holder.instanceId)
       ? holder
       : { ...departed(state, holder, holders, lastTickMs), isAbrupt: true };
-  return probableLossOf({ holders: holders.map(without), backups });
+  return probableLossOf({ ...account, holders: holders.map(without) });
 };
 
 const shareOf = (gone: readonly Holder[], { holders, backups }: DataAccount): LostShare => {

@@ -97,7 +97,7 @@ const UNKNOWN: Backups = {
   watchedSinceMs: 0,
 };
 
-export const backupsOf = ({ backups = UNKNOWN }: GroupState): Backups => backups;
+export const backupsOf = ({ backups = UNKNOWN }: Pick<GroupState, 'backups'>): Backups => backups;
 
 /**
  * Finds the known instance at an address. EC2 reuses addresses, so of several matches the most recently discovered one

@@ -5,10 +5,10 @@
  */
 
 import type { Diagnosed } from '../model/actions.ts';
-import { configuredCopiesOf, withConfigAnswers } from '../model/backup-config.ts';
+import { configuredCopiesOf, copiesInZones, isPlacedByZone, withConfigAnswers } from '../model/backup-config.ts';
 import { currentCountsOf, isCountEmpty, mapsLackingCopies, noiseOf, SHORT_COUNTS } from '../model/copies.ts';
 import { instanceIn } from '../model/observation.ts';
-import type { Address } from '../model/observed/identity.ts';
+import type { InstanceId } from '../model/observed/identity.ts';
 import { type EntryCounts, passedSelfTest } from '../model/observed/probes.ts';
 import { activeGroupState } from '../model/state.ts';
 import type { Backups, CountedEntries, GroupState } from '../model/stored/group.ts';
@@ -56,17 +56,17 @@ const recordAfter = (group: GroupState, { observation, cluster }: Diagnosed): Ba
     return currentCountsOf(known, nowMs, INCIDENT_MAX_MS) === null ? unconfirmed : known;
 
   const configured = configuredCopiesOf(group, nowMs);
-  const groups = new Map(
-    group.core.map((id): [Address | undefined, string] => [
-      group.nodes[id]?.address,
-      'problem' in configured || !configured.isByZone ? id : (instanceIn(observation, id)?.zone ?? ''),
-    ]),
-  );
+  const zoneOf = (id: InstanceId): string => instanceIn(observation, id)?.zone ?? '';
+  const zones = new Set(group.core.map(zoneOf)).size;
+  const isByZone = isPlacedByZone(group);
+  // Hazelcast does not say how it has split a single zone, so each member then counts as a group of its own.
+  const groups = new Map(group.core.map((id) => [group.nodes[id]?.address, isByZone && zones > 1 ? zoneOf(id) : id]));
+  const groupCount = Math.min(groups.size, isByZone ? copiesInZones(zones) : Infinity);
   const entries = rounds
     .filter(passedSelfTest)
     .map((round) => round.entries)
     .find((each) => each?.members.length === group.core.length && group.core.every((id) => each.members.includes(id)));
-  const next = entries ? withCounts(unconfirmed, entries, new Set(groups.values()).size, observation) : unconfirmed;
+  const next = entries ? withCounts(unconfirmed, entries, groupCount, observation) : unconfirmed;
   const counts = currentCountsOf(next, nowMs);
   if ('problem' in configured || counts === null || isCountEmpty(counts) || mapsLackingCopies(next).length > 0)
     return next;

@@ -51,6 +51,7 @@ import {
 import { canaryRejectedSince, sameAddresses, unansweredIn, type Verdict, verdictOf, withSharedLists } from './round.ts';
 import { slowCheckAfter } from './slow-checks.ts';
 import { runTimers, STOPPED_TIMERS, type Timers } from './timers.ts';
+import { unreadableAfter } from './unreadable.ts';
 
 /** Operations in progress, which explain some of what is observed. */
 type Operations = Pick<State, 'retirement' | 'evictions' | 'failover' | 'asked' | 'restarts' | 'handover'>;
@@ -135,6 +136,7 @@ const diagnoseGroup = (
       cuts,
       ...backupsAfter(policy, state, { nodes: memory, core, listed }, observation),
       ...requestFailuresAfter(state, observation, { facts, nodes, cluster, listed }),
+      ...unreadableAfter(state, facts),
       muteSinceMs: canaryRejectedSince(state.muteSinceMs, rounds, nowMs),
       ...quorumLossAfter({ ...operations, ...state }, { cluster, seats, nodes: memory, nowMs }),
       ...grace,

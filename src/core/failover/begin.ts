@@ -69,6 +69,7 @@ export const planQuorumLoss = (tick: PlanContext): PlanAndState | null => {
   // EC2 or the load balancer must confirm the loss, unless the cluster is stalled. A deadlocked member may pass the
   // load balancer's check forever, so for a stall it is enough that the probers have agreed for minutes.
   if (tick.cluster.isStalled !== true && !isConfirmedByAws(tick)) return wait(UNCONFIRMED_BLOCK);
+  if (activeGroupState(state).isUnreadable === true) return wait(UNREADABLE_BLOCK);
   const zone = onlyZoneSeen(state, observation);
   if (zone !== null) return wait(isolatedZoneBlock(zone));
   if (way.path === 'repair') return null;
@@ -83,7 +84,7 @@ export const planQuorumLoss = (tick: PlanContext): PlanAndState | null => {
   const unreadSinceMs = Math.max(standbyUnreadSinceMs ?? observation.nowMs, confirmedAtMs);
   const waits = isUnread && observation.nowMs < unreadSinceMs + STANDBY_READ_RETRY_MS;
   const read = isUnread ? withLoss(state, { standbyUnreadSinceMs: unreadSinceMs }) : state;
-  const lastCopy = policy.failover === 'act' ? blocksFailoverOfLastCopy(tick) : [];
+  const lastCopy = policy.failover === 'act' ? blocksFailoverOfLastCopy(tick, way.path) : [];
   const blocks = [...holds, ...lastCopy, ...way.against];
   if (lastCopy.length > 0) return blockedPlan(tick, withLoss(read, { dueAtMs: observation.nowMs }), blocks);
   if (holds.length > 0 || waits) return blockedPlan(tick, read, blocks);
@@ -213,6 +214,11 @@ const UNCONFIRMED_BLOCK = withOverride(
     'I2',
     'only the probers see the loss of quorum; EC2 and the load balancer report no failure. Fail over if requests fail',
   ),
+  'failover',
+);
+
+const UNREADABLE_BLOCK = withOverride(
+  blockedBy('I2', 'the probers can read no member, so those that still run may be serving. Fail over if requests fail'),
   'failover',
 );
 

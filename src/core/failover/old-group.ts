@@ -17,7 +17,7 @@ import {
   type SafetyBlock,
   withOverride,
 } from '../model/actions.ts';
-import { clusterHasQuorum, type GroupDiagnosis, quorumOf } from '../model/diagnosis.ts';
+import { clusterHasQuorum, type Diagnosis, type GroupDiagnosis, quorumOf } from '../model/diagnosis.ts';
 import { inventoryOf, type Observation } from '../model/observation.ts';
 import { type GroupColor, type InstanceId, isSame, targetOf } from '../model/observed/identity.ts';
 import type { Instance, Inventory } from '../model/observed/inventory.ts';
@@ -117,14 +117,17 @@ export const drain = (tick: PlanContext, failover: Failover, seen: GroupDiagnosi
 
 /**
  * Whether the old group may be retired after a failover: its sessions were copied and verified, or none of the members
- * that held them responds. Where the fleets file names no maps, only a stalled group is kept.
+ * that held them responds. Where the fleets file names no maps, only a stalled group is kept. With `prefer: data`, an
+ * automatic failover keeps the group while any process that held data may still run.
  *
  * @param old the old group; `null` while it cannot be read
  */
 export const mayRetireGroup = (situation: Assessment, failover: Failover, old: GroupDiagnosis | null): boolean => {
-  if (isCopyVerified(situation, failover)) return true;
+  const { policy } = situation;
+  const isDataPreferred = policy.prefer === 'data' && failover.begunBy === 'loss';
+  if (!isDataPreferred && isCopyVerified(situation, failover)) return true;
   if (old === null) return false;
-  if (!situation.policy.sessions)
+  if (!(isDataPreferred || policy.sessions))
     return old.nodes.every((node) => node.suspicion?.evidence !== 'stuck' && node.isLate !== true);
   const group = inventoryOf(situation, failover.from);
   if (group.ok && unprobedMembers(old.memory.nodes, group.value).length > 0) return false;
@@ -140,7 +143,9 @@ export const mayRetireGroup = (situation: Assessment, failover: Failover, old: G
     // assumed to be empty.
     return failover.wasCopied === undefined && startedAfterMs > failover.startedAtMs;
   };
-  return old.nodes.every(({ instanceId, isResponsive }) => isResponsive !== true || isEmpty(instanceId));
+  const mayHoldData = ({ instanceId, isResponsive }: Diagnosis): boolean =>
+    isDataPreferred ? old.facts.members.get(instanceId)?.process !== 'ended' : isResponsive === true;
+  return old.nodes.every((node) => !mayHoldData(node) || isEmpty(node.instanceId));
 };
 
 /** The failover ends, and the old group keeps running. */

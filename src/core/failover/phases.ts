@@ -29,6 +29,7 @@ import { type Instance, isDetached } from '../model/observed/inventory.ts';
 import { type State, withCommandResult, withGroupState } from '../model/state.ts';
 import { type Failover, type FailoverPhase, type ForwardPhase, isEnding } from '../model/stored/failover.ts';
 import { withDeregisteredMembers, withKilledMembers } from '../remediation/reversible/registrations.ts';
+import { blocksForPreferredData } from '../safety/silent-member.ts';
 import { mayStallSurvivors } from '../safety/stale-member.ts';
 import { seconds } from '../seconds.ts';
 import { addPreviewRule, fatalRefusal } from './balancer-check.ts';
@@ -281,7 +282,7 @@ const copy = (tick: PlanContext, failover: Failover): PlanAndState => {
   if (isCopyLate(tick, failover, policy.copyDeadlineMs)) {
     const why = `the sessions were not copied after ${seconds(policy.copyDeadlineMs)} without progress`;
     if (failover.begunBy !== 'loss') return beginUndo(tick, failover, why);
-    // With `prefer: data` an advancing copy is still awaited, but the unhealthy members are no longer spared for it.
+    // With `prefer: data` an advancing copy is still awaited, and only the members without a last copy are killed.
     const isAwaited = policy.prefer === 'data' && !isLate(tick, sinceLastAdvance(failover), policy.levelDeadlineMs);
     return nextPhase(tick, failover, isAwaited ? 'isolate' : 'verify');
   }
@@ -294,13 +295,23 @@ const continueReplication = (tick: PlanContext, before: Failover): ReturnType<ty
   return [tick, failover, [...prepareForTraffic(tick, failover), ...acts]];
 };
 
+/**
+ * With `prefer: data`, hung members are not killed. The others promote their backups only once Hazelcast has dropped
+ * them, so a switch before that would leave those sessions behind too.
+ */
+const isWaitingForDrop = (tick: PlanContext, failover: Failover): boolean =>
+  failover.isForced !== true &&
+  tick.cluster.core.length > 0 &&
+  tick.nodes.some(({ facts }) => facts.isListed && blocksForPreferredData(tick, facts).length > 0) &&
+  !isLate(tick, failover, tick.policy.copyDeadlineMs);
+
 const isolate = (tick: PlanContext, failover: Failover): PlanAndState => {
   if (failover.isPlanned) return nextPhase(tick, failover, 'level');
   const isolated = killUnhealthy(tick, failover);
   if (isolated.acts.length > 0) {
     return planFailoverActions(isolated.tick, isolated.failover, isolated.acts, 'killing the unhealthy members');
   }
-  return isWaitingForKills(tick, failover)
+  return isWaitingForKills(tick, failover) || isWaitingForDrop(tick, failover)
     ? planFailoverActions(...continueReplication(tick, failover), 'copying the sessions')
     : nextPhase(tick, failover, 'level');
 };

@@ -49,8 +49,15 @@ export const backupConfigOf = (
   return { backups: Number(backups), groups, readAtMs, problem: areGroupsKnown(groups) ? ofMaps : 'groups' };
 };
 
+/** Hazelcast admits no member whose group type differs from the cluster's, so any answer tells, even an old one. */
+export const isPlacedByZone = ({ nodes }: Pick<GroupState, 'nodes'>): boolean =>
+  Object.values(nodes).some(({ backupConfig }) => backupConfig?.answer?.includes('groups=ZONE_AWARE'));
+
+/** Hazelcast stores one copy in each zone. It splits the members of a single zone into two groups (measured on 5.7.0). */
+export const copiesInZones = (zones: number): number => Math.max(2, zones);
+
 type ConfiguredCopies =
-  | { readonly copies: number; readonly isByZone: boolean }
+  | { readonly copies: number }
   | { readonly problem: ConfigProblem; readonly instanceId: InstanceId };
 
 /** The most copies that every map entry can have, or the first member that leaves this unknown. */
@@ -63,11 +70,7 @@ export const configuredCopiesOf = ({ core, nodes }: GroupState, nowMs: number): 
     if (config.problem !== null) return { problem: config.problem, instanceId };
     configs.push(config);
   }
-  return {
-    copies: 1 + Math.min(...configs.map(({ backups }) => backups)),
-    // Hazelcast admits no member whose group type differs from the cluster's.
-    isByZone: configs.every(({ groups }) => groups === 'ZONE_AWARE'),
-  };
+  return { copies: 1 + Math.min(...configs.map(({ backups }) => backups)) };
 };
 
 /** Stores the answers that hosts have given in this tick. */

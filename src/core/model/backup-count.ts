@@ -1,11 +1,12 @@
 /** How many backups the sessions have. This count permits no action; safety/remaining-copy.ts does. */
 
 import * as v from 'valibot';
-import { backupConfigOf } from './backup-config.ts';
+import { backupConfigOf, copiesInZones, isPlacedByZone } from './backup-config.ts';
 import { mapsLackingCopies } from './copies.ts';
 import { InstanceId } from './observed/identity.ts';
 import { activeGroupState, type State } from './state.ts';
 import { type DataOf, Integer, Ms } from './stored/fields.ts';
+import type { GroupState } from './stored/group.ts';
 
 /** Hazelcast's default: one synchronous backup. */
 export const DEFAULT_BACKUPS = 1;
@@ -22,8 +23,13 @@ export const backupCountOf = (state: State, nowMs: number): BackupCount => {
   const known = knownBackupCountOf(state, nowMs);
   return known === null || (known.count > 0 && isOverstated(state, nowMs))
     ? { count: DEFAULT_BACKUPS, isAssumed: true }
-    : { count: known.count, isAssumed: false };
+    : { count: Math.min(known.count, backupsAllowedByZones(activeGroupState(state))), isAssumed: false };
 };
+
+const backupsAllowedByZones = (group: GroupState): number =>
+  isPlacedByZone(group)
+    ? copiesInZones(new Set(Object.values(group.nodes).flatMap(({ zone }) => zone ?? [])).size) - 1
+    : Infinity;
 
 /** Whether the entry counts show fewer backups than the members are configured with. */
 const isOverstated = (state: State, nowMs: number): boolean => {

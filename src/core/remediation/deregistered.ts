@@ -116,7 +116,7 @@ export const isInStartupGrace = (tick: PlanContext, node: Member): boolean => {
   const [block] = node.isResponsive === true ? [] : blocksDestruction(tick, node.instanceId);
   // A member that may have crashed, but that Quorate must leave alone, is reported at once.
   const isUnclear = isStopUnclear(hostOf(tick.state, node.instanceId));
-  if (block === undefined || tick.holds.length > 0 || isUnclear) return false;
+  if (block === undefined || ruleOf(block).protectsData || tick.holds.length > 0 || isUnclear) return false;
   const isInGrace = tick.observation.nowMs < node.facts.graceEndMs;
   return (
     isInGrace && (ruleOf(block).isGrace === true || tick.facts.cluster.canServe || announcedStopsOf(tick).length > 0)

@@ -7,6 +7,7 @@ import { ASSUMED_IN_SYNC_MS, areBackupsInSync } from '../diagnosis/backups.ts';
 import { type Assessment, blockedUnlessEvicted, type SafetyBlock } from '../model/actions.ts';
 import { knownBackupCountOf } from '../model/backup-count.ts';
 import type { BackupCover, MemberFacts } from '../model/derived-facts.ts';
+import { isSame } from '../model/observed/identity.ts';
 import { activeGroupState } from '../model/state.ts';
 import { remainingCopy } from './remaining-copy.ts';
 
@@ -17,10 +18,15 @@ const WITHOUT_BACKUP: Readonly<Record<Exclude<BackupCover, 'synced'>, string | n
   apart: 'it ran apart from the only other member',
 };
 
+/** A fenced process is never let back in, so the end of its eviction takes nothing more from the cluster. */
+export const isFencedOut = ({ state }: Assessment, member: MemberFacts): boolean =>
+  !member.isListed && state.fences.some(isSame(member));
+
 /** Why the member may hold the only copy of some data; `null`: it does not. */
 export const lastCopyRisk = (situation: Assessment, member: MemberFacts): string | null => {
-  if (member.backups !== 'synced') return WITHOUT_BACKUP[member.backups];
   const { answer, otherLoss } = remainingCopy(situation, member);
+  if (answer === 'yes' && isFencedOut(situation, member)) return null;
+  if (member.backups !== 'synced') return WITHOUT_BACKUP[member.backups];
   // A member that still fails beside this one may share its cause, and a wrong diagnosis must cost at most one of them.
   const isCopied = answer === 'yes' && failingPeerOf(situation, member) === undefined;
   return (isCopied ? null : otherLoss) ?? unstablePeer(situation, member);

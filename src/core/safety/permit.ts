@@ -29,7 +29,7 @@ import { blocksByGate, isOverridden } from './gate.ts';
 import { blocksUnfenceableGhost } from './ghost.ts';
 import { blocksForeignOrKept, blocksGroupWithTraffic } from './group.ts';
 import { blocksHandover } from './handover.ts';
-import { blocksWithoutBackups } from './last-copy.ts';
+import { blocksWithoutBackups, isFencedOut } from './last-copy.ts';
 import { blocksLastTarget } from './last-target.ts';
 import { blocksKept, blocksReplacement, blocksSetAside, blocksSharedInstance } from './operator-intent.ts';
 import { blocksForeignTarget } from './ownership.ts';
@@ -38,7 +38,7 @@ import { blocksOverRateLimit } from './rate-limit.ts';
 import { blocksDuringReplication } from './replication.ts';
 import { blocksUselessKill } from './restart-grace.ts';
 import { blocksAnyAction } from './rules.ts';
-import { blocksSilentLastCopy, blocksUntilRechecked } from './silent-member.ts';
+import { blocksForPreferredData, blocksSilentLastCopy, blocksUntilRechecked } from './silent-member.ts';
 import { blocksDroppedMember, mayStallSurvivors } from './stale-member.ts';
 import { blocksWithoutSurvivingCopy } from './surviving-copy.ts';
 
@@ -94,9 +94,10 @@ const gateInFailover = unlessCommanded((situation, member) => {
  */
 const gateOfIsolation: Rule = (situation, member, removal) =>
   mayStallSurvivors(situation, member) ? [] : gateInFailover(situation, member, removal);
-/** Applies the gate only to a responsive member. A spare instance that has not started yet holds no data. */
-const gateIfResponsive: Rule = (situation, member, removal) =>
-  member.isResponsive ? gate(situation, member, removal) : [];
+/** The gate without the restart grace (I15), for a spare that has not started yet or a member that Quorate has stopped. */
+const gateWithoutGrace = unlessCommanded((situation, member) =>
+  member.isResponsive ? blocksByGate(situation, member) : blocksForPreferredData(situation, member),
+);
 
 /** The rules that every removal of a member must pass before it begins, including a graceful one. */
 const REMOVAL: readonly Rule[] = [
@@ -146,7 +147,7 @@ const DEGRADED: readonly Rule[] = [
   gate,
 ];
 /** A process that has closed its port during Quorate's own stop is not restarting, so it gets no restart grace (I15). */
-const HUNG_STOP: readonly Rule[] = [owned, ...UNDER_WAY, gateIfResponsive];
+const HUNG_STOP: readonly Rule[] = [owned, ...UNDER_WAY, gateWithoutGrace];
 const MAJORITY: readonly Rule[] = [blocksOverRateLimit, owned, notKept, blocksWithoutSurvivingCopy];
 const ISOLATION: readonly Rule[] = [owned, notKept, rechecked, gateOfIsolation];
 const IN_FAILOVER: readonly Rule[] = [owned, notKept, rechecked, gateInFailover];
@@ -177,8 +178,8 @@ const MEMBER_RULES: Readonly<Record<MemberKind, Partial<Record<Purpose, readonly
   replace: {
     nextStep: [...NEXT_STEP, groupUndisturbed],
     failover: IN_FAILOVER,
-    replacement: [gateIfResponsive],
-    handover: [owned, notKept, gateIfResponsive],
+    replacement: [gateWithoutGrace],
+    handover: [owned, notKept, gateWithoutGrace],
     // No rule applies, because EC2 has already terminated the instance.
     takeover: [],
   },
@@ -273,13 +274,13 @@ export const withPermit = (tick: PlanContext, planned: PlanAndState): PlanAndSta
 };
 
 const blocksSeveralResponsive = (
-  { facts }: PlanContext,
+  tick: PlanContext,
   { state }: PlanAndState,
   acts: readonly Action[],
 ): readonly SafetyBlock[] => {
   const responsive = acts
-    .flatMap((act) => ('target' in act ? [act.target.instanceId] : []))
-    .filter((id) => facts.members.get(id)?.isResponsive === true && !isOverridden(state, id));
+    .flatMap((act) => ('target' in act ? (tick.facts.members.get(act.target.instanceId) ?? []) : []))
+    .filter((member) => member.isResponsive && !isOverridden(state, member.instanceId) && !isFencedOut(tick, member));
   return new Set(responsive).size > 1 ? [blockedBy('I13', 'at most one responsive member at a time')] : [];
 };
 

@@ -70,27 +70,46 @@ const waitFor = (
   return { reason, untilMs: suspicion.sinceMs + situation.policy.lastCopyWaitMs };
 };
 
+/** Why an unresponsive member may hold a last copy, also once the cluster has dropped it and made new backups. */
+const lastCopyReasonOf = (situation: Assessment, member: MemberFacts): string | null => {
+  const { instanceId, membership, backups, suspicion, isResponsive, mayBeRunning } = member;
+  const isCovered = backups === 'empty' || situation.facts.cluster.covered.includes(instanceId);
+  if (suspicion === null || isResponsive || !mayBeRunning || (membership === 'unlisted' && isCovered)) return null;
+  return membership === 'unlisted' && backups === 'unsynced'
+    ? `${instanceId} may hold the only copy of some data (it left the cluster while another member had failed)`
+    : (waitFor(situation, member)?.reason ?? null);
+};
+
+/** With `prefer: data`, only a person ends such a member. The gate applies this to every action. */
+export const blocksForPreferredData = (situation: Assessment, member: MemberFacts): readonly SafetyBlock[] => {
+  const reason = situation.policy.prefer === 'data' ? lastCopyReasonOf(situation, member) : null;
+  return reason === null
+    ? []
+    : [blockedUnlessEvicted('I13', `${reason}, and the fleets file says prefer: data`, member.instanceId)];
+};
+
 /**
- * The last-copy rule (I13) for the eviction of an unresponsive member. With `prefer: data`, the wait has no limit. A
- * member that Hazelcast has dropped gets its startup grace instead (restart-grace.ts).
+ * The last-copy rule (I13) for the eviction of an unresponsive member, with `prefer: mitigation`. A member that
+ * Hazelcast has dropped gets its startup grace instead (restart-grace.ts).
  */
 export const blocksSilentLastCopy = (situation: Assessment, member: MemberFacts): readonly SafetyBlock[] => {
   const { policy, facts, observation } = situation;
-  const wait = member.membership === 'unlisted' ? null : waitFor(situation, member);
-  if (wait === null) return [];
-  if (policy.prefer === 'data')
-    return [blockedUnlessEvicted('I13', `${wait.reason}, and the fleets file says prefer: data`, member.instanceId)];
+  const wait = member.membership === 'unlisted' || policy.prefer === 'data' ? null : waitFor(situation, member);
   // Without quorum, no eviction would follow the wait.
-  return observation.nowMs < wait.untilMs && facts.cluster.canServe
+  return wait !== null && observation.nowMs < wait.untilMs && facts.cluster.canServe
     ? [{ ...blockedUnlessEvicted('I13', wait.reason, member.instanceId, wait.untilMs), code: 'awaited' }]
     : [];
 };
 
 /**
  * The same wait for an automatic failover or rebuild, which gives up all failed members at once. That includes those
- * that Hazelcast has dropped, because they merge their data when they return.
+ * that Hazelcast has dropped, because they merge their data when they return. A rebuild destroys them, so with
+ * `prefer: data` it waits for a person.
  */
-export const blocksFailoverOfLastCopy = (situation: Assessment): readonly SafetyBlock[] => {
+export const blocksFailoverOfLastCopy = (situation: Assessment, path: 'move' | 'rebuild'): readonly SafetyBlock[] => {
+  const [kept] = situation.nodes.flatMap(({ facts }) => blocksForPreferredData(situation, facts));
+  if (kept !== undefined && path === 'rebuild')
+    return [withOverride(blockedBy('I13', `${kept.override?.cause}, so the rebuild needs your approval`), 'failover')];
   const [last] = situation.nodes
     .flatMap(({ facts }) => waitFor(situation, facts) ?? [])
     .toSorted((a, b) => b.untilMs - a.untilMs);

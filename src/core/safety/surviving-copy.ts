@@ -17,12 +17,16 @@ import { remainingCopy } from './remaining-copy.ts';
 
 /** A survivor takes over the primary copies and the requests of the others. In 1/10,000 of the heap, after a collection. */
 const HEAP_LEVEL_MAX = 8_000;
+/** G1's old generation includes garbage, so it has a higher limit. Between the two limits, the room is unknown. */
+const G1_OLD_LEVEL_MAX = 9_000;
 
-/** Whether the member's heap has room to take over from others. G1's old generation includes garbage, so it can only show that it has. */
+/** Whether the member's heap has room to take over from others. */
 export const heapRoomOf = ({ filling }: Pick<MemberState, 'filling'>): 'enough' | 'short' | 'unknown' => {
   const { heap: [collected] = [], g1Old } = filling ?? {};
   if (collected !== undefined) return collected.full > HEAP_LEVEL_MAX ? 'short' : 'enough';
-  return g1Old !== undefined && (g1Old[0]?.full ?? 0) <= HEAP_LEVEL_MAX ? 'enough' : 'unknown';
+  const level = g1Old?.[0]?.full ?? 0;
+  if (level > G1_OLD_LEVEL_MAX) return 'short';
+  return g1Old !== undefined && level <= HEAP_LEVEL_MAX ? 'enough' : 'unknown';
 };
 
 export const blocksWithoutSurvivingCopy = (situation: Assessment, victim: MemberFacts): readonly SafetyBlock[] => {

@@ -13,6 +13,7 @@ import { evictionsOf } from '../../core/model/state.ts';
 import type { Progress } from '../../core/model/stored/history.ts';
 import { stallsPeers } from '../../core/model/symptoms.ts';
 import { awaitsTermination, operationsOf } from '../../core/operations.ts';
+import { isPartialMasterFence } from '../../core/remediation/fence.ts';
 import { ruleName, ruleOf, willPass } from '../../core/safety/names.ts';
 import { seconds } from '../../core/seconds.ts';
 import { listMembers } from '../../text/affected-members.ts';
@@ -76,9 +77,12 @@ export const describeProgress = ({ topic, instanceIds, path }: Progress, isUnder
 };
 
 /** A pause also halts the operations in progress. */
-const withheld = ({ pause, summary: { mode, would }, nowMs }: Situation): Activity | null => {
-  if (pause !== null && nowMs < (pause.untilMs ?? Infinity))
-    return { kind: 'paused', text: `paused by ${pause.by} (${pause.reason}), so it takes no action` };
+const withheld = ({ state, pause, summary: { mode, would }, nowMs }: Situation): Activity | null => {
+  if (pause !== null && nowMs < (pause.untilMs ?? Infinity)) {
+    const half = state.fences.find(isPartialMasterFence);
+    const risk = half && `. Only some peers have fenced the master ${half.instanceId}, which can split the cluster`;
+    return { kind: 'paused', text: `paused by ${pause.by} (${pause.reason}), so it takes no action${risk ?? ''}` };
+  }
   if (mode !== 'shadow' || would === undefined) return null;
   const forecast = would.expected === undefined ? '' : `, with an expected loss: ${would.expected}`;
   return {

@@ -55,7 +55,7 @@ const REMINDERS: Readonly<Record<string, (situation: Situation) => Wording>> = {
   retained: ({ state: { retained }, nowMs }) => ({
     title: `the old ${retained?.side} group is still running`,
     why: [
-      `the failover ${seconds(nowMs - (retained?.sinceMs ?? nowMs))} ago could not verify a copy of its sessions`,
+      `the failover ${seconds(nowMs - (retained?.sinceMs ?? nowMs))} ago may not have copied all of its sessions`,
       ...(retained?.processes.length ? [`${retained.processes.join(', ')} stay suspended there`] : []),
     ],
     step: RETIRE,

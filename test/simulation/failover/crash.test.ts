@@ -22,7 +22,12 @@ const NO_DISCOVERY: Trouble = { at: at(), what: 'discovery', side: 'green', last
 
 const STORIES: readonly (readonly [string, Partial<Script>, readonly Trouble[], 'blue' | 'green'])[] = [
   ['two of three hang', {}, TWO_HANG, 'green'],
-  ['two of three hang, and are killed only after the first copy', { policy: { prefer: 'data' } }, TWO_HANG, 'green'],
+  [
+    'two of three hang, and their group is kept',
+    { policy: { prefer: 'data' }, heartbeatMs: 90_000 },
+    TWO_HANG,
+    'green',
+  ],
   ['all crash', {}, ALL_CRASH, 'green'],
   [
     'a total loss of a fleet with snapshots',
@@ -60,7 +65,8 @@ describe.each(STORIES)('%s: the result is the same if the controller crashes', (
     const progress: string[] = [];
     const adapt = aroundWrites(async (write, stage) => await write().finally(() => progress.push(progressOf(stage))));
     const whole = outcomeOf(await play(15, { ...fleet, adapt }, troubles));
-    expect(whole).toMatchObject({ active, serving: 3, left: [] });
+    const left = fleet.policy?.prefer === 'data' ? ['processes are suspended', 'both groups run'] : [];
+    expect(whole).toMatchObject({ active, serving: 3, left });
 
     const crashes = progress.flatMap((each, n): Crash[] =>
       each === progress[n - 1] ? [] : [{ call: n + 1, when: 'after' }],

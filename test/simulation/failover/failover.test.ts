@@ -76,13 +76,16 @@ describe('when two of three hang', () => {
     expect(endingOf(played)).toEqual(ON_GREEN);
   });
 
-  it.each([
-    ['mitigation', 'launch'],
-    ['data', 'isolate'],
-  ] as const)('with prefer: %s, kills the unhealthy members in %s', async (prefer, phase) => {
-    const { reports } = await play(2, { policy: { prefer } }, TWO_HANG);
+  it('kills the unhealthy members at once', async () => {
+    const { reports } = await play(2, {}, TWO_HANG);
     const killing = reports.find(({ plan }) => plan.kind === 'act' && plan.acts.some(({ kind }) => kind === 'kill'));
-    expect(killing?.failover?.phase).toBe(phase);
+    expect(killing?.failover?.phase).toBe('launch');
+  });
+
+  it('with prefer: data, kills none, and switches once Hazelcast has dropped them', async () => {
+    const played = await play(4, { policy: { prefer: 'data' }, heartbeatMs: 120_000 }, TWO_HANG);
+    expect(actionsOf(played, 'kill', 'switch')).toEqual(['switch green']);
+    expect(played.users.lostShare).toBeLessThan(0.35);
   });
 
   it('rolls back when they recover in time', async () => {

@@ -13,16 +13,20 @@ const WAIT_END_S = WAIT_S + 5;
 
 describe('members that return in time keep every session', () => {
   it.each([
-    ['the defaults', {}],
-    ['two backups and prefer: data', { backupCount: 2, policy: { prefer: 'data' } }],
-  ] as const)('all pause for 45 s, with %s', async (_, fleet) => {
+    ['the defaults', {}, /sooner\s+only\s+if\s+they\s+cannot\s+return/],
+    [
+      'two backups and prefer: data',
+      { backupCount: 2, policy: { prefer: 'data' } },
+      /rebuild\s+needs\s+your\s+approval/,
+    ],
+  ] as const)('all pause for 45 s, with %s', async (_, fleet, words) => {
     const played = await play(
       3,
       { ...fleet, failover: 'rebuild' },
       [1, 2, 3].map((member) => pause(45)(member)),
     );
     expect(actionsOf(played, 'kill', 'replace')).toEqual([]);
-    expect(played.messages.at(-2)?.text).toMatch(/sooner\s+only\s+if\s+they\s+cannot\s+return/);
+    expect(played.messages.at(-2)?.text).toMatch(words);
     expect(played.users.lostShare).toBe(0);
   });
 

@@ -58,7 +58,7 @@ export const addInit = (program: Command, { terminal, setExit }: Run): void => {
     .addOption(
       new Option(
         '--prefer <what>',
-        'when several members fail but quorum remains, mitigation evicts them even if data is lost, and data pages you',
+        'when several members fail, mitigation evicts them even if data is lost, and data pages you',
       ).choices(['mitigation', 'data']),
     )
     .option('--standby-group <name>', 'name of the standby group')

@@ -394,6 +394,8 @@ export const GroupState = v.looseObject({
    * requests succeed, and the field is absent until they have succeeded once.
    */
   usersFail: v.exactOptional(v.nullable(v.looseObject({ sinceMs: Ms, ripeAtMs: Ms }))),
+  /** No prober reads any member, although they may all be serving (diagnosis/unreadable.ts). */
+  isUnreadable: v.exactOptional(v.literal(true)),
   /** Since when no member has admitted a prober's canary client; `null`: one does, or no canary is in use. */
   muteSinceMs: v.optional(MsOrNull, null),
   /** Boot times in ms, from launch until the cluster listed the member, newest last. They set the startup grace. */

@@ -1,7 +1,7 @@
 /** What the members' application checks show together: who fails, since when, and whether most do. */
 
 import { answersLate, answersWithError, certainlyServes } from '../../facts/serving.ts';
-import { isHealthyTarget } from '../../facts/targets.ts';
+import { isHealthyTarget, isUnhealthyTarget } from '../../facts/targets.ts';
 import type { Assessment, Member } from '../../model/actions.ts';
 import { applicationRemediesOf } from '../../model/application-remedies.ts';
 import { instanceIn } from '../../model/observation.ts';
@@ -120,5 +120,7 @@ export const isLeftToBalancer = (tick: Assessment, node: Member): boolean => {
   const { stopErrorsSinceMs } = activeGroupState(tick.state).nodes[node.instanceId] ?? {};
   const { serving, process } = node.facts;
   if (stopErrorsSinceMs === undefined) return false;
-  return serving.traffic === 'no' || (process === 'ended' && mayBalancerNotice(tick, node, stopErrorsSinceMs));
+  // An unhealthy target gets traffic only while all are unhealthy. Registered again, it would then get all of it.
+  const isOut = serving.traffic === 'no' || isUnhealthyTarget(instanceIn(tick.observation, node.instanceId));
+  return isOut || (process === 'ended' && mayBalancerNotice(tick, node, stopErrorsSinceMs));
 };

@@ -127,7 +127,10 @@ describe('the sign at the owners of data', () => {
     [
       'all answer wrongly, but the application serves',
       'faulty i-1 i-2 i-3 unconfirmed',
-      everyone((n) => answers(n, FAULTY)),
+      all(
+        group({ isUnreadable: true }),
+        everyone((n) => answers(n, FAULTY)),
+      ),
     ],
     [
       'all answer wrongly, and the application fails',

@@ -215,9 +215,10 @@ describe('with one backup, the share of the data that is lost', () => {
     ],
     ['two new members crash that never met', 0, [{}, crashedNewcomer(0, 10), crashedNewcomer(20, 30)]],
   ])('if %s is %i percent', (_, percent, each) => {
-    expect(probableLossOf({ holders: holdersOf(each), backups: { count: 1, isAssumed: false } })?.percent ?? 0).toBe(
-      percent,
-    );
+    expect(
+      probableLossOf({ holders: holdersOf(each), backups: { count: 1, isAssumed: false }, group: { nodes: {} } })
+        ?.percent ?? 0,
+    ).toBe(percent);
   });
 });
 
@@ -227,9 +228,10 @@ it.each<[string, boolean, number, Partial<Holder>]>([
   ['is all that is left', true, 3, { emptySinceMs: T0 }],
 ])('the loss is only an upper bound if a new member %s: %s', (_, expected, count, newcomer) => {
   const each = [newcomer, ...Array.from({ length: count }, () => GONE)];
-  expect(probableLossOf({ holders: holdersOf(each), backups: { count: 1, isAssumed: false } })?.isUpperBound).toBe(
-    expected,
-  );
+  expect(
+    probableLossOf({ holders: holdersOf(each), backups: { count: 1, isAssumed: false }, group: { nodes: {} } })
+      ?.isUpperBound,
+  ).toBe(expected);
 });
 
 it('a member that lost its instance between rare ticks, and is still listed, has left abruptly', () => {

@@ -50,6 +50,8 @@ const blocksOfKill = (situation: Assessment) =>
 
 const SHORTAGE = { shortage: { of: 'heap', inMs: 60_000 } } as const;
 const heap = (full: number): Change => memory(1, { filling: { classes: [], heap: [{ atS: T0 / 1_000, full }] } });
+const g1Old = (full: number): Change =>
+  memory(1, { filling: { classes: [], heap: [], g1Old: [{ atS: T0 / 1_000, full }] } });
 const { streaks } = nodes['i-3']!;
 const unreached = { 'probe-a': { ...streaks['probe-a']!, reached: false } };
 const owed = { 'probe-a': { failedMs: 500, faultMs: null, sinceMs: T0, owedMs: 500, atMs: T0 } };
@@ -58,6 +60,7 @@ it.each<[string, Change]>([
   ['every member holds a copy', all()],
   ['only a hung member is short of memory', node(3, SHORTAGE)],
   ['the heap of the survivor is 80 % full', heap(8_000)],
+  ["G1's old generation of the survivor is 90 % full", g1Old(9_000)],
 ])('two of three members are killed together when %s', (_, change) => {
   expect(blocksOfKill(change(base))).toEqual([]);
 });
@@ -79,6 +82,7 @@ it.each<[string, string, Change]>([
   ['the backup count of the survivor is a day old', 'outdated', configReadAt(T0 - 86_400_000)],
   ['the survivor is running out of memory', 'short of memory', node(1, SHORTAGE)],
   ['the heap of the survivor is over 80 % full', 'short of memory', heap(8_001)],
+  ["G1's old generation of the survivor is over 90 % full", 'short of memory', g1Old(9_001)],
   ['the survivor is terminating', 'impaired or leaving', withInstances({ 1: { lifecycle: 'Terminating' } })],
   ['the survivor has a Spot notice', 'impaired or leaving', withInstances({ 1: SPOT })],
   [

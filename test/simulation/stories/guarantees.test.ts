@@ -1,0 +1,113 @@
+/** Doubt stays doubt, messages count copies, `prefer: data` keeps last copies, and evictions are finished. */
+import { describe, expect, it } from 'vitest';
+import { judge, lossPagesOf } from '../search/findings.ts';
+import { ordinaryStory } from '../search/stories.ts';
+import type { Played } from '../world/drive.ts';
+import { at, type Trouble } from '../world/faults.ts';
+import { DEFAULT_CHECK, PRODUCTION, SET_UP } from '../world/fleet.ts';
+import { deployment, FAULTS, inZone, load, paused, processFault, threadFault } from './faults.ts';
+import { actionsOf, endingOf, play } from './play.ts';
+
+const { hang, crash } = FAULTS;
+const INIT = { ...PRODUCTION, heartbeatMs: 60_000, failover: 'tell', policy: { restart: true } } as const;
+const BY_ZONE = { ...INIT, nodes: 6, placesByZone: true } as const;
+
+const pause = (seconds: number) => processFault({ kind: 'pause', lastsMs: seconds * 1_000 });
+const endsOf = (played: Played) => actionsOf(played, 'kill', 'fence', 'stop', 'replace', 'terminate');
+const pagesOf = ({ messages }: Played) =>
+  messages.flatMap(({ kind, text }) => (kind === 'page' ? text.replace(/\s+/g, ' ') : [])).join('\n');
+
+describe('members that only the probers cannot read', () => {
+  const unreadable: Trouble = { at: at(), what: 'membersUnreadable', side: 'blue', lastsMs: 150_000 };
+
+  it.each<readonly [string, Trouble]>([
+    ['one crashes', crash(2, 30)],
+    ['one pauses, which fails the check on all', pause(40)(2, 30)],
+    ['one is scaled in', { at: at(30), what: 'scaleIn', node: 1 }],
+  ])('keep their group and their sessions if %s', async (_, second) => {
+    const played = await play(4, { ...INIT, nodes: 5, failover: 'standby' }, [unreadable, second]);
+    expect([actionsOf(played, 'scale', 'switch'), lossPagesOf(played)]).toEqual([[], []]);
+  });
+});
+
+describe('with backups by zone', () => {
+  it('the loss of a zone is no loss of sessions', async () => {
+    const played = await play(3, BY_ZONE, inZone(FAULTS['host-gone'], 2, 2, 60));
+    expect([played.users.lostShare, lossPagesOf(played)]).toEqual([0, []]);
+  });
+
+  it('two zones have one backup, so two crashes page for lost sessions', async () => {
+    const fleet = { ...SET_UP, failover: 'tell', placesByZone: true, zones: 2 } as const;
+    const played = await play(3, fleet, [crash(2, 60), crash(3, 62)]);
+    expect(played.users.lostShare).toBeGreaterThan(0);
+    expect(pagesOf(played)).toContain('with one backup');
+  });
+
+  it('one zone has one backup', async () => {
+    const played = await play(2, { ...BY_ZONE, nodes: 3, zones: 1 }, [FAULTS.stall(1, 30)]);
+    expect([endsOf(played), played.users.lostShare]).toEqual([['kill i-1'], 0]);
+    expect(played.statuses.map(({ text }) => text).join()).not.toContain('lacks');
+  });
+
+  it.each([{ restart: true }, {}] as const)(
+    'fenced members that survive their kill are evicted (%j)',
+    async (policy) => {
+      const fleet = { ...BY_ZONE, policy, drainMs: 30_000, ssmMs: [6_000, 6_000], ssmReportMs: 6_000 } as const;
+      const played = await play(6, fleet, inZone(processFault({ kind: 'offline', lastsMs: 15_000 }), 2, 2, 60));
+      expect(endingOf(played)).toEqual({ active: 'blue', serving: 6, left: [] });
+      expect([played.users.lostShare, lossPagesOf(played)]).toEqual([0, []]);
+    },
+  );
+});
+
+it('a page says that a pause has left half a fence', async () => {
+  const agent: Trouble = { at: at(), what: 'agentDown', nodes: [2], lastsMs: 25_000 };
+  const played = await play(1, { ...INIT, heartbeatMs: 300_000 }, [FAULTS['host-gone'](1), agent, paused(17, 600)]);
+  expect(pagesOf(played)).toContain('Only some peers have fenced the master i-1');
+});
+
+describe('with prefer: data', () => {
+  const DATA = { ...INIT, hasElbChecks: true, policy: { restart: true, prefer: 'data' } } as const;
+  const both = [hang(2), hang(3)];
+
+  it.each([
+    [3, 'tell', 60_000],
+    [5, 'tell', 60_000],
+    [5, 'tell', 600_000],
+    [3, 'rebuild', 60_000],
+  ] as const)(
+    'two hung members of %i are left to people (%s, heartbeat %i ms)',
+    async (nodes, failover, heartbeatMs) => {
+      const played = await play(7, { ...DATA, nodes, failover, heartbeatMs }, both);
+      expect([endsOf(played), played.truth.aws.replacements]).toEqual([[], []]);
+      expect(pagesOf(played)).toMatch(/quorate (evict|failover)/);
+    },
+  );
+
+  it('an automatic failover keeps the old group', async () => {
+    const played = await play(6, { ...DATA, failover: 'standby' }, both);
+    expect([endsOf(played), actionsOf(played, 'scale', 'switch')]).toEqual([[], ['scale green to 3', 'switch green']]);
+    expect(played.state?.retained?.side).toBe('blue');
+  });
+
+  it('an instance that is gone is replaced meanwhile', async () => {
+    const played = await play(3, { ...DATA, nodes: 7 }, [...both, FAULTS['ec2-ends'](5, 90)]);
+    expect(endsOf(played)).toEqual(['replace i-5']);
+  });
+
+  it('a single hung member is evicted', async () => {
+    expect(endsOf(await play(1, DATA, [hang(2)]))).toEqual(['kill i-2']);
+  });
+});
+
+it('an unhealthy target that a deployment stops is left to the load balancer, which fails open', async () => {
+  const fleet = { drainMs: 30_000, heartbeatMs: 300_000, restartsAlways: true, healthCheck: DEFAULT_CHECK };
+  const { script } = ordinaryStory('', { ...fleet, placesByZone: false }, [
+    load(0.6, 900),
+    threadFault({ on: 'all', delayMs: 340, staggerMs: 2_000 })(3, 8),
+    load(1.5, 180, 90),
+    deployment('closingPage', { at: at(229), downMs: 2_000, bootMs: 70_000 }),
+  ]);
+  const { played } = await judge({ ...script, untilMs: at(420) });
+  expect(actionsOf(played, 'deregister', 'register')).toEqual([]);
+});
