@@ -6,7 +6,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { TerminateInstancesCommand } from '@aws-sdk/client-ec2';
 import { actionsOf } from '../run/stage/controller-actions.ts';
 import type { Stage } from '../run/stage/stage.ts';
-import { once } from './evidence.ts';
+import { endedProcesses } from './degraded/outcomes.ts';
+import { each, groupOf } from './evidence.ts';
 import { all, totalLoss } from './quorum.ts';
 import { at, type Played, type Scenario } from './scenario.ts';
 import { isSettled, leftovers, moved } from './standby.ts';
@@ -84,14 +85,16 @@ export const ec2TerminatesSuspended: Scenario = {
   story:
     "The database is down, so Quorate suspends Auto Scaling's health checks to protect the members. Then EC2 terminates one instance, " +
     'which the suspended group does not notice. Its replacement must be launched no later than Auto Scaling alone would have launched ' +
-    'it, and the other two members must be kept.',
+    'it, and the other two members must be kept, even if Quorate has launched a spare for one by the time that they recover.',
   evidence: 'notice',
   removesItself: true,
   strikes: 'member',
   hasElbChecks: true,
   // With `policy.restart`, Quorate would also try a restart, because the applications fail for over two minutes.
   replaces: true,
-  cureCapMs: DATABASE_DOWN_MS + 60_000,
+  // A member returns from Standby only after its target has drained.
+  drainS: 30,
+  cureCapMs: DATABASE_DOWN_MS + 120_000,
   offCapS: 180,
   isOver: isSettled,
   disturb: async (stage, { victims, peers }) => {
@@ -105,7 +108,13 @@ export const ec2TerminatesSuspended: Scenario = {
   },
   expect: (played) => [
     ...launchedInTime(played),
-    ...once('replaced by a newcomer', played.launched.length),
+    ...endedProcesses(played.stage).map((id) => `${id} was stopped or killed`),
+    ...each(
+      played.peers.map(({ instanceId }) => instanceId),
+      (id) => groupOf(played.stage).members.get(id)?.lifecycle === 'InService',
+      'is no longer in service',
+    ),
+    ...(groupOf(played.stage).desired === 3 ? [] : ['the spare was not terminated']),
     ...leftovers(played.stage),
   ],
 };
