@@ -5,7 +5,7 @@ import { saveBackupReading } from '../controller/backup-reading.ts';
 import { followedIn } from '../core/group-by-tag.ts';
 import { INITIAL_STATE } from '../core/model/state.ts';
 import { backupReadingOf } from './audit/backup-count.ts';
-import { hasTimeToStop, stopsGracefully } from './audit/host-settings.ts';
+import { hasTimeToStop, isZoneAware, stopsGracefully } from './audit/host-settings.ts';
 import { readHosts } from './audit/hosts.ts';
 import { type Doctor, type MemberSettings, membersOf } from './context.ts';
 import { incidentIn } from './incident.ts';
@@ -50,5 +50,10 @@ const refresh = async ({ fleet, deps, clients, own }: Sources): Promise<MemberSe
     ...reading,
     ...(isGraceful && reading.count !== null && { isGraceful }),
   });
-  return { backups: reading.count, isGraceful, cutShort: graceful.filter((host) => hasTimeToStop(host) === false) };
+  return {
+    backups: reading.count,
+    isZoneAware: hosts.ok && hosts.value.some((host) => isZoneAware(host) !== false),
+    isGraceful,
+    cutShort: graceful.filter((host) => hasTimeToStop(host) === false),
+  };
 };

@@ -22,8 +22,10 @@ export interface DeployedFleet extends FleetParts {
 
 /** The members' settings that decide whether several of them can leave together. */
 export interface MemberSettings {
-  /** `null`: unknown. */
+  /** The configured count. `null`: unknown. */
   readonly backups: number | null;
+  /** The members place backups by zone, or may do so. */
+  readonly isZoneAware: boolean;
   /** Every member is known to hand its data over when it stops. */
   readonly isGraceful: boolean;
   /** The hosts whose stop timeout is too short for their member's graceful shutdown. */

@@ -1,4 +1,7 @@
-/** Doctor's checks of what Auto Scaling may do to the group at another hour: scale it in, or refresh it in batches. */
+/**
+ * Doctor's checks of what Auto Scaling may do to the group at another hour: scale it in, or refresh it in batches. What
+ * that loses depends on the backups that the group's zones allow.
+ */
 import { readingOf } from '../aws/sdk/call.ts';
 import { canTakeEveryCopy } from '../core/data/refresh-batches.ts';
 import { DEFAULT_BACKUPS } from '../core/model/backup-count.ts';
@@ -6,6 +9,13 @@ import { MIN_MEMBERS_FOR_QUORUM } from '../core/model/diagnosis.ts';
 import { STOP_S } from './audit/findings.ts';
 import { describeStopTimeout } from './audit/host-settings.ts';
 import { batchesIn, describePercentages, oneAtATime, type SizeRange, sizeRangeOf } from './audit/size-range.ts';
+import {
+  describeZoneLimit,
+  effectiveBackups,
+  lacksThirdZone,
+  type Placement,
+  THIRD_ZONE_REMEDY,
+} from './audit/zones.ts';
 import { readScheduledSizes, type ScheduledSize } from './aws/group-setup.ts';
 import { type CheckContext, count, type MemberSettings, unread } from './context.ts';
 import { sizeProblems } from './group-size.ts';
@@ -18,16 +28,22 @@ export const checkRange = async (context: CheckContext): Promise<readonly Check[
   const actions = schedule.ok ? schedule.value : [];
   const range = sizeRangeOf(group, actions);
   const settings = (await context.memberSettings) ?? UNREAD_SETTINGS;
+  const placement: Placement = {
+    backups: settings.backups ?? DEFAULT_BACKUPS,
+    isZoneAware: settings.isZoneAware,
+    zones: Math.max(1, new Set(group.instances.map(({ zone }) => zone)).size),
+  };
   return [
     ...(schedule.ok ? [] : [unread('scheduled-size', schedule.error)]),
     ...sizeProblems({ ...context, group: { ...group, max: range.largest } }),
     ...scaleInProblems(context, range, actions),
-    ...batchWarnings(context, range, settings),
+    ...zoneWarnings(placement),
+    ...batchWarnings(context, range, effectiveBackups(placement), settings),
     ...stopTimeoutWarnings(settings),
   ];
 };
 
-const UNREAD_SETTINGS: MemberSettings = { backups: null, isGraceful: false, cutShort: [] };
+const UNREAD_SETTINGS: MemberSettings = { backups: null, isZoneAware: false, isGraceful: false, cutShort: [] };
 
 /** A scheduled size will come, so it fails. The minimum may never be reached, and an empty group is probably intended. */
 const scaleInProblems = (
@@ -55,11 +71,20 @@ const scaleInProblems = (
   return smallest >= needed || isNamed ? scheduled : [...scheduled, warning('minimum-size', detail)];
 };
 
+/** This only warns, because a second backup is a choice. */
+const zoneWarnings = (placement: Placement): readonly Check[] =>
+  lacksThirdZone(placement) && placement.backups > 1
+    ? [warning('backup-zones', `${describeZoneLimit(placement)}: ${THIRD_ZONE_REMEDY}`)]
+    : [];
+
 /** This only warns, because the group may never be refreshed, and a refresh may set its own percentages. */
-const batchWarnings = ({ group }: CheckContext, range: SizeRange, settings: MemberSettings): readonly Check[] => {
-  const batch = batchesIn(range, group.healthyPercentages).find((each) =>
-    canTakeEveryCopy(each, settings.backups ?? DEFAULT_BACKUPS, settings.isGraceful),
-  );
+const batchWarnings = (
+  { group }: CheckContext,
+  range: SizeRange,
+  backups: number,
+  { isGraceful }: MemberSettings,
+): readonly Check[] => {
+  const batch = batchesIn(range, group.healthyPercentages).find((each) => canTakeEveryCopy(each, backups, isGraceful));
   if (batch === undefined) return [];
   const policy = `set the instance maintenance policy to ${describePercentages(oneAtATime(range.largest))}`;
   const fix = batch.staying === 0 ? policy : `make sure that members shut down gracefully, or ${policy}`;

@@ -75,7 +75,7 @@ const ASSUMPTIONS: readonly Assumption[] = [
   },
   {
     what: 'each zone is a partition group',
-    why: 'the audit does not read who is in which group, and a single group has no backups at all',
+    why: 'the audit does not read who is in which group, and each group holds at most one copy',
     settings: ['backups', 'isZoneAware'],
     isMadeOn: ({ settings: { zones = 'no' } }) => zones !== '?' && !areGroupsKnown(zones),
   },

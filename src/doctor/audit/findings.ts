@@ -12,6 +12,7 @@ import { handsDataOver, type RecoverySettings } from './recovery-settings.ts';
 import { batchLossOf } from './sessions.ts';
 import { describePercentages, oneAtATime } from './size-range.ts';
 import type { Price } from './trade-offs.ts';
+import { inThreeZones } from './zones.ts';
 
 export interface Snippet {
   /** Where the lines belong, such as "in the member's unit". */
@@ -239,8 +240,13 @@ export const RULES: readonly AuditRule[] = [
     name: 'copies in one zone',
     action: 'Keep backups in another zone',
     of: 'isZoneAware',
+    right: (recovery) => ({
+      isZoneAware: true,
+      // In two zones, the setting alone would cost the entries their second backup.
+      ...(!recovery.isZoneAware && recovery.zones === 2 && recovery.backups > 1 && inThreeZones(recovery)),
+    }),
     remedy:
-      'use ZONE_AWARE only if discovery supplies the zone, as hazelcast-aws does: otherwise every write fails. With a TCP/IP member list, use CUSTOM with a group for each zone. Members with different settings cannot join each other, so start a new cluster and switch over (docs/upgrading.md, "Upgrade Hazelcast")',
+      'use ZONE_AWARE only if discovery supplies the zone, as hazelcast-aws does: otherwise every write fails. With a TCP/IP member list, use CUSTOM with a group for each zone. A second backup then needs three zones. Members with different settings cannot join each other, so start a new cluster and switch over (docs/upgrading.md, "Upgrade Hazelcast")',
     snippet: () => ({
       ...inConfiguration('<partition-group enabled="true" group-type="ZONE_AWARE"/>'),
       needsNewCluster: true,
@@ -575,8 +581,8 @@ export const RULES: readonly AuditRule[] = [
     name: 'one zone',
     action: 'Spread the group over three zones',
     of: 'zoneMembers',
-    right: ({ zoneMembers, members }) =>
-      zoneMembers === members && members > 1 ? { zoneMembers: Math.ceil(members / 3), zones: 3 } : {},
+    right: (recovery) =>
+      recovery.zoneMembers === recovery.members && recovery.members > 1 ? inThreeZones(recovery) : {},
     remedy: 'give the group subnets in three zones',
     price: { money: 'traffic between Availability Zones' },
     source: 'https://docs.hazelcast.com/hazelcast/5.7/clusters/partition-group-configuration',

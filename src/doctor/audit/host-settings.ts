@@ -339,7 +339,7 @@ const sizeLimits = (hosts: readonly HostFacts[], fleet: Fleet): SettingsPart => 
   return maps.length === 0 ? NOTHING : flag('keepsCapacity', maps, describeSizeLimits(maps, fleet));
 };
 
-const isZoneAware = (host: HostFacts): boolean | typeof UNKNOWN => {
+export const isZoneAware = (host: HostFacts): boolean | typeof UNKNOWN => {
   const type = elementOf(host, 'zones');
   return type === UNKNOWN ? UNKNOWN : BY_ZONE.includes(type ?? '');
 };

@@ -4,9 +4,10 @@ import { doubted, figureOf, isKnown, isSame, UNKNOWN } from './bounds.ts';
 import { type AuditRule, RULES, withRemedies } from './findings.ts';
 import type { RecoverySettings } from './recovery-settings.ts';
 import { lossesOf, lostShare } from './sessions.ts';
-import { BACKUPS, QUICK_CHECK } from './set-up.ts';
+import { QUICK_CHECK, twoBackups } from './set-up.ts';
 import type { AuditedSettings } from './settings.ts';
 import { FAULTS, type Fault, type MemberOutcome, memberOutcome, withoutQuorate, worstCase } from './worst-cases.ts';
+import { effectiveBackups } from './zones.ts';
 
 export const NEVER = 'never';
 
@@ -49,13 +50,13 @@ export const withFreeSettings = (recovery: RecoverySettings): RecoverySettings =
   const fixed = withRemedies(FREE_RULES, recovery);
   return {
     ...fixed,
-    ...(fixed.members >= MIN_MEMBERS_FOR_QUORUM && { backups: Math.max(fixed.backups, BACKUPS) }),
+    ...(fixed.members >= MIN_MEMBERS_FOR_QUORUM && twoBackups(fixed)),
     ...(!fixed.usesElbChecks && { check: QUICK_CHECK }),
   };
 };
 
 const allLossesOf = (recovery: RecoverySettings): ReturnType<typeof lossesOf> => [
-  { when: TWO_FAIL, share: lostShare(recovery.members, recovery.backups + 1, Math.min(2, recovery.members)) },
+  { when: TWO_FAIL, share: lostShare(recovery.members, effectiveBackups(recovery) + 1, Math.min(2, recovery.members)) },
   ...lossesOf(recovery),
 ];
 

@@ -64,7 +64,7 @@ export interface RecoverySettings {
   readonly heartbeatS: number;
   /** How often the members compare the heartbeats with their timeout. */
   readonly heartbeatIntervalS: number;
-  /** The lowest backup count of all maps. */
+  /** The lowest configured backup count of all maps. Too few zones give fewer backups: see `effectiveBackups`. */
   readonly backups: number;
   /** An entry's copies are in different zones. */
   readonly isZoneAware: boolean;

@@ -6,6 +6,7 @@ import { canTakeEveryCopy } from '../../core/data/refresh-batches.ts';
 import { handsDataOver, type RecoverySettings } from './recovery-settings.ts';
 import { batchesIn, sizesIn } from './size-range.ts';
 import { canQuorateAct } from './worst-cases.ts';
+import { effectiveBackups } from './zones.ts';
 
 /**
  * Returns the share of entries that lose all their `copies` when `gone` of the cluster's `members` fail at once.
@@ -30,12 +31,13 @@ export const batchLossOf = (recovery: RecoverySettings): number =>
   Math.max(
     0,
     ...batchesIn(recovery, recovery.healthyPercentages)
-      .filter((batch) => canTakeEveryCopy(batch, recovery.backups, handsDataOver(recovery)))
-      .map(({ size, staying }) => lostShare(size + staying, recovery.backups + 1, size)),
+      .filter((batch) => canTakeEveryCopy(batch, effectiveBackups(recovery), handsDataOver(recovery)))
+      .map(({ size, staying }) => lostShare(size + staying, effectiveBackups(recovery) + 1, size)),
   );
 
 export const lossesOf = (recovery: RecoverySettings): readonly SessionLoss[] => {
-  const { members, backups, zoneMembers, zones, largest, surplus, pooled } = recovery;
+  const { members, zoneMembers, zones, largest, surplus, pooled } = recovery;
+  const backups = effectiveBackups(recovery);
   const lost = (gone: number, all = members): number => lostShare(all, backups + 1, Math.min(gone, all));
   const isSpread = recovery.isZoneAware && zoneMembers < members && backups > 0;
   // Auto Scaling spreads further instances evenly over the zones.

@@ -17,6 +17,7 @@ import { applicationMaps, entryFor } from './maps.ts';
 import type { RecoverySettings } from './recovery-settings.ts';
 import type { AuditedSettings } from './settings.ts';
 import { FREE, type Price, tradeOffsOf } from './trade-offs.ts';
+import { describeZoneLimit, inThreeZones, lacksThirdZone, THIRD_ZONE_REMEDY } from './zones.ts';
 
 export interface SetUpStep {
   /** The state to reach. */
@@ -50,7 +51,7 @@ export interface Step {
   readonly price?: Partial<Price>;
 }
 
-export const BACKUPS = 2;
+const BACKUPS = 2;
 const DAY_MS = 86_400_000;
 const QUIET_DAYS = 14;
 /** The quickest health check that a target group allows. */
@@ -58,7 +59,7 @@ export const QUICK_CHECK = { intervalS: 5, timeoutS: 2, failures: 2, successes: 
 
 const acts = ({ recovery }: Fleet) => [recovery.isDeployed && recovery.acts, 'a deployment in act mode'] as const;
 const restarts = ({ fleet }: Fleet) => [fleet.policy.restart === true, 'policy.restart'] as const;
-const hasBackups = ({ backups }: Fleet) => [(backups ?? 0) >= BACKUPS, 'two backups of every map'] as const;
+const hasBackups = (fleet: Fleet) => [keepsTwoBackups(fleet) === true, 'two backups of every map'] as const;
 const hasThree = ({ recovery }: Fleet) => [recovery.members >= MIN_MEMBERS_FOR_QUORUM, 'three members'] as const;
 const silencesOf = ({ controller }: Fleet) => (controller.ok ? controller.value.silences : undefined);
 
@@ -68,6 +69,32 @@ const outlasts = (fleet: Fleet, toleranceMs: number) =>
     (silencesOf(fleet)?.longestMs ?? Infinity) <= toleranceMs,
     `a record without a silence of over ${seconds(toleranceMs)} in 30 days`,
   ] as const;
+
+/** The settings with which every entry has two backups. */
+export const twoBackups = (recovery: RecoverySettings): Partial<RecoverySettings> => ({
+  backups: Math.max(recovery.backups, BACKUPS),
+  ...(lacksThirdZone(recovery) && inThreeZones(recovery)),
+});
+
+/** `null`: not read. Too few zones rule a second backup out, even if the counts of some maps were not read. */
+const keepsTwoBackups = ({ backups, recovery: good, worst }: Fleet): boolean | null => {
+  if (backups !== null && backups < BACKUPS) return false;
+  if (!lacksThirdZone(good)) return backups === null ? null : true;
+  return isKnown({ good, worst }, 'isZoneAware') && (backups ?? good.backups) >= BACKUPS ? false : null;
+};
+
+const secondBackupAdvice = ({ backups: lowest, recovery }: Fleet): ReturnType<Step['advice']> => {
+  const backups = lowest ?? recovery.backups;
+  const costs = [{ effect: 'sessions are lost', gain: 'no session is lost', when: 'two members fail together' }];
+  const zoneLimit = describeZoneLimit({ ...recovery, backups });
+  if (backups >= BACKUPS) return { read: zoneLimit, costs, remedy: THIRD_ZONE_REMEDY };
+  const read = `the lowest backup-count is ${backups}, including maps without a configuration`;
+  const remedy = `set backup-count to ${BACKUPS} for the map default and for every other map, in the launch template or image too. ${RESTART_TWICE}`;
+  const advice = { read, costs, remedy, snippet: inEveryMap(`<backup-count>${BACKUPS}</backup-count>`) };
+  return lacksThirdZone(recovery)
+    ? { ...advice, read: `${read}; ${zoneLimit}`, remedy: `${THIRD_ZONE_REMEDY}. Then ${remedy}` }
+    : advice;
+};
 
 export const STEPS: readonly Step[] = [
   {
@@ -93,16 +120,11 @@ export const STEPS: readonly Step[] = [
   {
     name: 'second backup',
     action: 'Keep two backups',
-    right: () => ({ backups: BACKUPS }),
+    right: twoBackups,
     goal: 'two backups of every map',
-    isDone: ({ backups }) => (backups === null ? null : backups >= BACKUPS),
+    isDone: keepsTwoBackups,
     needs: (fleet) => [hasThree(fleet)],
-    advice: ({ backups }) => ({
-      read: `the lowest backup-count is ${backups}, including maps without a configuration`,
-      costs: [{ effect: 'sessions are lost', gain: 'no session is lost', when: 'two members fail together' }],
-      remedy: `set backup-count to ${BACKUPS} for the map default and for every other map, in the launch template or image too. ${RESTART_TWICE}`,
-      snippet: inEveryMap(`<backup-count>${BACKUPS}</backup-count>`),
-    }),
+    advice: secondBackupAdvice,
   },
   {
     name: 'health check type',

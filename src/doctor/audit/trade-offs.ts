@@ -6,6 +6,7 @@ import { type Bounds, isSame } from './bounds.ts';
 import { type Cost, costsOf, describeCost, WITHOUT_QUORATE_SUFFIX } from './costs.ts';
 import { handsDataOver, type RecoverySettings } from './recovery-settings.ts';
 import { FAULT_NAMES, FAULTS, withoutQuorate, worstCase } from './worst-cases.ts';
+import { effectiveBackups } from './zones.ts';
 
 /** Each part is `none` if there is nothing to pay. */
 export interface Price {
@@ -34,7 +35,7 @@ export const FREE: Price = { memory: NONE, money: NONE, risk: NONE };
 
 export const tradeOffsOf = (bounds: Bounds, { apply, price, snippet, needs = [] }: Change): TradeOffs => {
   const [before, after] = [bounds.good, apply(bounds.good)];
-  const all = { ...FREE, ...priceOfBackups(before.backups, after.backups), ...price };
+  const all = { ...FREE, ...priceOfBackups(before, after), ...price };
   const rollout = snippet?.needsNewCluster ? ['a new cluster'] : restartsOf(before, after);
   return {
     worsens: worseningsOf(bounds, apply),
@@ -43,14 +44,16 @@ export const tradeOffsOf = (bounds: Bounds, { apply, price, snippet, needs = [] 
   };
 };
 
-const priceOfBackups = (before: number, after: number): Partial<Price> =>
-  after <= before
+const priceOfBackups = (before: RecoverySettings, after: RecoverySettings): Partial<Price> => {
+  const added = effectiveBackups(after) - effectiveBackups(before);
+  return added <= 0
     ? {}
     : {
-        memory: `${Math.round((100 * (after - before)) / (before + 1))} % more for maps with a backup-count of ${before}`,
+        memory: `${Math.round((100 * added) / (effectiveBackups(before) + 1))} % more for maps with a backup-count of ${before.backups}`,
         money: 'more traffic between Availability Zones',
         risk: 'each write waits for all its backups',
       };
+};
 
 /** The settings that a member reads only when it starts. */
 const READ_AT_START: readonly (keyof RecoverySettings)[] = [

@@ -39,10 +39,15 @@ describe('the backup count', () => {
     store.put(fleet.name, { state: stateWith(0) });
   });
 
-  const refresh = async (): Promise<void> => {
+  const refresh = async (): ReturnType<typeof refreshBackupCount> => {
     const clock = { nowMs: () => READ_AT_MS, sleep: async () => await Promise.resolve() };
     const inventory = createInventory({ fleet, clock, clients: clients() });
-    await refreshBackupCount({ fleet, clients: clients(), deps: { clock, store, inventory }, own: { stage: 'prod' } });
+    return await refreshBackupCount({
+      fleet,
+      clients: clients(),
+      deps: { clock, store, inventory },
+      own: { stage: 'prod' },
+    });
   };
   const shown = async (hoursLater: number, state = stateWith(0)): Promise<string> => {
     const status = statusOf(fleet.name, store.row(fleet.name), READ_AT_MS + hoursLater * HOUR_MS);
@@ -71,6 +76,15 @@ describe('the backup count', () => {
     await refresh();
 
     expect('isGraceful' in (await loadBackupReading(store, fleet.name))!).toBe(isNoted);
+  });
+
+  it.each([
+    ['ZONE_AWARE', true],
+    ['no', false],
+  ])('with the partition groups %s is limited by the zones: %s', async (type, isZoneAware) => {
+    answer({ ListCommandInvocations: outputOf(GOOD_HOST.replace('ZONE_AWARE', type)) });
+
+    expect(await refresh()).toMatchObject({ isZoneAware });
   });
 
   it('is unknown if the hosts cannot be asked', async () => {

@@ -20,6 +20,8 @@ const { answer, clients, inputsOf } = useWire(goodAudit);
 interface Group {
   readonly min?: number;
   readonly max?: number;
+  /** A letter for each instance's zone. */
+  readonly zones?: string;
   readonly policy?: readonly [number, number];
   readonly action?: Readonly<Record<string, number>> | 'denied';
 }
@@ -29,11 +31,14 @@ const elements = (fields: object): string =>
     .map(([name, value]) => `<${name}>${value}</${name}>`)
     .join('');
 
-const setGroup = ({ min = 3, max = 3, policy = [-1, -1], action = {} }: Group): void => {
+const setGroup = ({ min = 3, max = 3, zones = 'abc', policy = [-1, -1], action = {} }: Group): void => {
   const InstanceMaintenancePolicy = elements({ MinHealthyPercentage: policy[0], MaxHealthyPercentage: policy[1] });
   const group = groupXml({ more: elements({ HealthCheckGracePeriod: 300, InstanceMaintenancePolicy }) });
   if (typeof group === 'string') throw new Error('the group has no body');
-  const body = group.body.replace('MinSize>3', `MinSize>${min}`).replace('MaxSize>4', `MaxSize>${max}`);
+  const body = group.body
+    .replace('MinSize>3', `MinSize>${min}`)
+    .replace('MaxSize>4', `MaxSize>${max}`)
+    .replaceAll(/[abc](?=<\/AvailabilityZone>)/g, (zone) => zones.charAt('abc'.indexOf(zone)));
   const member = action === 'denied' ? null : elements({ ScheduledActionName: 'nightly', ...action });
   answer({
     DescribeAutoScalingGroups: { ...group, body },
@@ -107,6 +112,25 @@ describe('the audit', () => {
   });
 });
 
+const doctor = async (group: Group, settings: Partial<MemberSettings> | null) =>
+  await checkRange({
+    fleet,
+    signal,
+    clients: clients(),
+    group: await readGroup(group),
+    members: [],
+    own: { memory: memoryFor(200) },
+    memberSettings: Promise.resolve(
+      settings && { backups: 1, isZoneAware: true, isGraceful: false, cutShort: [], ...settings },
+    ),
+  } as unknown as CheckContext);
+
+it('doctor says that two zones give one backup, and what to do', async () => {
+  expect(await doctor({ zones: 'aab' }, { backups: 2 })).toMatchObject([
+    { detail: expect.stringMatching(/two zones give only one backup, although backup-count is 2: .* three zones/) },
+  ]);
+});
+
 it.each<[Group, Partial<MemberSettings> | null, string[]]>([
   [{ max: 19 }, {}, []],
   [{ min: 2 }, {}, []],
@@ -119,19 +143,16 @@ it.each<[Group, Partial<MemberSettings> | null, string[]]>([
   [{ max: 20 }, {}, ['warning refresh-batches']],
   [{ max: 20 }, null, ['warning refresh-batches']],
   [{ max: 20 }, { backups: 2 }, []],
+  [{ zones: 'aab' }, { backups: 2 }, ['warning backup-zones']],
+  [{ zones: 'aaa' }, { backups: 2 }, ['warning backup-zones']],
+  [{ zones: 'aab' }, { backups: 1 }, []],
+  [{ zones: 'aab', max: 20 }, { backups: 2 }, ['warning backup-zones', 'warning refresh-batches']],
+  [{ zones: 'aab', max: 20 }, { backups: 2, isZoneAware: false }, []],
   [{ max: 20 }, { isGraceful: true }, []],
   [{ policy: [0, 100] }, { isGraceful: true }, ['warning refresh-batches']],
   [{}, { cutShort: [readHostText('i-1', stoppedAfter('10s'))] }, ['warning stop-timeout']],
 ])('doctor judges the group %j (%#)', async (group, settings, expected) => {
-  const checks = await checkRange({
-    fleet,
-    signal,
-    clients: clients(),
-    group: await readGroup(group),
-    members: [],
-    own: { memory: memoryFor(200) },
-    memberSettings: Promise.resolve(settings && { backups: 1, isGraceful: false, cutShort: [], ...settings }),
-  } as unknown as CheckContext);
+  const checks = await doctor(group, settings);
 
   expect(checks.map(({ kind, status, id }) => `${kind ?? status} ${id}`)).toEqual(expected);
 });
