@@ -11,7 +11,7 @@ import { parseJson } from '../../text/parse-json.ts';
 import { FORMAT_NAME, FORMAT_VERSION, RecordingLine } from './format.ts';
 import { withListsRestored } from './lists.ts';
 
-/** The input is not a recording, has a newer format, or is too large. The message is one line and includes the fix. */
+/** The input is not a recording, has a newer format, or exceeds a limit. The message is one line and includes the fix. */
 export class RecordingRefused extends QuorateError {
   override readonly name = 'RecordingRefused';
 }
@@ -23,6 +23,8 @@ export class RecordingRefused extends QuorateError {
 export const UNPACKED_MAX_BYTES = 1024 ** 3;
 /** The size limit of one line of a recording. For comparison, version 0.4 wrote 7 MB for a tick of 200 members. */
 const LINE_MAX_BYTES = 16 * 1024 ** 2;
+/** The limit of a line's nesting. Unknown fields are kept, and the code that prints or compares them is recursive. */
+const DEPTH_MAX = 100;
 
 /** Marks the place of lines that were cut off or corrupt. */
 export interface Damage {
@@ -88,10 +90,20 @@ export async function* readRecording(
 
 const DAMAGE: Damage = { type: 'damage' };
 
+const isDeeperThan = (levels: number, value: unknown): boolean =>
+  typeof value === 'object' &&
+  value !== null &&
+  (levels === 0 || Object.values(value).some((each) => isDeeperThan(levels - 1, each)));
+
 /** @returns `null` for a line of a type that a later version added. */
 const entryOf = (text: string): RecordingEntry | null => {
   const json = parseJson(text);
   if (!v.is(Envelope, json)) return DAMAGE;
+  if (isDeeperThan(DEPTH_MAX, json)) {
+    throw new RecordingRefused(
+      `the recording has a line that is nested more than ${DEPTH_MAX} levels deep: Quorate did not write it`,
+    );
+  }
   if (json.format === FORMAT_NAME && Number(json.version) > FORMAT_VERSION) {
     throw new RecordingRefused(
       `the recording has format ${Number(json.version)}, and this version reads format ${FORMAT_VERSION}: upgrade Quorate`,
