@@ -23,7 +23,7 @@ interface Group {
   /** A letter for each instance's zone. */
   readonly zones?: string;
   readonly policy?: readonly [number, number];
-  readonly action?: Readonly<Record<string, number>> | 'denied';
+  readonly action?: Readonly<Record<string, number>> | 'denied' | 'failing';
 }
 
 const elements = (fields: object): string =>
@@ -39,12 +39,12 @@ const setGroup = ({ min = 3, max = 3, zones = 'abc', policy = [-1, -1], action =
     .replace('MinSize>3', `MinSize>${min}`)
     .replace('MaxSize>4', `MaxSize>${max}`)
     .replaceAll(/[abc](?=<\/AvailabilityZone>)/g, (zone) => zones.charAt('abc'.indexOf(zone)));
-  const member = action === 'denied' ? null : elements({ ScheduledActionName: 'nightly', ...action });
+  const member = typeof action === 'string' ? null : elements({ ScheduledActionName: 'nightly', ...action });
   answer({
     DescribeAutoScalingGroups: { ...group, body },
     DescribeScheduledActions:
       member === null
-        ? xmlError('AccessDenied', 'no', 403)
+        ? xmlError(action === 'denied' ? 'AccessDenied' : 'ValidationError', 'no', 403)
         : xml('DescribeScheduledActions', elements({ ScheduledUpdateGroupActions: elements({ member }) })),
   });
 };
@@ -106,7 +106,10 @@ describe('the audit', () => {
     ['the group can have 3 to 12 instances', { max: 12 }, ABRUPT, 1],
     ['TimeoutStopSec=90', { max: 6 }, stoppedAfter('10s'), 1],
     ['no unit or container reported a stop timeout', { max: 6 }, GOOD_HOST.replace(/TimeoutStop.*\n/, ''), 0],
-    ['autoscaling:DescribeScheduledActions', { action: 'denied' }, GOOD_HOST, 3],
+    ['autoscaling:DescribeScheduledActions', { action: 'denied' }, GOOD_HOST, 0],
+    ['no findings; not checked: its scheduled actions', { action: 'denied' }, GOOD_HOST, 0],
+    ['AWS denied autoscaling:DescribeScheduledActions', { action: 'denied', max: 12 }, ABRUPT, 1],
+    ['cannot tell', { action: 'failing' }, GOOD_HOST, 3],
   ])('says "%s"', async (text, group, host, exit) => {
     expect(await audit(group, host)).toEqual({ exit, out: expect.stringContaining(text) });
   });
