@@ -19,12 +19,14 @@ export const actionOf = ({ service, action }: Call): string => {
 
 /**
  * Returns the authorization requests that must all be allowed for the call to proceed. The list is empty if the call
- * refers to no existing resource, in which case the service itself rejects the call.
+ * refers to no existing resource, in which case the service itself rejects the call, or if it needs no permission.
  * @param functionArn the function whose credentials sign the call.
  * @throws Error for a call that AWS's reference or the lab does not know.
  */
 export const requestsOf = async (call: Call, functionArn: string, lookup: Lookup): Promise<readonly Request[]> => {
   const action = actionOf(call);
+  // AWS answers this call whatever the caller's policies say.
+  if (action === 'sts:GetCallerIdentity') return [];
   const facts = await factsOf(action);
   const touched: readonly Touched[] = facts.isWildcardOnly
     ? [{ arn: '*', tags: {} }]

@@ -72,7 +72,7 @@ const BALANCING = ['TargetGroupArn', 'ListenerArn', 'RuleArn', 'LoadBalancerArn'
  */
 const READERS: Readonly<Record<string, Readonly<Record<string, Reader>>>> = {
   autoscaling: { '*': group },
-  dynamodb: { '*': table },
+  dynamodb: { '*': table, ListTagsOfResource: named('ResourceArn') },
   cloudformation: { '*': named('StackName') },
   cloudwatch: {
     GetMetricData: async () => [bare('*')],
