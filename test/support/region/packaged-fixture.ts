@@ -8,6 +8,7 @@ import { text } from 'node:stream/consumers';
 import { InvokeCommand } from '@aws-sdk/client-lambda';
 import { inject } from 'vitest';
 import type { Template } from '../../../lab/aws/cloudformation/intrinsics.ts';
+import { PERSON_KEY, ROLE_KEY_PREFIX } from '../../../lab/aws/gateway/clients.ts';
 import { asRecord } from '../../../lab/aws/gateway/parameters.ts';
 import type { RegionOptions } from '../../../lab/aws/region.ts';
 import { createWorld, type World, type WorldOptions } from '../../../lab/aws/world/world.ts';
@@ -118,6 +119,10 @@ export interface Caller {
   /** The name of the caller's machine, which is part of the name of a pause's owner. */
   readonly host?: string;
   readonly isCi?: boolean;
+  /** The IAM role whose policies the region enforces. Default: an administrator. */
+  readonly role?: string;
+  /** The command takes no `--fleet`. */
+  readonly isWithoutFleet?: boolean;
 }
 
 const namingHost = (host: string): string =>
@@ -126,15 +131,14 @@ const namingHost = (host: string): string =>
 export const runQuorate = async (
   endpoint: string,
   args: readonly string[],
-  { checkout = '.', host, isCi = false }: Caller = {},
+  { checkout = '.', host, isCi = false, role, isWithoutFleet = false }: Caller = {},
 ): Promise<CliOutput> => {
   const all = [
     ...(host === undefined ? [] : [namingHost(host)]),
     join(checkout, 'src/cli/main.ts'),
     '--stage',
     STAGE,
-    '--fleet',
-    'api',
+    ...(isWithoutFleet ? [] : ['--fleet', 'api']),
     ...args,
   ];
   const env = {
@@ -142,7 +146,7 @@ export const runQuorate = async (
     CI: `${isCi}`,
     AWS_REGION: 'eu-central-1',
     AWS_ENDPOINT_URL: endpoint,
-    AWS_ACCESS_KEY_ID: 'person',
+    AWS_ACCESS_KEY_ID: role === undefined ? PERSON_KEY : `${ROLE_KEY_PREFIX}${role}`,
     AWS_SECRET_ACCESS_KEY: 'x',
     NODE_COMPILE_CACHE: join(inject('scratch'), 'compiled'),
   };
