@@ -189,7 +189,8 @@ describe('under load', () => {
 
 it('members whose new processes serve only briefly get growing intervals, and count as one incident', async () => {
   const adapt: Script['adapt'] = (deps, { truth }) => {
-    truth.failsApplication = ({ spawnedAtMs }) => truth.nowMs > Math.max(at(10), spawnedAtMs + 60_000) && spawnedAtMs < at(400);
+    truth.failsApplication = ({ spawnedAtMs }) =>
+      truth.nowMs > Math.max(at(10), spawnedAtMs + 60_000) && spawnedAtMs < at(400);
     truth.answersErrors = () => true;
     return deps;
   };
@@ -197,7 +198,10 @@ it('members whose new processes serve only briefly get growing intervals, and co
   const { truth, acts } = await drive(story('', 11, fleet, []).script);
   const stopsMs = acts.flatMap(({ act, atMs }) => (act.kind === 'stop' && act.target.instanceId === 'i-3' ? atMs : []));
   expect(truth.staying().filter((node) => truth.failsApplication(node, 'users'))).toEqual([]);
-  expect(stopsMs.slice(1).map((atMs, index) => atMs - stopsMs[index]! >= 60_000 + 60_000 * 2 ** index)).toEqual([true, true]);
+  expect(stopsMs.slice(1).map((atMs, index) => atMs - stopsMs[index]! >= 60_000 + 60_000 * 2 ** index)).toEqual([
+    true,
+    true,
+  ]);
 });
 
 it("one member that nothing cures does not keep its spare after the others' restarts", async () => {
