@@ -68,6 +68,8 @@ export interface RegionOptions {
   readonly pace?: Partial<Pace>;
   /** The account's quota *Concurrent executions*, 1,000 when absent; a new account may have 10. */
   readonly concurrencyMax?: number;
+  /** If `false`, AWS's request rates do not apply. That suits tests in which time runs faster than on AWS. */
+  readonly limitsRates?: boolean;
   /** The account refuses to create a role without the permissions boundary `BOUNDARY`, which its operators have. */
   readonly requiresBoundary?: boolean;
   /** If `false`, the functions of CloudFormation stacks run in the caller's own network namespace. */

@@ -11,6 +11,7 @@ import { createStores } from './cloudformation/stores.ts';
 import { deployTemplate } from './cloudformation/template.ts';
 import { authorizeAlarm } from './cloudwatch/alarm-topics.ts';
 import { createAlarms } from './cloudwatch/alarms.ts';
+import { consoleHandlers } from './ec2/console-api.ts';
 import { createSpotInterruption } from './ec2/spot.ts';
 import { createKnownIds } from './elb/known-ids.ts';
 import type { EmitEvent } from './eventbridge/emit.ts';
@@ -24,15 +25,17 @@ import { LAB_KEY, ROLE_KEY_PREFIX, type Send } from './gateway/clients.ts';
 import { createDispatch, type Dispatch, type DispatchParts, type Handlers } from './gateway/dispatch.ts';
 import { createFaults, type Faults } from './gateway/faults.ts';
 import { createJournal, type Journal } from './gateway/journal.ts';
+import { createRates } from './gateway/rates.ts';
 import { createRawCalls } from './gateway/raw-calls.ts';
 import { type Authority, type Caller, createAuthority } from './iam/authority.ts';
 import { iamHandlers } from './iam/iam-api.ts';
 import { createLookup } from './iam/lookup.ts';
+import { createFunctionLogs } from './lambda/function-logs.ts';
 import { createInvocations } from './lambda/invocations.ts';
 import { createLambda, type Endpoints, type Lambda, lambdaArn } from './lambda/lambda.ts';
 import { lambdaHandlers } from './lambda/lambda-api.ts';
 import { createAsyncEvents } from './lambda/lambda-events.ts';
-import { CONCURRENCY_MAX, quotaHandlers } from './lambda/quota-api.ts';
+import { CONCURRENCY_MAX, quotaHandlers } from './quota-api.ts';
 import type { Region, RegionOptions } from './region-types.ts';
 import { createSleep, type Sleep } from './sleep.ts';
 import { createSsm } from './ssm/ssm.ts';
@@ -76,7 +79,7 @@ export const createServices = (options: RegionOptions, send: Send, endpoints: ()
   const authority = createAuthority(lookup, options.requiresBoundary);
   front.enforce(authority);
   dispatch.serve(iamHandlers(authority, dispatch.forward, options.requiresBoundary));
-  dispatch.serve({ ...machines.handlers, ...webhooks.handlers });
+  dispatch.serve({ ...machines.handlers, ...webhooks.handlers, ...quotaHandlers(concurrencyOf(options), capacity) });
   const functions = createFunctionParts(options, { ...front, authority, deliver, emit });
   const { schedules, alarms } = functions;
   const ssm = createSsm({ ...options, sleep, settings: ssmSettings(options) });
@@ -179,7 +182,13 @@ const createFront = (options: RegionOptions, send: Send, endpoints: () => Endpoi
   const random = options.random ?? Math.random;
   const journal = createJournal(join(options.logFolder, 'calls.jsonl'));
   const faults = createFaults(random);
-  const lambda = createLambda({ endpoints, logFolder: options.logFolder, concurrencyMax: concurrencyOf(options) });
+  const logs = createFunctionLogs();
+  const lambda = createLambda({
+    endpoints,
+    logs,
+    logFolder: options.logFolder,
+    concurrencyMax: concurrencyOf(options),
+  });
   let authority: Authority | null = null;
   const refusalOf: DispatchParts['refusalOf'] = async (call, who) => {
     const caller = lambda.functions.get(who)?.spec ?? sessionOf(who);
@@ -188,14 +197,16 @@ const createFront = (options: RegionOptions, send: Send, endpoints: () => Endpoi
     return await authority.refusalOf(call, caller, lambdaArn(caller.name));
   };
   const nameOf = createNameOf(lambda);
-  const parts = { send, journal, faults, nameOf, refusalOf, sleep };
+  const isWithinRate = options.limitsRates === false ? () => true : createRates();
+  const dispatch = createDispatch({ send, journal, faults, isWithinRate, nameOf, refusalOf, sleep });
+  dispatch.serve({ ...logs.handlers, ...consoleHandlers(options.logFolder) });
   return {
     journal,
     faults,
     lambda,
     sleep,
     random,
-    dispatch: createDispatch(parts),
+    dispatch,
     onFailure: (what, error) => appendFileSync(join(options.logFolder, 'region.log'), `${what}: ${String(error)}\n`),
     enforce: (given) => {
       authority = given;
@@ -227,7 +238,7 @@ const createFunctionParts = (options: RegionOptions, means: FunctionDependencies
   });
   const concurrencyMax = concurrencyOf(options);
   dispatch.serve(lambdaHandlers({ lambda, events, concurrencyMax }));
-  dispatch.serve({ ...handlers, ...quotaHandlers(concurrencyMax) });
+  dispatch.serve(handlers);
   return { invocations, schedules, alarms };
 };
 

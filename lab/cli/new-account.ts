@@ -19,6 +19,8 @@ import type { BalancerRelay, Served } from './serve.ts';
 
 /** The Lambda concurrency quota of a new account. */
 const CONCURRENCY = 10;
+/** The smallest vCPU quota that the sandbox accepts. */
+const VCPUS = 8;
 
 const metadataOf = async ({ instances, scaling, clients }: Region, address: string): Promise<InstanceMetadata> => {
   const instance = instances.all().findLast((each) => each.address === address);
@@ -50,6 +52,7 @@ export const openNewAccount = async (served: Served, relay: BalancerRelay): Prom
     concurrencyMax: CONCURRENCY,
     requiresBoundary,
   });
+  region.capacity.vcpuQuota = VCPUS;
   const listen = { host: '0.0.0.0', port: PLAN.metadataPort };
   await startMetadataProxy(listen, region.dispatch, async (address) => await metadataOf(region, address));
   await startChild<RelayProtocol>({

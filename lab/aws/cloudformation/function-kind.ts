@@ -121,6 +121,7 @@ const functionSpec = (
     retriesMax: optionalNumber(invoked, 'MaximumRetryAttempts') ?? RETRIES,
     eventAgeMaxMs: eventAgeS * 1000,
     onFailure: optionalText(onFailure, 'Destination') ?? null,
+    systemLogLevel: optionalText(record(properties, 'LoggingConfig'), 'SystemLogLevel'),
   };
 };
 

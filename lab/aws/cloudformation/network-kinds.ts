@@ -1,5 +1,6 @@
 /** Handlers for a template's own VPC. Hosts have a network only if its subnets are those of `PLAN`. */
 import * as ec2Api from '@aws-sdk/client-ec2';
+import { AwsError } from '../gateway/aws-error.ts';
 import type { Clients } from '../gateway/clients.ts';
 import { type Parameters, text } from '../gateway/parameters.ts';
 import type { Resolver } from './intrinsics.ts';
@@ -20,7 +21,7 @@ export const networkKinds = ({ ec2 }: Clients, resolver: Resolver): Kinds => {
   return {
     'AWS::EC2::VPC': kind(
       async (properties) => (await ec2.send(new ec2Api.CreateVpcCommand(properties))).Vpc?.VpcId,
-      async (VpcId) => await ec2.send(new ec2Api.DeleteVpcCommand({ VpcId })),
+      async (VpcId) => await deleteVpc({ ec2 }, VpcId),
     ),
     'AWS::EC2::InternetGateway': kind(
       async () => (await ec2.send(new ec2Api.CreateInternetGatewayCommand({}))).InternetGateway?.InternetGatewayId,
@@ -62,8 +63,25 @@ export const networkKinds = ({ ec2 }: Clients, resolver: Resolver): Kinds => {
   };
 };
 
+const hasDependencies = (what: string): AwsError =>
+  new AwsError('DependencyViolation', `The ${what} has dependencies and cannot be deleted.`);
+
+/** moto would delete a VPC that still has security groups. */
+const deleteVpc = async ({ ec2 }: Pick<Clients, 'ec2'>, VpcId: string): Promise<void> => {
+  const Filters = [{ Name: 'vpc-id', Values: [VpcId] }];
+  const { SecurityGroups = [] } = await ec2.send(new ec2Api.DescribeSecurityGroupsCommand({ Filters }));
+  if (SecurityGroups.some(({ GroupName }) => GroupName !== 'default')) throw hasDependencies(`vpc '${VpcId}'`);
+  await ec2.send(new ec2Api.DeleteVpcCommand({ VpcId }));
+};
+
 /** The lab keeps the network interfaces of ended instances, functions and load balancers until their subnet goes. */
 export const deleteSubnet = async ({ ec2 }: Pick<Clients, 'ec2'>, SubnetId: string | undefined): Promise<void> => {
+  const { VpcEndpoints = [] } = await ec2.send(new ec2Api.DescribeVpcEndpointsCommand({}));
+  if (
+    VpcEndpoints.some(({ State = '', SubnetIds }) => !/^deleted$/i.test(State) && SubnetIds?.includes(SubnetId ?? ''))
+  ) {
+    throw hasDependencies(`subnet '${SubnetId}'`);
+  }
   const { NetworkInterfaces = [] } = await ec2.send(new ec2Api.DescribeNetworkInterfacesCommand({}));
   for (const { NetworkInterfaceId } of NetworkInterfaces.filter((each) => each.SubnetId === SubnetId)) {
     await ec2.send(new ec2Api.DeleteNetworkInterfaceCommand({ NetworkInterfaceId }));

@@ -4,6 +4,7 @@ import { type Clients, connect, type Send } from './clients.ts';
 import { createStaleReads, type FaultRule, type Faults, internalError, throttled } from './faults.ts';
 import { type Journal, shorten } from './journal.ts';
 import { asRecord, optionalNumber } from './parameters.ts';
+import type { Rates } from './rates.ts';
 import { type Call, errorCode, errorReply, parseCall, type Reply } from './wire.ts';
 
 export type Handler = (call: Call) => Promise<Reply>;
@@ -36,6 +37,7 @@ export interface DispatchParts {
   readonly send: Send;
   readonly journal: Journal;
   readonly faults: Faults;
+  readonly isWithinRate: Rates;
   /** Returns the name of the caller that an access key belongs to. */
   readonly nameOf: (accessKeyId: string) => string;
   /** Why the caller may not make this call; `null` when it may. @throws Error for a call that cannot be evaluated. */
@@ -44,7 +46,7 @@ export interface DispatchParts {
 }
 
 export const createDispatch = (parts: DispatchParts): Dispatch => {
-  const { send, journal, faults, nameOf, refusalOf, sleep } = parts;
+  const { send, journal, faults, isWithinRate, nameOf, refusalOf, sleep } = parts;
   const stale = createStaleReads();
   const routes: Record<string, Record<string, Handler>> = {};
 
@@ -83,7 +85,7 @@ export const createDispatch = (parts: DispatchParts): Dispatch => {
     return answer;
   };
   const refused = async (call: Call, who: string): Promise<Reply | null> => {
-    const refusal = await refusalOf(call, who).catch(toAws);
+    const refusal = isWithinRate(call) ? await refusalOf(call, who).catch(toAws) : throttled(call);
     return refusal && errorReply(call.protocol, refusal);
   };
   const answerAs = async (call: Call, who: string): Promise<Reply | null> => {

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { PLAN } from '../../run/interfaces.ts';
 import { AwsError } from '../gateway/aws-error.ts';
 import { type Environment, type InvokeOutcome, startEnvironment } from './environment.ts';
+import type { FunctionLogs } from './function-logs.ts';
 
 export interface FunctionSpec {
   readonly name: string;
@@ -31,6 +32,8 @@ export interface FunctionSpec {
   readonly eventAgeMaxMs: number;
   /** The ARN of the on-failure destination, which receives failed asynchronous events. */
   readonly onFailure: string | null;
+  /** The level from which Lambda logs its own records. The default is `INFO`. */
+  readonly systemLogLevel?: string | undefined;
 }
 
 export interface InvokeResult {
@@ -88,6 +91,7 @@ export interface LambdaParts {
   readonly endpoints: () => Endpoints;
   /** The folder for one log file per function. If `null`, only the end of each log is kept, in memory. */
   readonly logFolder: string | null;
+  readonly logs: FunctionLogs;
   /** The account's limit for all functions together. If absent, there is none. */
   readonly concurrencyMax?: number;
 }
@@ -112,6 +116,19 @@ export const lambdaArn = (name: string): string => `arn:aws:lambda:${PLAN.region
 export const invokedArn = (nameOrArn: string): string =>
   nameOrArn.startsWith('arn:') ? nameOrArn : lambdaArn(nameOrArn);
 
+const loggersOf = ({ logFolder, logs }: LambdaParts) => {
+  const log = (target: Running, text: string): void => {
+    target.output = (target.output + text).slice(-LOG_TAIL_LENGTH);
+    if (logFolder !== null) appendFileSync(join(logFolder, `${target.spec.name}.log`), text);
+  };
+  /** What a function prints also goes to its log group. */
+  const logOutput = (target: Running, text: string): void => {
+    log(target, text);
+    logs.write(target.spec, text);
+  };
+  return { log, logOutput };
+};
+
 export const createLambda = (parts: LambdaParts): Lambda => {
   const functions = new Map<string, Running>();
   /**
@@ -125,11 +142,7 @@ export const createLambda = (parts: LambdaParts): Lambda => {
     if (found) return found;
     throw new AwsError('ResourceNotFoundException', `Function not found: ${lambdaArn(name)}`, 404);
   };
-  const log = (target: Running, text: string): void => {
-    target.output = (target.output + text).slice(-LOG_TAIL_LENGTH);
-    if (parts.logFolder === null) return;
-    appendFileSync(join(parts.logFolder, `${target.spec.name}.log`), text);
-  };
+  const { log, logOutput } = loggersOf(parts);
   const claim = (target: Running): { slot: Slot; isCold: boolean } => {
     const busy = [...ever].reduce((sum, each) => sum + each.busy(), 0);
     if (busy >= (parts.concurrencyMax ?? Infinity))
@@ -144,7 +157,7 @@ export const createLambda = (parts: LambdaParts): Lambda => {
       throw new AwsError('TooManyRequestsException', 'Rate Exceeded.', 429);
     }
     const variables = variablesOf(target, parts.endpoints());
-    const onOutput = (text: string): void => log(target, text);
+    const onOutput = (text: string): void => logOutput(target, text);
     const environment = startEnvironment({ ...spec, variables, onOutput });
     const slot = { environment, isBusy: true };
     target.slots.add(slot);
@@ -157,6 +170,7 @@ export const createLambda = (parts: LambdaParts): Lambda => {
     target.output = '';
     const answer = await run(target, slot, { event, arn: invokedArn(nameOrArn) }, log);
     slot.isBusy = false;
+    const maxMemoryUsedMB = slot.environment.peakMb();
     if (answer.kind === 'died' || functions.get(target.spec.name) !== target) {
       target.slots.delete(slot);
       await slot.environment.kill();
@@ -165,6 +179,7 @@ export const createLambda = (parts: LambdaParts): Lambda => {
     const { requestId } = answer;
     if (answer.kind !== 'result') log(target, `${answer.error.errorMessage}\n`);
     log(target, `END RequestId: ${requestId}\nREPORT RequestId: ${requestId} Duration: ${ms} ms\n`);
+    parts.logs.report(target.spec, { requestId, outcome: answer, durationMs: ms, maxMemoryUsedMB });
     const result = { ...outcomeOf(answer), requestId, log: target.output, isCold, ms };
     target.invocations.push(result);
     return result;

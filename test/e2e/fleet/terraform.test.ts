@@ -25,7 +25,7 @@ import {
 import { CreateBucketCommand, ListObjectsV2Command } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, inject, it, vi } from 'vitest';
 import { startMoto } from '../../../lab/aws/gateway/moto.ts';
-import { CONCURRENCY_MAX, quotaHandlers } from '../../../lab/aws/lambda/quota-api.ts';
+import { CONCURRENCY_MAX, quotaHandlers } from '../../../lab/aws/quota-api.ts';
 import { mustRun, run } from '../../../lab/namespaces/command.ts';
 import { PLAN } from '../../../lab/run/interfaces.ts';
 import manifest from '../../../package.json' with { type: 'json' };
@@ -168,7 +168,7 @@ describe.skipIf(skipWithoutMoto)('a team that uses Terraform', { timeout: 2 * ST
 
   it('refuses in the plan if the Lambda quota is too low, unless nothing is reserved', async () => {
     const fleets = read('fleets.yml');
-    bench.dispatch.serve(quotaHandlers(10));
+    bench.dispatch.serve(quotaHandlers(10, bench.capacity));
 
     await expect(tofu.plan()).rejects.toThrow(/needs 126 concurrent executions/);
     write('fleets.yml', fleets.replace(/^deploy:\n/m, '$&  reserveConcurrency: false\n'));
@@ -176,7 +176,7 @@ describe.skipIf(skipWithoutMoto)('a team that uses Terraform', { timeout: 2 * ST
     expect(await tofu.plan()).toContain('aws_cloudformation_stack.quorate will be updated in-place');
 
     write('fleets.yml', fleets);
-    bench.dispatch.serve(quotaHandlers(CONCURRENCY_MAX));
+    bench.dispatch.serve(quotaHandlers(CONCURRENCY_MAX, bench.capacity));
   });
 
   it('keeps the previous code when an update is rolled back, and repeats that update', async () => {

@@ -129,6 +129,7 @@ export const startBench = async (options: Partial<RegionOptions> = {}): Promise<
     ssmDelayMs: { dispatch: 50, report: 50 },
     ssmUnknownMs: 20,
     usesNamespaces: false,
+    limitsRates: false,
     pace: { launchMs: 0, resizeMs: 0, noticeMs: 0 },
     ...options,
   });
