@@ -2,7 +2,7 @@
 
 import { readingOf } from '../aws/sdk/call.ts';
 import type { FleetParts } from '../aws/sdk/clients.ts';
-import { forManualRetry } from '../aws/sdk/failure.ts';
+import { describesDenial, forManualRetry } from '../aws/sdk/failure.ts';
 import type { DeployConfig } from '../config/deploy-field.ts';
 import type { DoctorSettings } from '../config/doctor-settings.ts';
 import type { Fleet } from '../config/fleet.ts';
@@ -67,10 +67,10 @@ export interface CheckContext extends Doctor {
 export const membersOf = ({ instances }: Inventory): readonly Instance[] =>
   instances.filter(({ lifecycle, ec2State }) => lifecycle === 'InService' && ec2State === 'running');
 
-/** Builds the result of a check that could not run because an AWS read failed. */
+/** Builds the result of a check that could not run because an AWS read failed. A denial is not transient. */
 export const unread = (id: string, error: string): Check => ({
   ...notChecked(id, forManualRetry(error)),
-  isTransient: true,
+  ...(!describesDenial(error) && { isTransient: true }),
 });
 
 /** Runs a check. If one of its AWS calls fails, only this check is reported as not checked, and the others continue. */

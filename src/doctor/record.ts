@@ -3,6 +3,7 @@
  * notified of.
  */
 import * as v from 'valibot';
+import { describesDenial } from '../aws/sdk/failure.ts';
 import type { Advice, StateStore } from '../controller/ports.ts';
 import type { DataOf } from '../core/model/stored/fields.ts';
 import { parseJson } from '../text/parse-json.ts';
@@ -83,7 +84,9 @@ const hooksIn = (
   const seen = checks.flatMap(({ id, atMs }) =>
     id.startsWith(HOOK_CHECK) && atMs !== undefined ? [[id, atMs] as const] : [],
   );
-  const isPartial = checks.some(({ id, isTransient }) => isTransient === true || id === 'group');
+  const isPartial = checks.some(
+    ({ id, detail, isTransient }) => isTransient === true || describesDenial(detail) || id === 'group',
+  );
   return { ...(isPartial && known), ...Object.fromEntries(seen) };
 };
 

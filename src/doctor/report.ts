@@ -42,7 +42,7 @@ export const Check = v.object({
   isNotApplicable: v.exactOptional(v.literal(true)),
   /** Shadow mode rules the check out. `isNotApplicable` is set too. */
   isShadow: v.exactOptional(v.literal(true)),
-  /** The check was not run because a read failed, so another try may succeed. */
+  /** The check was not run because a read failed, and another try may succeed. Absent if AWS denied the read. */
   isTransient: v.exactOptional(v.literal(true)),
 });
 export type Check = DataOf<typeof Check>;

@@ -3,6 +3,7 @@
  * in AWS, and a difference is reported under the capability that needs the resource.
  */
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import { readingOf, slicesOf } from '../aws/sdk/call.ts';
 import { field } from '../config/field.ts';
 import { shell } from '../core/shell.ts';
@@ -16,11 +17,20 @@ export interface StackCheck extends Check {
   readonly capability: CapabilityName;
 }
 
-/**
- * How many resources are read in parallel. Lambda allows an account 15 configuration reads a second, and checking one
- * function takes two.
- */
+/** How many resources of one type are read in parallel, also where AWS publishes no rate. */
 const AT_ONCE = 4;
+
+/** Reads resources of one type. The pause follows the last response, so the rate holds however late a request arrives. */
+const readPaced = async (
+  resources: readonly StackResource[],
+  perSecond: number,
+  read: (resource: StackResource) => Promise<unknown>,
+): Promise<void> => {
+  for (const [index, batch] of slicesOf(resources, perSecond).entries()) {
+    if (index > 0) await sleep(1_000);
+    for (const slice of slicesOf(batch, AT_ONCE)) await Promise.all(slice.map(read));
+  }
+};
 
 /**
  * The notification channels. The logical IDs of a channel's EventBridge rules and connection begin with the channel's
@@ -55,12 +65,13 @@ export const checkStack = async (doctor: Doctor, signal: AbortSignal): Promise<r
     (each) => each.type in RESOURCE_KINDS && (each.fleet ?? fleet.name) === fleet.name,
   );
   const problems = new Map<StackResource, readonly Check[]>();
-  for (const slice of slicesOf(resources, AT_ONCE)) {
-    const checked = slice.map(async (each) =>
-      problems.set(each, await attempt(`stack:${each.id}`, compare(doctor, each, signal))),
-    );
-    await Promise.all(checked);
-  }
+  const checked = [...Map.groupBy(resources, ({ type }) => type)].map(
+    async ([type, ofType]) =>
+      await readPaced(ofType, RESOURCE_KINDS[type]?.perSecond ?? ofType.length, async (each) =>
+        problems.set(each, await attempt(`stack:${each.id}`, compare(doctor, each, signal))),
+      ),
+  );
+  await Promise.all(checked);
   return CAPABILITIES.flatMap((capability) => {
     const needed = resources.filter((each) => neededBy(each) === capability);
     return [...Map.groupBy(needed, channelOf)].flatMap(([channel, group]) => {

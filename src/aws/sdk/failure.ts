@@ -227,6 +227,9 @@ export const describeAwsFailure = (action: string, failure: AwsFailure): string 
   return `${action} was not possible now (${failure.code}): ${failure.message}${remedyOf(failure)}`;
 };
 
+/** Whether a message of `describeAwsFailure` reports a denial, which AWS would repeat. */
+export const describesDenial = (sentence: string): boolean => /\bAWS denied \S+ \(/.test(sentence);
+
 /** Rewords an error message for an operator, who has to retry manually. */
 export const forManualRetry = (sentence: string): string =>
   sentence

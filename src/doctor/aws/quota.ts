@@ -10,7 +10,7 @@ const WINDOW_MS = 1_800_000;
 
 /** @returns `null` if CloudWatch has no data, as in an account that runs no such instance. @throws CallFailed */
 export const readVcpuQuota = async (
-  { retried }: FleetParts['clients'],
+  { retried }: Pick<FleetParts['clients'], 'retried'>,
   market: Market,
   nowMs: number,
   abortSignal: AbortSignal,

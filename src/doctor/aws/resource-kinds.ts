@@ -2,12 +2,13 @@
 import { DescribeAlarmsCommand } from '@aws-sdk/client-cloudwatch';
 import { DescribeTableCommand } from '@aws-sdk/client-dynamodb';
 import { DescribeConnectionCommand, DescribeRuleCommand, ListTargetsByRuleCommand } from '@aws-sdk/client-eventbridge';
-import { GetFunctionConfigurationCommand } from '@aws-sdk/client-lambda';
+import { GetFunctionConfigurationCommand, LambdaClient } from '@aws-sdk/client-lambda';
 import { GetScheduleCommand } from '@aws-sdk/client-scheduler';
 import { DescribeDocumentCommand } from '@aws-sdk/client-ssm';
 import { readConcurrency } from '../../aws/lambda/concurrency.ts';
 import { call, hasCode, recover } from '../../aws/sdk/call.ts';
 import type { FleetParts } from '../../aws/sdk/clients.ts';
+import { RETRIED_ATTEMPTS } from '../../aws/sdk/connections.ts';
 import { field } from '../../config/field.ts';
 import { parseJson } from '../../text/parse-json.ts';
 import type { Properties, StackResource } from './stack.ts';
@@ -39,7 +40,7 @@ const nested = (deployed: Properties, now: object, block: string, name: string):
 ];
 
 const readFunction: ReadLiveResource = async ({ name, properties }, { clients, abortSignal }) => {
-  const { lambda } = clients.once;
+  const lambda = new LambdaClient(clients.options(RETRIED_ATTEMPTS));
   const command = new GetFunctionConfigurationCommand({ FunctionName: name });
   const now = await call('lambda:GetFunctionConfiguration', lambda.send(command, { abortSignal }));
   const reserved = await readConcurrency(lambda, name, abortSignal);
@@ -188,15 +189,25 @@ const readConnection: ReadLiveResource = async ({ name }, { clients, abortSignal
   return [{ name: 'ConnectionState', deployed: 'AUTHORIZED', now: ConnectionState }];
 };
 
+interface ResourceKind {
+  readonly noun: string;
+  readonly read: ReadLiveResource;
+  /** How many resources may be read in one second, if AWS publishes a rate that a stack could exceed. */
+  readonly perSecond?: number;
+}
+
 /**
  * The resource types that doctor compares with the template. infra/stack/doctor-permissions.cjs grants the IAM
  * permissions to read them. test/integration/package/doctor-coverage.test.ts accounts for the template's other types.
  */
-export const RESOURCE_KINDS: Readonly<Record<string, { readonly noun: string; readonly read: ReadLiveResource }>> = {
-  'AWS::Lambda::Function': { noun: 'function', read: readFunction },
-  'AWS::Events::Rule': { noun: 'rule', read: readRule },
+export const RESOURCE_KINDS: Readonly<Record<string, ResourceKind>> = {
+  // Lambda allows an account 15 such requests a second, and a function takes two. The rest is left for other callers.
+  'AWS::Lambda::Function': { noun: 'function', read: readFunction, perSecond: 5 },
+  // EventBridge allows 50, and a rule takes two.
+  'AWS::Events::Rule': { noun: 'rule', read: readRule, perSecond: 16 },
   'AWS::Scheduler::Schedule': { noun: 'schedule', read: readSchedule },
-  'AWS::CloudWatch::Alarm': { noun: 'alarm', read: readAlarm },
+  // CloudWatch allows 9.
+  'AWS::CloudWatch::Alarm': { noun: 'alarm', read: readAlarm, perSecond: 7 },
   'AWS::DynamoDB::Table': { noun: 'table', read: readTable },
   'AWS::SSM::Document': { noun: 'SSM document', read: readDocument },
   'AWS::Events::Connection': { noun: 'connection', read: readConnection },

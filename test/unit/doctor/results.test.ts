@@ -6,10 +6,11 @@ import { describe, expect, it } from 'vitest';
 import type { Advice } from '../../../src/controller/ports.ts';
 import { denialIn } from '../../../src/doctor/aws/simulation.ts';
 import { classicBalancerWarnings } from '../../../src/doctor/classic-balancer.ts';
+import { unread } from '../../../src/doctor/context.ts';
 import { incidentIn } from '../../../src/doctor/incident.ts';
 import { checkReceivers } from '../../../src/doctor/notify.ts';
 import { checkOfDenials } from '../../../src/doctor/permissions.ts';
-import { record } from '../../../src/doctor/record.ts';
+import { HOOK_CHECK, readRecord, record } from '../../../src/doctor/record.ts';
 import {
   type Check,
   capabilityOf,
@@ -80,6 +81,25 @@ describe('a failure', () => {
   it('is still notified after an operator has seen it, or after the bus refused it', async () => {
     expect(await play([BROKEN, 'person'], [BROKEN, 'refused'], [BROKEN, 'daily'])).toEqual([0, 0, 1]);
   });
+});
+
+it.each([
+  [unread('launch', 'AWS denied autoscaling:DescribeLifecycleHooks (AccessDenied): no'), 1],
+  [unread('launch', 'autoscaling:DescribeLifecycleHooks was throttled (Throttling)'), 1],
+  [OK, 0],
+])('forgets a launch hook only if the hooks were read: %#', async (later, remembered) => {
+  let note: string | null = null;
+  const write = async (_fleet: string, _topic: string, text: string): Promise<void> => {
+    note = text;
+  };
+  const store = { notes: { read: async () => note, write } };
+
+  for (const check of [{ ...notChecked(`${HOOK_CHECK}warm`, ''), atMs: T0 }, later]) {
+    const about = { fleet: 'api', atMs: T0, tookMs: 0, mode: 'act', incident: null, verdict: 'unknown' } as const;
+    await record(store, { ...about, capabilities: [capabilityOf('replace', [check])] });
+  }
+
+  expect(Object.keys((await readRecord(store, 'api'))?.hooksSeenAtMs ?? {})).toHaveLength(remembered);
 });
 
 it.each([
