@@ -187,23 +187,34 @@ Resources:
           Fn::Base64: !Sub |
             #!/bin/bash
             set -Eeuo pipefail
-            trap 'echo "BOOT FAILED in line $LINENO: $BASH_COMMAND"' ERR
+            trap 'echo "BOOT FAILED in line $LINENO: $BASH_COMMAND" >&2' ERR
             export DEBIAN_FRONTEND=noninteractive
             mkdir -p /opt/api
             cd /opt/api
 
             # apt checks each package against Debian's signed list. Another apt may hold its lock just after a boot.
             apt() { apt-get -qq -o DPkg::Lock::Timeout=120 -o Acquire::Retries=3 "$@"; }
-            apt update || { sleep 30; apt update; }
-            # Quorate's host scripts need ss, nft for a fence, and the JDK's jcmd for a thread dump.
-            apt install -y --no-install-recommends ca-certificates curl iproute2 nftables openjdk-17-jdk-headless >/dev/null
+            packages() {
+              # The update fails once Debian has archived a source of the image, such as backports. The install decides.
+              apt update || true
+              # Quorate's host scripts need ss, nft for a fence, and the JDK's jcmd for a thread dump.
+              apt install -y --no-install-recommends ca-certificates curl iproute2 nftables openjdk-17-jdk-headless >/dev/null
+            }
+            packages || { sleep 30; packages; }
 
-            download() { curl -fsSL --retry 5 --retry-all-errors -o "$1" "$2"; }
+            # A server that throttles may refuse, ask for a long wait, or send less than 100 kB a second.
+            download() {
+              curl -fsSL --retry 5 --retry-all-errors --retry-max-time 90 --connect-timeout 10 \
+                --speed-limit 100000 --speed-time 20 -o "$1" "$2"
+            }
             download agent.deb https://s3.${AWS::Region}.amazonaws.com/amazon-ssm-${AWS::Region}/${AgentVersion}/debian_amd64/amazon-ssm-agent.deb
             [ -z '${AgentSha256}' ] || echo '${AgentSha256}  agent.deb' | sha256sum --check
             # The package enables and starts the agent.
             apt install -y ./agent.deb >/dev/null
-            download hazelcast.jar https://repo.maven.apache.org/maven2/com/hazelcast/hazelcast/5.7.0/hazelcast-5.7.0.jar
+            # Maven Central throttles shared addresses. The checksum makes Google's mirror of it just as safe.
+            jar=maven2/com/hazelcast/hazelcast/5.7.0/hazelcast-5.7.0.jar
+            download hazelcast.jar "https://repo.maven.apache.org/$jar" ||
+              download hazelcast.jar "https://maven-central.storage-download.googleapis.com/$jar"
             echo '241ec66cea8491787f68c3336f069ac463877af50bdb7676cd9d538f1940dc33  hazelcast.jar' | sha256sum --check
 
             cat >/opt/api/hazelcast.yaml <<'EOF'
