@@ -11,6 +11,7 @@ import { HOME } from '../../src/deploy/home.ts';
 import type { SandboxContext } from './context.ts';
 import { SANDBOX_TAG } from './names.ts';
 import { readFirstFailure, readResources, readStack } from './stacks.ts';
+import { VCPUS } from './vcpu-quota.ts';
 import { MINUTE_MS, NotYet, waitFor } from './wait.ts';
 
 export const TEMPLATE = join(HOME, 'examples/cloudformation/fleet.yml');
@@ -29,11 +30,12 @@ export interface Fleet {
 }
 
 const REMEDIES: readonly (readonly [when: RegExp, remedy: string])[] = [
-  [/vCPU/i, 'ask for 8 vCPUs in Service Quotas (Amazon EC2, "Running On-Demand Standard instances")'],
+  [/vCPU/i, `ask for ${VCPUS} more vCPUs in Service Quotas (Amazon EC2, "Running On-Demand Standard instances")`],
   [/maximum number of (VPCs|internet gateways)/i, 'choose another --region, or delete a VPC'],
+  [/PendingVerification|being validated/, 'AWS has not yet verified this account'],
   [
-    /PendingVerification|being validated|does not support creating load balancers/,
-    'AWS has not yet verified this account',
+    /does not support creating load balancers/,
+    'this takes a case with AWS Support, which can take days; or use an account that has had a load balancer',
   ],
   [/sufficient .* capacity/, 'run it again, or choose another --region'],
   [/iam:(CreateRole|PutRolePolicy|AttachRolePolicy)/, 'if the account requires one, pass --permissions-boundary'],

@@ -1,6 +1,6 @@
 /** Waits for the fleet's hosts to form a cluster, and finds out why one has not started. */
 import { stripVTControlCharacters } from 'node:util';
-import { DescribeInstancesCommand, GetConsoleOutputCommand } from '@aws-sdk/client-ec2';
+import { DescribeInstancesCommand, GetConsoleOutputCommand, type Instance } from '@aws-sdk/client-ec2';
 import { readScalingReasons } from '../../src/aws/inventory/activities.ts';
 import { readTargetHealth } from '../../src/aws/inventory/target-health.ts';
 import { call, NO_DEADLINE, readingOf } from '../../src/aws/sdk/call.ts';
@@ -23,35 +23,42 @@ export interface Host {
   readonly isHealthy: boolean;
 }
 
-/** The fleet's running instances. @throws CallFailed */
-export const readHosts = async ({ account, sandbox }: SandboxContext, fleet: Fleet): Promise<readonly Host[]> => {
-  const { ec2, balancing } = account.retried;
+/** The fleet's instances, by default in any state. @throws CallFailed */
+export const readInstances = async (
+  { account, sandbox }: SandboxContext,
+  state?: string,
+): Promise<readonly Instance[]> => {
   const Filters = [
     { Name: 'tag:aws:autoscaling:groupName', Values: [sandbox.fleetStack] },
-    { Name: 'instance-state-name', Values: ['running'] },
+    ...(state === undefined ? [] : [{ Name: 'instance-state-name', Values: [state] }]),
   ];
-  const { Reservations = [] } = await call(
-    'ec2:DescribeInstances',
-    ec2.send(new DescribeInstancesCommand({ Filters })),
-  );
-  const targets = await readTargetHealth(balancing, fleet.targetGroupArn, NO_DEADLINE);
-  return Reservations.flatMap(({ Instances = [] }) => Instances).map(
-    ({ InstanceId = '', PrivateIpAddress = '', LaunchTime }) => ({
-      instanceId: InstanceId,
-      address: PrivateIpAddress,
-      launchedAtMs: LaunchTime?.getTime() ?? 0,
-      isHealthy: targets.some(({ instanceId, state }) => instanceId === InstanceId && state === 'healthy'),
-    }),
-  );
+  const sent = account.retried.ec2.send(new DescribeInstancesCommand({ Filters }));
+  const { Reservations = [] } = await call('ec2:DescribeInstances', sent);
+  return Reservations.flatMap(({ Instances = [] }) => Instances);
 };
 
-/** The end of an instance's console, which has the output of the boot script and of the member. It needs no agent. */
-const readConsole = async ({ account }: SandboxContext, InstanceId: string): Promise<readonly string[]> => {
+/** The fleet's running instances. @throws CallFailed */
+export const readHosts = async (context: SandboxContext, fleet: Fleet): Promise<readonly Host[]> => {
+  const instances = await readInstances(context, 'running');
+  const targets = await readTargetHealth(context.account.retried.balancing, fleet.targetGroupArn, NO_DEADLINE);
+  return instances.map(({ InstanceId = '', PrivateIpAddress = '', LaunchTime }) => ({
+    instanceId: InstanceId,
+    address: PrivateIpAddress,
+    launchedAtMs: LaunchTime?.getTime() ?? 0,
+    isHealthy: targets.some(({ instanceId, state }) => instanceId === InstanceId && state === 'healthy'),
+  }));
+};
+
+/** An instance's console, which has the output of the boot script and of the member. It needs no agent. */
+export const readConsole = async ({ account }: SandboxContext, InstanceId: string): Promise<readonly string[]> => {
   const sent = account.retried.ec2.send(new GetConsoleOutputCommand({ InstanceId, Latest: true }));
   const read = await readingOf(call('ec2:GetConsoleOutput', sent));
   if (!read.ok) return [`not read: ${read.error}`];
   const text = stripVTControlCharacters(Buffer.from(read.value.Output ?? '', 'base64').toString());
-  const lines = text.split(/[\r\n]+/).filter((line) => line.trim() !== '');
+  return text.split(/[\r\n]+/).filter((line) => line.trim() !== '');
+};
+
+const endOfBoot = (lines: readonly string[]): readonly string[] => {
   // cloud-init prints the host's keys after the script, which would push its failure out of the excerpt.
   const failure = lines.findLastIndex((line) => line.includes(BOOT_FAILED));
   return (failure < 0 ? lines : lines.slice(0, failure + 1)).slice(-LOG_LINES);
@@ -89,7 +96,7 @@ export const awaitCluster = async (context: SandboxContext, fleet: Fleet): Promi
   });
 };
 
-export interface BootLog {
+export interface Excerpt {
   readonly source: string;
   readonly lines: readonly string[];
 }
@@ -103,12 +110,12 @@ export const readBootLogs = async (
   context: SandboxContext,
   fleet: Fleet,
   hasFormed: boolean,
-): Promise<readonly BootLog[]> => {
+): Promise<readonly Excerpt[]> => {
   const hosts = await readHosts(context, fleet);
   const unhealthy = hosts.filter(({ isHealthy }) => !isHealthy);
   const logs = (hasFormed || unhealthy.length > 0 ? unhealthy : hosts).map(async ({ instanceId }) => ({
     source: `the console of ${instanceId}`,
-    lines: await readConsole(context, instanceId),
+    lines: endOfBoot(await readConsole(context, instanceId)),
   }));
   const { account, sandbox } = context;
   const scaling = await readingOf(readScalingReasons(account.retried.autoScaling, sandbox.fleetStack, NO_DEADLINE));

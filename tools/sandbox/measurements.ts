@@ -1,8 +1,12 @@
 /** What a run measures, beside what Quorate's benchmark and audit assume. */
 import { LAB_TIMES } from '../../src/cli/operate/rehearsal-times.ts';
+import { DEFAULT_MEMORY } from '../../src/config/deploy-field.ts';
 import { seconds } from '../../src/core/seconds.ts';
 import type { HangRecord, Rehearsal } from './hang.ts';
 import type { Sent, SessionCount } from './users.ts';
+
+/** More than the default, which has never been measured in Lambda, so that a controller that needs more still runs. */
+export const CONTROLLER_MB = 256;
 
 /** The steps fill this in. A run that has ended early lacks the later values. */
 export interface Measurements {
@@ -12,6 +16,8 @@ export interface Measurements {
   readonly hangs: HangRecord[];
   sent: readonly Sent[];
   sessions?: SessionCount | undefined;
+  /** The controller's peak memory. */
+  peakMb?: number | null;
 }
 
 export interface Row {
@@ -38,7 +44,7 @@ const outage = (sent: readonly Sent[]): string | null => {
 const isDuring = ({ fromMs, toMs }: HangRecord, { atMs }: Sent): boolean => atMs >= fromMs && atMs <= toMs;
 
 export const rowsOf = (measurements: Measurements): readonly Row[] => {
-  const { worstCaseMs, deregisteredTrafficMs, bootMs, hangs, sent, sessions } = measurements;
+  const { worstCaseMs, deregisteredTrafficMs, bootMs, hangs, sent, sessions, peakMb } = measurements;
   const timesOf = (name: keyof Rehearsal['measured']): string | null =>
     times(hangs.map(({ rehearsal }) => rehearsal?.measured[name]));
   const during = (record: HangRecord | undefined): string | null =>
@@ -63,6 +69,12 @@ export const rowsOf = (measurements: Measurements): readonly Row[] => {
       failures(sent.filter((each) => !hangs.some((record) => isDuring(record, each)))),
     ],
     ['sessions', 'Sessions kept', 'all', sessions === undefined ? null : `${sessions.kept} of ${sessions.total}`],
+    [
+      'memory',
+      'Peak memory of the controller',
+      `under ${DEFAULT_MEMORY.watcherMemory} MB`,
+      peakMb == null ? null : `${peakMb} of ${CONTROLLER_MB} MB`,
+    ],
   ];
   return rows.map(([id, what, assumed, measured]) => ({ id, what, assumed, measured }));
 };

@@ -4,6 +4,7 @@ import { shell, shellFlags } from '../../src/core/shell.ts';
 import { INSTANCE_TYPE } from './account.ts';
 import type { Context, SandboxContext } from './context.ts';
 import { DEFAULT_OUT } from './options.ts';
+import { VCPUS } from './vcpu-quota.ts';
 
 /** US dollars an hour: the list prices of us-east-1 in October 2026, and for Quorate the estimate of docs/cost.md. */
 const HOURLY = {
@@ -36,7 +37,7 @@ export const planLines = (context: SandboxContext, address: string, zones: reado
     ['does', 'Hangs one of these instances twice. It changes nothing else in the account.'],
     [
       'needs',
-      '8 vCPUs of EC2 quota, of which a new account may have only 5, and credentials that last or renew for two hours.',
+      `${VCPUS} free vCPUs of EC2 quota, and credentials that last or renew for two hours. A new account may not create load balancers until you open a case with AWS Support.`,
     ],
     ['takes', 'An estimated 35 minutes, and up to 40 more for the removal.'],
     [

@@ -2,15 +2,17 @@
 import { readingOf } from '../../src/aws/sdk/call.ts';
 import { forManualRetry, messageOf } from '../../src/aws/sdk/failure.ts';
 import { QuorateError } from '../../src/controller/errors.ts';
+import type { DoctorReport } from '../../src/doctor/report.ts';
 import { measureBoot } from './boot-time.ts';
 import type { SandboxContext } from './context.ts';
 import { createFleet, type Fleet, type Placement } from './create-fleet.ts';
 import { measureDeregistration } from './deregistration.ts';
+import { doctor, requireSafeHang } from './doctor.ts';
 import { hang } from './hang.ts';
-import { awaitCluster, type BootLog, readBootLogs } from './hosts.ts';
+import { awaitCluster, type Excerpt, readBootLogs } from './hosts.ts';
 import type { Measurements } from './measurements.ts';
 import { installQuorate } from './packaged-cli.ts';
-import { audit, deploy, doctor, init } from './set-up.ts';
+import { audit, deploy, init } from './set-up.ts';
 import { startUsers, type Users } from './users.ts';
 
 export const STEPS = {
@@ -32,7 +34,15 @@ export type Step = keyof typeof STEPS;
 export interface Failure {
   readonly step: Step;
   readonly cause: string;
-  readonly logs: readonly BootLog[];
+  readonly logs: readonly Excerpt[];
+}
+
+/** What only the run itself knows of the evidence. */
+interface Trace {
+  readonly beganMs: number;
+  /** Each line of progress, with its time. */
+  readonly printed: readonly string[];
+  readonly doctorReport: DoctorReport | null;
 }
 
 export interface Proof {
@@ -41,6 +51,7 @@ export interface Proof {
   readonly failure: Failure | null;
   readonly measurements: Measurements;
   readonly notes: readonly string[];
+  readonly trace: Trace;
 }
 
 /** What the steps have done so far, which a failed run reports too. */
@@ -48,6 +59,7 @@ interface Progress extends Measurements {
   step: Step;
   fleet?: Fleet;
   users?: Users;
+  doctorReport?: DoctorReport | null;
   readonly notes: string[];
 }
 
@@ -80,12 +92,13 @@ const runSteps = async (context: SandboxContext, placement: Placement, progress:
   begin('deploy');
   await deploy(context);
   begin('doctor');
-  progress.notes.push(...(await doctor(context)));
+  const diagnosis = await doctor(context);
+  progress.doctorReport = diagnosis.report;
+  progress.notes.push(...diagnosis.notes);
+  requireSafeHang(diagnosis);
   begin('restart');
   const first = await hang(context, progress.hangs);
-  if (!first.isRestarted) {
-    throw new QuorateError('the member was replaced instead, as happens if SSM is too slow for the kill or the start');
-  }
+  if (!first.isRestarted) throw new QuorateError(`${first.instanceId} was replaced, and not restarted`);
   // Quorate restarts a member only once an hour.
   begin('replace');
   const second = await hang(context, progress.hangs, first.instanceId);
@@ -110,9 +123,11 @@ const interruptionOf = (step: Step, printed: readonly string[]): Failure => {
 export const prove = async (context: SandboxContext, placement: Placement): Promise<Proof> => {
   const { terminal } = context;
   const progress: Progress = { step: 'install', hangs: [], sent: [], notes: [] };
-  const printed: string[] = [];
+  const beganMs = Date.now();
+  const [printed, timed]: [string[], string[]] = [[], []];
   const print = (line: string): void => {
     printed.push(line);
+    timed.push(`${new Date().toISOString()} ${line}`);
     terminal.error(line);
   };
   const cause = await runSteps({ ...context, terminal: { ...terminal, error: print } }, placement, progress).then(
@@ -120,11 +135,11 @@ export const prove = async (context: SandboxContext, placement: Placement): Prom
     (error: unknown) => forManualRetry(messageOf(error)),
   );
   await progress.users?.stop();
-  const { step, fleet, users, notes } = progress;
-  const found = { measurements: progress, notes };
+  const { step, fleet, users, notes, doctorReport = null } = progress;
+  const found = { measurements: progress, notes, trace: { beganMs, printed: timed, doctorReport } };
   if (cause === null) return { outcome: 'passed', failure: null, ...found };
   if (terminal.signal.aborted) return { outcome: 'interrupted', failure: interruptionOf(step, printed), ...found };
-  terminal.error(`FAILED in step ${step}: ${cause}`);
+  print(`FAILED in step ${step}: ${cause}`);
   if (users !== undefined && progress.hangs.length > 0) {
     progress.sessions ??= await users.countSessions().catch(() => undefined);
   }

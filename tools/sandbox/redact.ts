@@ -1,13 +1,13 @@
 /** Removes what identifies an account, a network or a person from a text that will be shared. */
 import { isIPv6 } from 'node:net';
 import { homedir } from 'node:os';
+import { caller } from '../../src/cli/shared/caller.ts';
 
 const REPLACEMENTS: readonly (readonly [pattern: RegExp, replacement: string])[] = [
   // The names of users, roles and sessions are often those of people.
   [/\barn:aws[\w-]*:(iam|sts|organizations)::\d+:[^\s"',;)]+/g, 'arn:aws:$1::ACCOUNT:NAME'],
   [/(?<!\d)\d{12}(?!\d)/g, 'ACCOUNT'],
   [/[\w.+-]+@[\w-]+(\.[\w-]+)+/g, 'EMAIL'],
-  [/(?<!\d\.?)(\d{1,3}\.){3}\d{1,3}(?!\.?\d)/g, 'ADDRESS'],
   [/\b(ip|ec2)(-\d{1,3}){4}\b/g, 'HOST'],
   [/[\w.-]+\.elb\.amazonaws\.com/g, 'BALANCER'],
   [/\b([0-9a-f]{2}:){5}[0-9a-f]{2}\b/gi, 'ADDRESS'],
@@ -17,7 +17,37 @@ const REPLACEMENTS: readonly (readonly [pattern: RegExp, replacement: string])[]
   [/(?<=Encoded authorization failure message: )[\w-]+/g, 'REMOVED'],
 ];
 
-export const redact = (text: string): string =>
-  REPLACEMENTS.reduce((all, [pattern, replacement]) => all.replace(pattern, replacement), text)
+const IPV4 = /(?<!\d\.?)(\d{1,3}\.){3}\d{1,3}(?!\.?\d)/g;
+
+export const redact = (text: string, nameOfAddress: (address: string) => string = () => 'ADDRESS'): string =>
+  REPLACEMENTS.reduce(
+    (all, [pattern, replacement]) => all.replace(pattern, replacement),
+    text.replaceAll(caller(), 'USER'),
+  )
+    .replace(IPV4, nameOfAddress)
     .replace(/(?<![\w:])[0-9a-f]*:[0-9a-f:]+(?![\w:])/gi, (found) => (isIPv6(found) ? 'ADDRESS' : found))
     .replaceAll(`${homedir()}/`, '~/');
+
+/**
+ * Returns a function that redacts the strings and keys of JSON values, and leaves their numbers alone. It numbers the
+ * IPv4 addresses, because a recording tells the members apart by them.
+ */
+export const createJsonRedactor = (): ((value: unknown) => unknown) => {
+  const addresses: string[] = [];
+  const nameOfAddress = (address: string): string =>
+    `ADDRESS-${addresses.indexOf(address) + 1 || addresses.push(address)}`;
+  // A recording repeats the same few strings in every tick.
+  const known = new Map<string, string>();
+  const redactString = (text: string): string => {
+    const redacted = known.get(text) ?? redact(text, nameOfAddress);
+    known.set(text, redacted);
+    return redacted;
+  };
+  const redactJson = (value: unknown): unknown => {
+    if (typeof value === 'string') return redactString(value);
+    if (Array.isArray(value)) return value.map(redactJson);
+    if (typeof value !== 'object' || value === null) return value;
+    return Object.fromEntries(Object.entries(value).map(([key, inner]) => [redactString(key), redactJson(inner)]));
+  };
+  return redactJson;
+};

@@ -8,6 +8,7 @@ import { forManualRetry, messageOf } from '../../src/aws/sdk/failure.ts';
 import { deleteTable } from '../../src/aws/store/state-table.ts';
 import { QuorateError } from '../../src/controller/errors.ts';
 import type { SandboxContext } from './context.ts';
+import { removeGuardDuty } from './guard-duty.ts';
 import { causeOf, isInitialised, quorate } from './packaged-cli.ts';
 import { removeCommand } from './plan.ts';
 import { deleteRecord } from './records.ts';
@@ -54,16 +55,36 @@ const removeWithCli = async (context: SandboxContext): Promise<void> => {
   if (removed.exit !== 0) throw new QuorateError(`quorate remove: ${causeOf(removed)}`);
 };
 
+/**
+ * Returns a function that deletes what GuardDuty has added to the fleet's own VPC, and says whether that is in progress.
+ * An error is noted and does not stop the removal, because most accounts have nothing to delete.
+ */
+const createVpcCleaner =
+  ({ account, sandbox }: SandboxContext, note: (error: unknown) => void) =>
+  async (): Promise<boolean> => {
+    try {
+      const resources = await readResources(account, sandbox.fleetStack);
+      const vpcId = resources.find(({ ResourceType }) => ResourceType === 'AWS::EC2::VPC')?.PhysicalResourceId;
+      return vpcId ? await removeGuardDuty(account, vpcId) : false;
+    } catch (error) {
+      note(error);
+      return false;
+    }
+  };
+
+/** @param isClearing runs at each poll, because GuardDuty can add its resources again while instances run */
 const deleteStack = async (
   { account, terminal }: SandboxContext,
   StackName: string,
   buckets: Buckets,
+  isClearing?: () => Promise<boolean>,
 ): Promise<void> => {
   let deletions = 0;
   // An interrupted deploy may have to roll back first, and each may wait 40 minutes for network interfaces.
   await waitFor(terminal, { what: `the deletion of stack ${StackName}`, timeoutMs: 90 * MINUTE_MS }, async () => {
     const { StackStatus, StackStatusReason } = (await readStack(account, StackName)) ?? {};
     if (StackStatus === undefined) return null;
+    if (await isClearing?.()) return new NotYet("GuardDuty's endpoint is being deleted");
     if (BUSY.test(StackStatus)) return new NotYet(StackStatus);
     if (StackStatus === 'DELETE_FAILED' && deletions >= DELETIONS_MAX) {
       throw new QuorateError(`stack ${StackName}: ${StackStatusReason}`);
@@ -125,6 +146,11 @@ export const removeSandbox = async (context: SandboxContext): Promise<Removal> =
   terminal.error(`removing sandbox ${sandbox.id}. Lambda can take 40 minutes to release its network interfaces.`);
   terminal.error(`If you interrupt this, finish it with: ${removeCommand(context, sandbox.id)}`);
   const buckets = openBuckets();
+  const problems: string[] = [];
+  const note = (error: unknown): void => {
+    const problem = forManualRetry(messageOf(error));
+    if (!terminal.signal.aborted && !problems.includes(problem)) problems.push(problem);
+  };
   const steps: readonly (() => Promise<void>)[] = [
     async () => await pause(context),
     async () => await endInstances(context),
@@ -132,14 +158,11 @@ export const removeSandbox = async (context: SandboxContext): Promise<Removal> =
     // Quorate's stack has a security group in the fleet's VPC.
     async () => await deleteStack(context, sandbox.quorateStack, buckets),
     async () => await deleteState(context, buckets),
-    async () => await deleteStack(context, sandbox.fleetStack, buckets),
+    async () => await deleteStack(context, sandbox.fleetStack, buckets, createVpcCleaner(context, note)),
   ];
-  const problems: string[] = [];
   for (const step of steps) {
     if (terminal.signal.aborted) break;
-    await step().catch((error: unknown) => {
-      if (!terminal.signal.aborted) problems.push(forManualRetry(messageOf(error)));
-    });
+    await step().catch(note);
   }
   buckets.close();
   const left = await readLeft(context);

@@ -5,7 +5,7 @@ import { type Row, rowsOf } from './measurements.ts';
 import type { Proof } from './proof.ts';
 import { redact } from './redact.ts';
 
-export interface Result extends Omit<Proof, 'measurements'> {
+export interface Result extends Omit<Proof, 'measurements' | 'trace'> {
   readonly version: string;
   readonly date: string;
   readonly region: string;
@@ -14,8 +14,10 @@ export interface Result extends Omit<Proof, 'measurements'> {
   readonly rows: readonly Row[];
 }
 
-export const resultOf = ({ account, terminal }: Context, { measurements, ...proof }: Proof): Result => ({
-  ...proof,
+export const resultOf = ({ account, terminal }: Context, { outcome, failure, notes, measurements }: Proof): Result => ({
+  outcome,
+  failure,
+  notes,
   version: versionOf(HOME),
   date: new Date(terminal.nowMs()).toISOString().slice(0, 10),
   region: account.region,

@@ -1,11 +1,11 @@
-/** The commands with which a user sets Quorate up: `audit`, `init`, `deploy` and `doctor`. Each throws QuorateError. */
+/** The commands with which a user sets Quorate up: `audit`, `init` and `deploy`. Each throws QuorateError. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as v from 'valibot';
 import { parseDocument } from 'yaml';
 import { QuorateError } from '../../src/controller/errors.ts';
-import { DoctorReport } from '../../src/doctor/report.ts';
 import type { SandboxContext } from './context.ts';
+import { CONTROLLER_MB } from './measurements.ts';
 import { causeOf, quorate, resultOf, succeeded } from './packaged-cli.ts';
 import { MINUTE_MS, NotYet, waitFor } from './wait.ts';
 
@@ -54,6 +54,7 @@ export const init = async (context: SandboxContext): Promise<void> => {
   set('profile', 'fast');
   set('policy.restartMajority', true);
   set('policy.seatKillsMax', 2);
+  fleets.setIn(['deploy', 'watcherMemory'], CONTROLLER_MB);
   await writeFile(file, fleets.toString());
 };
 
@@ -69,25 +70,3 @@ export const deploy = async (context: SandboxContext): Promise<void> => {
   succeeded(await quorate(context, 'deploy'));
   await awaitReady(context);
 };
-
-/** A subscription would need a person to confirm an email, so the sandbox has none. */
-const NOBODY_SUBSCRIBED = 'subscribers';
-
-/**
- * Repeats a failed run, because a role, an alarm or a network interface may take minutes to work after its creation.
- * @returns notes on what was not checked
- */
-export const doctor = async (context: SandboxContext): Promise<readonly string[]> =>
-  await waitFor(
-    context.terminal,
-    { what: 'doctor to pass', timeoutMs: 3 * MINUTE_MS, intervalMs: 20_000 },
-    async () => {
-      const { capabilities } = resultOf(DoctorReport, await quorate(context, 'doctor', '--json'));
-      const open = capabilities
-        .flatMap(({ checks }) => checks)
-        .filter(({ id, status, kind }) => status !== 'ok' && kind !== 'not-configured' && id !== NOBODY_SUBSCRIBED);
-      const failed = open.filter(({ status, isTransient }) => status === 'failed' || isTransient === true);
-      if (failed.length === 0) return open.map(({ id, detail }) => `doctor, ${id}: ${detail}`);
-      return new NotYet(failed.map(({ id, detail, fix }) => `${id}: ${detail}${fix ? ` (${fix})` : ''}`).join('; '));
-    },
-  );

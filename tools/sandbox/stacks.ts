@@ -5,6 +5,7 @@ import {
   paginateDescribeStacks,
   paginateListStackResources,
   type Stack,
+  type StackEvent,
   type StackResourceSummary,
 } from '@aws-sdk/client-cloudformation';
 import { call, isRefused, pagesOf, recover } from '../../src/aws/sdk/call.ts';
@@ -27,14 +28,26 @@ export const readResources = async (account: Account, StackName: string): Promis
     .filter(({ ResourceStatus }) => ResourceStatus !== 'DELETE_COMPLETE');
 };
 
-/** Returns the earliest failure of a creation, because the later ones only say that they were cancelled. */
-export const readFirstFailure = async (account: Account, StackName: string): Promise<string | undefined> => {
+/** Oldest first. */
+const readFailures = async (account: Account, StackName: string): Promise<readonly StackEvent[]> => {
   const listing = paginateDescribeStackEvents({ client: account.cloudFormation }, { StackName });
-  const failure = (await pagesOf('cloudformation:DescribeStackEvents', listing))
+  return (await recover(pagesOf('cloudformation:DescribeStackEvents', listing), isMissing, []))
     .flatMap((page) => page.StackEvents ?? [])
-    .findLast(({ ResourceStatus = '' }) => /^(CREATE_FAILED|ROLLBACK_IN_PROGRESS)$/.test(ResourceStatus));
-  return failure && `${failure.LogicalResourceId} (${failure.ResourceType}): ${failure.ResourceStatusReason}`;
+    .filter(({ ResourceStatus = '' }) => /(FAILED|ROLLBACK_IN_PROGRESS)$/.test(ResourceStatus))
+    .toReversed();
 };
+
+const describe = ({ LogicalResourceId, ResourceType, ResourceStatusReason }: StackEvent): string =>
+  `${LogicalResourceId} (${ResourceType}): ${ResourceStatusReason}`;
+
+/** Returns the earliest failure of a creation, because the later ones only say that they were cancelled. */
+export const readFirstFailure = async (account: Account, StackName: string): Promise<string | undefined> =>
+  (await readFailures(account, StackName)).map(describe)[0];
+
+export const readFailedEvents = async (account: Account, StackName: string): Promise<readonly string[]> =>
+  (await readFailures(account, StackName)).map(
+    (event) => `${event.Timestamp?.toISOString()} ${event.ResourceStatus} ${describe(event)}`,
+  );
 
 /** The ids of the sandboxes in the account's region, whoever has created them. */
 export const listSandboxes = async ({ cloudFormation }: Account): Promise<readonly string[]> =>

@@ -25,7 +25,7 @@ describe('the table', () => {
       { fromMs: 20_000, toMs: Number.POSITIVE_INFINITY },
     ];
 
-    const rows = rowsOf({ sent, hangs, worstCaseMs: 17_000, deregisteredTrafficMs: 0 });
+    const rows = rowsOf({ sent, hangs, worstCaseMs: 17_000, deregisteredTrafficMs: 0, peakMb: 150 });
 
     expect(rows.map((row) => [row.id, row.assumed, row.measured])).toEqual([
       ['ssm', '3 s', '2.1 s'],
@@ -36,6 +36,7 @@ describe('the table', () => {
       ['second-hang', 'for up to 17 s', '0 of 200'],
       ['other-requests', 'none', '1 of 200'],
       ['sessions', 'all', null],
+      ['memory', 'under 192 MB', '150 of 256 MB'],
     ]);
   });
 

@@ -1,5 +1,5 @@
 /** A new account in the lab for each test file, and what it contains. */
-import { mkdtempSync, readdirSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AutoScalingClient, DescribeAutoScalingGroupsCommand } from '@aws-sdk/client-auto-scaling';
 import {
@@ -48,6 +48,9 @@ const contentsOf = async ({ scaling, stacks, dynamo, ec2, elb, events, iam, lamb
   ),
   vpcs: (await ec2.send(new ec2Api.DescribeVpcsCommand({}))).Vpcs,
   subnets: (await ec2.send(new ec2Api.DescribeSubnetsCommand({}))).Subnets,
+  endpoints: (await ec2.send(new ec2Api.DescribeVpcEndpointsCommand({}))).VpcEndpoints?.filter(
+    ({ State = '' }) => !/^deleted$/i.test(State),
+  ),
   gateways: (await ec2.send(new ec2Api.DescribeInternetGatewaysCommand({}))).InternetGateways,
   securityGroups: (await ec2.send(new ec2Api.DescribeSecurityGroupsCommand({}))).SecurityGroups,
   launchTemplates: (await ec2.send(new ec2Api.DescribeLaunchTemplatesCommand({}))).LaunchTemplates,
@@ -120,6 +123,36 @@ export const useNewAccount = (...labOptions: readonly string[]) => {
         [])
         await aws.elb.send(new elbApi.ModifyTargetGroupAttributesCommand({ TargetGroupArn, Attributes }));
     },
+    /** Adds to the fleet's VPC what GuardDuty's Runtime Monitoring adds. */
+    addGuardDuty: async (): Promise<void> => {
+      const Filters = [{ Name: 'cidr-block', Values: [PLAN.subnet('a')] }];
+      const { Subnets: [subnet] = [] } = await aws.ec2.send(new ec2Api.DescribeSubnetsCommand({ Filters }));
+      const { VpcId, SubnetId = '' } = subnet ?? {};
+      const Tags = [{ Key: 'GuardDutyManaged', Value: 'true' }];
+      const { GroupId = '' } = await aws.ec2.send(
+        new ec2Api.CreateSecurityGroupCommand({
+          VpcId,
+          GroupName: `GuardDutyManagedSecurityGroup-${VpcId}`,
+          Description: 'GuardDuty',
+          TagSpecifications: [{ ResourceType: 'security-group', Tags }],
+        }),
+      );
+      await aws.ec2.send(
+        new ec2Api.CreateVpcEndpointCommand({
+          VpcId,
+          VpcEndpointType: 'Interface',
+          ServiceName: `com.amazonaws.${PLAN.region}.guardduty-data`,
+          SubnetIds: [SubnetId],
+          SecurityGroupIds: [GroupId],
+          TagSpecifications: [{ ResourceType: 'vpc-endpoint', Tags }],
+        }),
+      );
+    },
+    /** The calls that have exceeded one of AWS's request rates, or the account's concurrency. */
+    throttledCalls: (): readonly string[] =>
+      readFileSync(join(lab.logs, 'calls.jsonl'), 'utf8')
+        .split('\n')
+        .filter((line) => /"code":"(Throttling|TooManyRequests|RequestLimitExceeded)/.test(line)),
     expectNothingLeft: async (): Promise<void> => {
       expect(await contentsOf(aws)).toEqual(before);
       expect(readdirSync(out).filter((name) => !name.startsWith('result-'))).toEqual([]);
