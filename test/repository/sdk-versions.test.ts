@@ -2,8 +2,8 @@
 import { expect, it } from 'vitest';
 import manifest from '../../package.json' with { type: 'json' };
 
-/** This client could not be installed at the others' version. Remove the entry when the clients are next updated. */
-const AHEAD = { '@aws-sdk/client-elastic-load-balancing-v2': '3.1184.0' };
+/** These clients could not be installed at the others' version. Remove the entries when the clients are next updated. */
+const AHEAD = { '@aws-sdk/client-elastic-load-balancing-v2': '3.1184.0', '@aws-sdk/client-service-quotas': '3.1188.0' };
 
 it('pins the AWS SDK clients to one version', () => {
   const { devDependencies } = manifest;
