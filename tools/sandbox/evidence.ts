@@ -10,7 +10,7 @@ import { peakMbIn, readLogGroup, warningsIn } from './function-logs.ts';
 import { type Excerpt, readConsole, readInstances } from './hosts.ts';
 import { causeOf, isInitialised, quorate, succeeded } from './packaged-cli.ts';
 import type { Proof } from './proof.ts';
-import { readFailedEvents, readResources } from './stacks.ts';
+import { readChangeSetFailures, readFailedEvents, readResources } from './stacks.ts';
 import { MINUTE_MS } from './wait.ts';
 
 export interface Evidence {
@@ -106,6 +106,7 @@ export const collectEvidence = async (given: SandboxContext, proof: Proof): Prom
     ...[sandbox.fleetStack, sandbox.quorateStack].map(
       async (stack) => await excerptOf(`failed events of ${stack}`, readFailedEvents(account, stack)),
     ),
+    excerptOf(`failed validations of ${sandbox.quorateStack}`, readChangeSetFailures(account, sandbox.quorateStack)),
     excerptOf('Auto Scaling activities', readActivities(context)),
   ]);
   const checks = (doctorReport?.capabilities ?? []).flatMap(({ name, checks: all }) =>

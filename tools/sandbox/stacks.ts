@@ -1,6 +1,8 @@
 /** Reads CloudFormation stacks. Each function throws CallFailed. */
 import {
   DescribeStacksCommand,
+  type OperationEvent,
+  paginateDescribeEvents,
   paginateDescribeStackEvents,
   paginateDescribeStacks,
   paginateListStackResources,
@@ -8,7 +10,7 @@ import {
   type StackEvent,
   type StackResourceSummary,
 } from '@aws-sdk/client-cloudformation';
-import { call, isRefused, pagesOf, recover } from '../../src/aws/sdk/call.ts';
+import { call, hasCode, isRefused, pagesOf, recover } from '../../src/aws/sdk/call.ts';
 import type { Account } from './account.ts';
 import { SANDBOX_ID, SANDBOX_TAG, sandboxOf } from './names.ts';
 
@@ -37,7 +39,7 @@ const readFailures = async (account: Account, StackName: string): Promise<readon
     .toReversed();
 };
 
-const describe = ({ LogicalResourceId, ResourceType, ResourceStatusReason }: StackEvent): string =>
+const describe = ({ LogicalResourceId, ResourceType, ResourceStatusReason }: OperationEvent): string =>
   `${LogicalResourceId} (${ResourceType}): ${ResourceStatusReason}`;
 
 /** Returns the earliest failure of a creation, because the later ones only say that they were cancelled. */
@@ -48,6 +50,21 @@ export const readFailedEvents = async (account: Account, StackName: string): Pro
   (await readFailures(account, StackName)).map(
     (event) => `${event.Timestamp?.toISOString()} ${event.ResourceStatus} ${describe(event)}`,
   );
+
+/** A change set that fails its validation leaves no event in its stack. It has the name that osls gives it. */
+export const readChangeSetFailures = async (account: Account, StackName: string): Promise<readonly string[]> => {
+  const input = { StackName, ChangeSetName: `${StackName}-change-set` };
+  const listing = pagesOf(
+    'cloudformation:DescribeEvents',
+    paginateDescribeEvents({ client: account.cloudFormation }, input),
+  );
+  return (await recover(listing, (error) => isMissing(error) || hasCode(/^ChangeSetNotFound/)(error), []))
+    .flatMap((page) => page.OperationEvents ?? [])
+    .flatMap((event) => {
+      const reason = event.ValidationStatusReason ?? event.HookStatusReason;
+      return reason === undefined ? [] : [describe({ ...event, ResourceStatusReason: reason })];
+    });
+};
 
 /** The ids of the sandboxes in the account's region, whoever has created them. */
 export const listSandboxes = async ({ cloudFormation }: Account): Promise<readonly string[]> =>

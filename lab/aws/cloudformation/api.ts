@@ -118,7 +118,10 @@ const changeSetAnswers = (stacks: Stacks, moto: Clients): Readonly<Record<string
   DescribeEvents: (parameters) => {
     const wanted = text(parameters, 'ChangeSetName');
     for (const stack of stacks.all()) {
-      const found = [...stack.changeSets.values()].find(({ arn }) => arn === wanted);
+      const isNamed = stack.name === parameters['StackName'];
+      const found = [...stack.changeSets.values()].find(
+        ({ name, arn }) => arn === wanted || (isNamed && name === wanted),
+      );
       if (found) return { OperationEvents: members(problemsOf(stack, found)) };
     }
     throw new AwsError('ChangeSetNotFound', `ChangeSet [${wanted}] does not exist`, 404);

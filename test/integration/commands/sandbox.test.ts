@@ -262,10 +262,11 @@ describe('a run with a stand-in for the CLI', { timeout: 120_000 }, () => {
     const { exit, result, evidence } = await run({
       ...fleetStack({ StackStatus: 'ROLLBACK_COMPLETE' }),
       DescribeStackEvents: () => ({ StackEvents }),
+      DescribeEvents: () => ({ OperationEvents: [{ ValidationStatusReason: 'the log group already exists' }] }),
     });
 
     expect([exit, result]).toEqual([1, expect.stringMatching(/cause +Balancer .*a case with AWS Support/)]);
-    expect(evidence).toMatch(/CREATE_FAILED Balancer .*\n.*CREATE_FAILED MemberProfile/);
+    expect(evidence).toMatch(/CREATE_FAILED Balancer .*CREATE_FAILED MemberProfile.*the log group already exists/s);
   });
 
   it('rehearses despite an unread check, and saves why the member was not restarted', async () => {
