@@ -106,6 +106,8 @@ describe.skipIf(missingDebootstrap().length > 0)('the boot script on a clean Deb
     execFileSync('dpkg-deb', ['--build', join(folder, 'agent')]);
     agent = readFileSync(join(folder, 'agent.deb'));
     const certificate = makeCertificate(`DNS:${S3},DNS:${MAVEN}`)!;
+    // The EC2 image lists its release's backports, which Debian will archive as it has those of Debian 11.
+    put('files/etc/apt/sources.list.d/archived.list', `deb http://${DEBIAN}/debian bullseye-backports main\n`);
     put('files/root/trusted.pem', [...getCACertificates(), certificate.cert].join('\n'));
     put(
       'files/etc/systemd/system/api-server.service.d/metadata.conf',
@@ -157,6 +159,7 @@ describe.skipIf(missingDebootstrap().length > 0)('the boot script on a clean Deb
     const { exitCode, stdout } = await runBootScript();
 
     expect([exitCode, stdout]).toEqual([0, expect.stringMatching(/hazelcast.jar: OK\n.*BOOT COMPLETE\n$/s)]);
+    expect(stdout).toMatch(/^E: .*bullseye-backports/m);
     expect(reached).toEqual(new Set([DEBIAN, MAVEN, S3]));
     expect(mockedPaths).toEqual([`/amazon-ssm-${PLAN.region}/latest/debian_amd64/amazon-ssm-agent.deb`]);
     expect((await host.run('dpkg -s amazon-ssm-agent')).stdout).toContain('install ok installed');
