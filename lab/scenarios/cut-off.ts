@@ -168,6 +168,8 @@ const splitHeldOpen: Scenario = {
     'for the hung member and cannot merge until it is gone. There is no quorum, but both are healthy and wait for the same member. ' +
     'Quorate must evict it, so that the two merge.',
   heartbeatS: HEARTBEAT_S,
+  // Otherwise Quorate evicts one end of the cut link before the two have dropped each other.
+  fleetFields: { policy: { failureBudget: 'off' } },
   // The merge delays make members search for a split cluster every 10 s, instead of after the default 2 to 5 min.
   javaOptions: ['heartbeat.interval.seconds=1', 'merge.first.run.delay.seconds=10', 'merge.next.run.delay.seconds=10']
     .map((each) => `-Dhazelcast.${each}`)
