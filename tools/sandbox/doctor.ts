@@ -14,6 +14,12 @@ const NOBODY_SUBSCRIBED = 'subscribers';
 /** What Quorate needs to remediate a hang. */
 const NEEDED: readonly CapabilityName[] = ['detect', 'evict', 'replace'];
 
+/**
+ * The stack has just been deployed and its controller runs, so a difference from the template does not stop a remedy.
+ * And SSM's delay is what the run measures.
+ */
+const isHarmless = (id: string): boolean => id.startsWith('stack:') || id === 'ssm-delay';
+
 export interface Diagnosis {
   /** `null` if doctor gave none. */
   readonly report: DoctorReport | null;
@@ -34,10 +40,7 @@ const diagnosisOf = (read: Fallible<DoctorReport>): Diagnosis => {
   const open = read.value.capabilities
     .flatMap(({ name, checks }) => checks.map((check) => ({ ...check, isNeeded: NEEDED.includes(name) })))
     .filter(({ id, status, kind }) => status !== 'ok' && kind !== 'not-configured' && id !== NOBODY_SUBSCRIBED);
-  // The stack has just been deployed and its controller runs, so a difference from the template does not stop a remedy.
-  const blockers = open.filter(
-    ({ id, status, isNeeded }) => status === 'failed' && isNeeded && !id.startsWith('stack:'),
-  );
+  const blockers = open.filter(({ id, status, isNeeded }) => status === 'failed' && isNeeded && !isHarmless(id));
   return {
     report: read.value,
     blockers: blockers.map(describe),
@@ -46,14 +49,17 @@ const diagnosisOf = (read: Fallible<DoctorReport>): Diagnosis => {
   };
 };
 
-/** Repeats doctor while its result may improve, and returns the last one. @throws AbortError after an interrupt */
+/** Repeats doctor while its result may improve, and returns its last report. @throws AbortError after an interrupt */
 export const doctor = async (context: SandboxContext): Promise<Diagnosis> => {
   const { terminal } = context;
   const untilMs = terminal.nowMs() + SETTLING_MS;
   const readReport = async (): Promise<DoctorReport> =>
     resultOf(DoctorReport, await quorate(context, 'doctor', '--json'));
+  let last: Diagnosis | undefined;
   return await waitFor(terminal, { what: 'doctor to pass', timeoutMs: Infinity, intervalMs: 20_000 }, async () => {
-    const diagnosis = diagnosisOf(await readingOf(readReport()));
+    const fresh = diagnosisOf(await readingOf(readReport()));
+    const diagnosis = fresh.report === null && last?.report ? last : fresh;
+    last = diagnosis;
     const { mayImprove, blockers, notes } = diagnosis;
     return mayImprove && terminal.nowMs() < untilMs ? new NotYet([...blockers, ...notes].join('; ')) : diagnosis;
   });

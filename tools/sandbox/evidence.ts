@@ -53,7 +53,9 @@ const readRecording = async (context: SandboxContext, fromMs: number): Promise<r
 const fromQuorate = async (context: SandboxContext, fromMs: number): Promise<Omit<Evidence, 'peakMb'>> => {
   if (!isInitialised(context.sandbox.folder)) return { excerpts: [], recording: [] };
   const excerpts: Excerpt[] = [];
-  for (const args of [['history'], ['status', '--verbose']]) {
+  // Only the report names the safety rules that blocked an action earlier.
+  const report = ['report', '--from', new Date(fromMs).toISOString(), '--format', 'markdown'];
+  for (const args of [['history'], ['status', '--verbose'], report]) {
     excerpts.push(await excerptOf(`quorate ${args[0]}`, outputOf(context, args)));
   }
   // The recording is read last, because the controller stores its ticks some seconds late.

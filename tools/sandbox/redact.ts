@@ -5,7 +5,7 @@ import { caller } from '../../src/cli/shared/caller.ts';
 
 const REPLACEMENTS: readonly (readonly [pattern: RegExp, replacement: string])[] = [
   // The names of users, roles and sessions are often those of people.
-  [/\barn:aws[\w-]*:(iam|sts|organizations)::\d+:[^\s"',;)]+/g, 'arn:aws:$1::ACCOUNT:NAME'],
+  [/\barn:aws[\w-]*:(iam|sts|organizations)::\d+:([^\s"',;)]|,(?=\w))+/g, 'arn:aws:$1::ACCOUNT:NAME'],
   [/(?<!\d)\d{12}(?!\d)/g, 'ACCOUNT'],
   [/[\w.+-]+@[\w-]+(\.[\w-]+)+/g, 'EMAIL'],
   [/\b(ip|ec2)(-\d{1,3}){4}\b/g, 'HOST'],
@@ -19,14 +19,21 @@ const REPLACEMENTS: readonly (readonly [pattern: RegExp, replacement: string])[]
 
 const IPV4 = /(?<!\d\.?)(\d{1,3}\.){3}\d{1,3}(?!\.?\d)/g;
 
+/** The checkout may be in a home folder that is not this process's, as under WSL. */
+const HOME_FOLDER = /(\/mnt\/\w)?\/(Users|home)\/[^/\s]+\//g;
+
+/** Node prints the port behind the address, without brackets. */
+const isIPv6WithPort = (text: string): boolean => isIPv6(text) || isIPv6(text.replace(/:\d+$/, ''));
+
 export const redact = (text: string, nameOfAddress: (address: string) => string = () => 'ADDRESS'): string =>
   REPLACEMENTS.reduce(
     (all, [pattern, replacement]) => all.replace(pattern, replacement),
     text.replaceAll(caller(), 'USER'),
   )
     .replace(IPV4, nameOfAddress)
-    .replace(/(?<![\w:])[0-9a-f]*:[0-9a-f:]+(?![\w:])/gi, (found) => (isIPv6(found) ? 'ADDRESS' : found))
-    .replaceAll(`${homedir()}/`, '~/');
+    .replace(/(?<![\w:])[0-9a-f]*:[0-9a-f:]+(?![\w:])/gi, (found) => (isIPv6WithPort(found) ? 'ADDRESS' : found))
+    .replaceAll(`${homedir()}/`, '~/')
+    .replace(HOME_FOLDER, '~/');
 
 /**
  * Returns a function that redacts the strings and keys of JSON values, and leaves their numbers alone. It numbers the

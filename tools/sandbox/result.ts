@@ -1,5 +1,7 @@
 /** The result of a run, as text for the terminal and for a file that can be attached to a report. */
+
 import { HOME, versionOf } from '../../src/deploy/home.ts';
+import { printable } from '../../src/text/printable.ts';
 import type { Context } from './context.ts';
 import { type Row, rowsOf } from './measurements.ts';
 import type { Proof } from './proof.ts';
@@ -52,4 +54,10 @@ export const resultLines = ({
   ...(failure?.logs ?? []).flatMap(({ source, lines }) => ['', `From ${source}:`, ...lines.map((line) => `  ${line}`)]),
 ];
 
-export const shareableText = (lines: readonly string[]): string => `${redact(lines.join('\n'))}\n`;
+export const shareableText = (lines: readonly string[]): string =>
+  `${redact(
+    lines
+      .flatMap((line) => line.split('\n'))
+      .map((line) => printable(line))
+      .join('\n'),
+  )}\n`;

@@ -31,6 +31,7 @@ it.each([
   ['a denied read', 'evict', unread('permissions', 'AWS denied iam:SimulatePrincipalPolicy (AccessDenied): no'), 1],
   ['a throttled read', 'evict', unread('permissions', 'iam:SimulatePrincipalPolicy was throttled (Throttling)'), 2],
   ['a dead letter', 'notify', failed('undelivered', 'the dead-letter queue holds 1 message', 'purge it'), 2],
+  ['a slow SSM', 'evict', failed('ssm-delay', 'SSM took 7 s', 'raise the deadline'), 2],
   ['a changed resource', 'detect', failed('stack:TickSchedule', 'Input changed', 'set it back'), 2],
 ] as const)('notes %s, and allows the hang', async (_, capability, check, runs) => {
   const diagnosis = await diagnose({ out: doctorReportOf(capability, check), exit: 3 });
@@ -49,6 +50,12 @@ it('ends the run if Quorate could not evict, but keeps the report', async () => 
 
   expect(diagnosis).toMatchObject({ report: NO_AGENT.out, runs: 2 });
   expect(() => requireSafeHang(diagnosis)).toThrow('agent failed: no SSM agent is online (start it)');
+});
+
+it('keeps a failed check if the last try gives no report', async () => {
+  const diagnosis = await diagnose(NO_AGENT, { error: 'the function timed out', exit: 3 });
+
+  expect(diagnosis).toMatchObject({ report: NO_AGENT.out, blockers: [expect.stringContaining('no SSM agent')] });
 });
 
 it('waits for a failed check to pass', async () => {

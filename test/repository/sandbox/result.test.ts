@@ -4,6 +4,7 @@ import { timeToJoin } from '../../../tools/sandbox/boot-time.ts';
 import { trafficAfter } from '../../../tools/sandbox/deregistration.ts';
 import { rowsOf } from '../../../tools/sandbox/measurements.ts';
 import { redact } from '../../../tools/sandbox/redact.ts';
+import { shareableText } from '../../../tools/sandbox/result.ts';
 import type { Sent } from '../../../tools/sandbox/users.ts';
 
 /** A request every 50 ms. */
@@ -78,8 +79,15 @@ describe('the shared text', () => {
     ['caller AROAABCDEFGHIJKLMNOPQ', 'caller KEY'],
     ['run quorate status --profile ann-lee, then', 'run quorate status --profile NAME, then'],
     [`${homedir()}/quorate/.sandbox`, '~/quorate/.sandbox'],
+    ['/mnt/c/Users/ann/quorate/.sandbox', '~/quorate/.sandbox'],
+    ['connect ETIMEDOUT 2a05:d014:1:2:3:4:5:6:80', 'connect ETIMEDOUT ADDRESS'],
+    ['arn:aws:iam::123456789012:user/Lee,Ann, who', 'arn:aws:iam::ACCOUNT:NAME, who'],
   ])('hides what %s identifies', (text, shared) => {
     expect(redact(text)).toBe(shared);
+  });
+
+  it("has none of a console's control characters", () => {
+    expect(shareableText(['  \u001B[!p\u0007\0 10%\b99%', 'BOOT FAILED'])).toMatch(/^[\P{Cc}\n]*99%\nBOOT FAILED\n$/u);
   });
 
   it('keeps versions, times and types', () => {
