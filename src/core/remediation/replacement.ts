@@ -16,6 +16,7 @@ import { mayBeLoad } from '../diagnosis/forecast/memory.ts';
 import { graceOf } from '../facts/grace.ts';
 import { isInstanceGone, isLeaving, isRunning } from '../facts/instance.ts';
 import { STOP_MARGIN_MS } from '../facts/operation.ts';
+import { certainlyServes } from '../facts/serving.ts';
 import type { Assessment } from '../model/actions.ts';
 import {
   type Action,
@@ -27,7 +28,7 @@ import {
   type PlanContext,
   type SafetyBlock,
 } from '../model/actions.ts';
-import { areRestartsPending } from '../model/application-remedies.ts';
+import { applicationRemediesOf, areRestartsPending } from '../model/application-remedies.ts';
 import type { Diagnosis } from '../model/diagnosis.ts';
 import { instanceIn } from '../model/observation.ts';
 import { type InstanceId, isSame, targetOf } from '../model/observed/identity.ts';
@@ -230,10 +231,16 @@ const waitForBackups = (tick: PlanContext, retirement: GracefulReplacement): Pla
     : idlePlan(tick, state);
 };
 
+/** The final check of a member that is replaced for its application. A few more passes call the replacement off. */
+const mayBeRecovering = ({ state, facts }: PlanContext, { instanceId }: GracefulReplacement): boolean => {
+  const { step, isStuck } = applicationRemediesOf(state).find(isSame({ instanceId })) ?? {};
+  return step === 'spare' && isStuck !== true && certainlyServes(facts.members.get(instanceId));
+};
+
 const drain = (tick: PlanContext, retirement: GracefulReplacement, instance: Instance): PlanAndState => {
   const { policy, state, observation } = tick;
   const isLate = observation.nowMs >= retirement.phaseSinceMs + policy.drainMs;
-  if (!isLate && !isDrained(instance)) return idlePlan(tick, state);
+  if ((!isLate && !isDrained(instance)) || mayBeRecovering(tick, retirement)) return idlePlan(tick, state);
   // The safety rules are checked before entering the `stop` phase, so that its deadline does not run while the stop is
   // blocked.
   const { instanceId, orderId } = retirement;

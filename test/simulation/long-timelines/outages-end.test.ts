@@ -69,6 +69,12 @@ describe('a server that answers with errors', () => {
     expect(stepsOf(await watch(4, { ...RECOMMENDED, nodes: 2 }, FAULTS.crash(1, 35), database))).toBe('');
   });
 
+  it.each([150, 153, 156])('is not stopped while its check passes again, after %i s', async (forS) => {
+    const fleet = { ...PRODUCTION, failover: 'tell', bootMs: 8_000, drainMs: 8_000, resyncMs: 2_000 } as const;
+    const played = await watch(3, fleet, ...[1, 2, 3].map((member) => applicationErrors(member, forS)));
+    expect(secondOf(played, 'stop') ?? 0).toBeLessThan(forS + 3);
+  });
+
   it('keeps its instance if it recovers after its spare has begun to serve', async () => {
     const fleet = { ...PRODUCTION, failover: 'tell', bootMs: 8_000, drainMs: 8_000, resyncMs: 2_000 } as const;
     const played = await watch(5, fleet, ...[1, 2, 3].map((member) => applicationErrors(member, 150)));
@@ -176,10 +182,15 @@ describe('under load', () => {
     expect(truth.staying().filter((node) => truth.failsApplication(node, 'users'))).toEqual([]);
   });
 
-  it('a second server that breaks after the first is cured gets two minutes too', async () => {
-    const played = await watch(7, RECOMMENDED, load(0.75, 420), applicationBreaks(1, 10), applicationBreaks(2, 240));
-    expect(secondOf(played, 'stop i-2')).toBeLessThan(380);
-  });
+  it.each([164, 154])(
+    'a deployment that closes a page soon after an overload began at %i s is left alone',
+    async (fromS) => {
+      const closing = deployment('closingPage', { at: at(181), drainMs: 120_000, downMs: 2_000, bootMs: 70_000 });
+      const troubles = [load(0.6, 900), load(1.1, 900, fromS), closing];
+      const { acts } = await drive(story('', 12, RECOMMENDED, troubles).script);
+      expect(acts.filter(({ act }) => act.kind === 'stop')).toEqual([]);
+    },
+  );
 
   it('a deployment that stops a restarted server is not overruled', async () => {
     const slow = deployment('closingPage', { at: at(20), drainMs: 150_000 });

@@ -17,6 +17,7 @@ import {
   brokenSinceMs,
   failingMembers,
   failsSinceStart,
+  failureOf,
   followsHelpedStep,
   isBroken,
   listedIn,
@@ -42,7 +43,9 @@ export const isLoadedNow = (tick: Assessment, load: Load = tick.state.applicatio
 export const withSignOfLoad = (tick: Assessment, known: Load, node: Member): NonNullable<Load> => {
   const { after: _, ...load } = { ...known, seenAtMs: tick.observation.nowMs };
   if (known !== undefined && isLoadedNow(tick, known)) return { ...known, ...load };
-  const first = brokenMembers(tick).find((each) => !isSame(node)(each));
+  // A late answer is recognised only after its repeats, so the load dates from this member's first failed check.
+  const { sinceMs = Infinity } = failureOf(tick, node) ?? {};
+  const first = brokenMembers(tick).find((each) => !isSame(node)(each) && brokenSinceMs(tick, each) < sinceMs);
   return { ...load, ...(first && { after: first.instanceId }) };
 };
 
@@ -76,10 +79,14 @@ const certainlyBroken = (tick: Assessment): readonly Member[] => {
 
 export const areMostBroken = (tick: Assessment): boolean => certainlyBroken(tick).length > listedIn(tick).length / 2;
 
-/** Most checks get an error or no answer, or the checks show load that began with a member's failure. */
+/**
+ * Most checks get an error or no answer, or the checks show load that began with the failure of a member that still
+ * fails. A process that has never served is not being deployed, so it need not have failed first.
+ */
 export const areUsersHurt = (tick: Assessment): boolean => {
-  const followsFailure = tick.state.applicationRemedies?.load?.after !== undefined;
-  return areMostBroken(tick) || (followsFailure && isLoadedNow(tick) && certainlyBroken(tick).length > 0);
+  const { after } = tick.state.applicationRemedies?.load ?? {};
+  const isCause = (node: Member): boolean => node.instanceId === after || failsSinceStart(tick, node);
+  return areMostBroken(tick) || (isLoadedNow(tick) && certainlyBroken(tick).some(isCause));
 };
 
 /** When the member's waits end while users are hurt. No other member's failure, and no sign of load, moves it. */
