@@ -61,7 +61,11 @@ it.each<[string, number | undefined, Outage['affected'][number]]>([
   ['30 s of recent doubt', T0, { fromMs: T0 - 30_000, ms: 0, mostMs: 30_000 }],
   ['5 s of recent doubt', undefined, { fromMs: T0 - 30_000, ms: 0, mostMs: 5_000 }],
 ])('a long outage with %s pages at: %s', (_, atMs, slice) => {
-  expect(after({ affected: [slice] }, UNREADABLE)?.pageAtMs).toBe(atMs);
+  expect(after({ affected: [slice] }, { ...FAULTY, onlyBy: 'probe-a' })?.pageAtMs).toBe(atMs);
+});
+
+it('members that are only unreadable get no page beside the one about quorum', () => {
+  expect(after({ affected: [{ fromMs: T0 - 30_000, ms: 0, mostMs: 30_000 }] }, UNREADABLE)?.pageAtMs).toBeUndefined();
 });
 
 describe('the error counts of the load balancer', () => {
