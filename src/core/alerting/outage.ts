@@ -91,7 +91,9 @@ export const outageAfter = (known: Outage | undefined, sample: OutageSample): Ou
     nowMs - sinceMs >= ALERT_TIMES.unconfirmedPageMs &&
     mostMsOf(affected, nowMs - MINUTE_MS) >= ALERT_TIMES.outagePageMs;
   const rounded = Math.ceil(share * 100) / 100;
-  const hasReturned = weight > 0 && same?.pageAtMs !== undefined && !haveMostFailedLately(same, nowMs);
+  // A further failure is news once it has lasted as long as a first one must for its notification.
+  const isNews = (slices: Outage['affected']): boolean => recentMsOf(slices, nowMs) >= ALERT_TIMES.outageNotifyMs;
+  const hasReturned = same?.pageAtMs !== undefined && isNews(affected) && !isNews(same.affected);
   return {
     ...(mostMsOf(affected) + unseenMs(sample) >= ALERT_TIMES.outageNotifyMs && { notifyAtMs: nowMs }),
     ...((confirmedMsOf(affected) >= ALERT_TIMES.outagePageMs || isLongDoubt) && { pageAtMs: nowMs }),
@@ -140,6 +142,9 @@ const uncountedMs = ({ signs: counted = [], seenAtMs }: Outage, signs: readonly 
 
 const confirmedMsOf = (affected: Outage['affected']): number => sum(affected.map(({ ms }) => ms));
 
+const recentMsOf = (affected: Outage['affected'], nowMs: number): number =>
+  confirmedMsOf(affected.filter(({ fromMs }) => nowMs - fromMs < GAP_MS + SLICE_MS));
+
 const mostMsOf = (affected: Outage['affected'], sinceMs = -Infinity): number =>
   sum(affected.filter(({ fromMs }) => fromMs + SLICE_MS > sinceMs).map(({ ms, mostMs = ms }) => mostMs));
 
@@ -180,7 +185,7 @@ export const doMostKeepFailing = (outage: Outage, nowMs: number): boolean =>
 
 /** Whether most requests may have failed at some time in the last minute. Only then is time confirmed. */
 export const haveMostFailedLately = (outage: Outage | undefined, nowMs: number): boolean =>
-  confirmedMsOf((outage?.affected ?? []).filter(({ fromMs }) => nowMs - fromMs < GAP_MS + SLICE_MS)) > 0;
+  recentMsOf(outage?.affected ?? [], nowMs) > 0;
 
 /** Whether the last tick saw a sign, however brief, during an outage or soon after one. */
 export const isFailingAgain = ({ signs = [], outage, atMs = 0 }: Partial<Summary>): boolean =>

@@ -197,15 +197,14 @@ const atOwner = (situation: Assessment, node: Member): Finding | null => {
     )
   )
     return { ...about, kind: 'cut' };
-  // Only its application's check can show that an unreadable member fails requests.
-  if (mayOnlyBeUnreadable(activeGroupState(state), node.facts))
-    return certainlyFailsUsers(node.facts) ? null : { ...about, kind: 'faulty', onlyBy: MEMBER_PORT };
-  if (answer === 'wrong') return witnessed(situation, node, { ...about, kind: 'faulty' });
-
   const before = state.summary?.signs ?? [];
   // After a gap between ticks, members that still answer wrongly are only called unreadable, which is no recovery.
-  if (isUnreadable && before.some(({ kind, count, of }) => kind === 'faulty' && count === of))
-    return { ...about, kind: 'faulty' };
+  const isStillWrong = isUnreadable && before.some(({ kind, count, of }) => kind === 'faulty' && count === of);
+  // Only its application's check can show that an unreadable member fails requests.
+  if ((answer === 'wrong' || isStillWrong) && mayOnlyBeUnreadable(activeGroupState(state), node.facts))
+    return certainlyFailsUsers(node.facts) ? null : { ...about, kind: 'faulty', onlyBy: MEMBER_PORT };
+  if (answer === 'wrong') return witnessed(situation, node, { ...about, kind: 'faulty' });
+  if (isStillWrong) return { ...about, kind: 'faulty' };
   if (hasJustLostAnswers(situation, node)) return { ...about, kind: 'silent', briefMs: 0 };
   if (answer === 'late') return { ...about, kind: 'late', briefMs: 0 };
   // A reply that comes after users have given up does not show that its partition serves again.
