@@ -4,6 +4,7 @@
  * docs/safety.md.
  */
 import type { TickReport } from '../../../src/controller/ports.ts';
+import { ASSUMED_IN_SYNC_MS } from '../../../src/core/diagnosis/backups.ts';
 import { blocksOf } from '../../../src/core/model/actions.ts';
 import { T0 } from '../../support/core/observations.ts';
 import { affectsApplication, returnOf } from './fault-ends.ts';
@@ -29,7 +30,8 @@ const failureOf = (truth: Truth, node: Node): Failure | null => {
   if (node.process === 'dead' || (!node.hasJoined && node.ranUntilMs > -NEVER)) return 'down';
   if (node.process === 'zombie' || (node.process === 'hung' && node.pauseUntilMs === NEVER)) return 'hung';
   if (own.some(isStall)) return 'stalled';
-  if (node.waves !== null || own.length > 0) return 'slow';
+  const pausedShare = node.waves === null ? 0 : node.waves.pauseMs / node.waves.everyMs;
+  if (pausedShare > OUTAGE_SHARE || own.length > 0) return 'slow';
   const faults = truth.lasting('application');
   return node.hasJoined && faults.some((each) => affectsApplication(truth, each, node)) ? 'application' : null;
 };
@@ -54,6 +56,7 @@ interface Situation {
   readonly broken: ReadonlyMap<Node, Failure>;
   /** Quorate's actions since all members last worked. */
   readonly acts: readonly Done[];
+  readonly brokenSinceMs: number;
   /** How often all members had worked again before. */
   readonly earlierOutages: number;
   readonly last: TickReport | undefined;
@@ -107,6 +110,8 @@ const EXCEPTIONS: Readonly<Record<string, (it: Situation) => boolean>> = {
       fleet.reportsNoMaps,
       fleet.hasRaisedBackups,
     ].includes(true),
+  'backups that were never confirmed': ({ truth: { fleet }, brokenSinceMs }) =>
+    !fleet.reportsBackups && brokenSinceMs - fleet.startAtMs < ASSUMED_IN_SYNC_MS,
   'several members that are slow or pause': (it) => countOf(it, 'slow', 'stalled') > 1,
   'tries that are used up': ({ acts }) => retriesIn(acts) >= RETRIES_MAX,
 };
@@ -145,7 +150,7 @@ export class OutageWatch {
     if (broken.size === 0 && this.#brokenSinceMs !== NEVER) this.#earlierOutages += 1;
     this.#brokenSinceMs = broken.size === 0 ? NEVER : Math.min(this.#brokenSinceMs, nowMs);
     const acts = broken.size === 0 ? [] : allActs.filter(({ atMs }) => atMs >= this.#brokenSinceMs);
-    const it = { truth, broken, acts, earlierOutages: this.#earlierOutages, last };
+    const it = { truth, broken, acts, brokenSinceMs: this.#brokenSinceMs, earlierOutages: this.#earlierOutages, last };
     const isOwed = broken.size > 0 && wouldRestartsCure(it) && !Object.values(EXCEPTIONS).some((holds) => holds(it));
     this.#curableSinceMs = isOwed ? Math.min(this.#curableSinceMs, nowMs) : NEVER;
     this.dueAtMs = isOwed ? this.#deadlineOf(acts) : NEVER;
