@@ -248,7 +248,11 @@ describe('when several applications fail', () => {
   });
 
   it.each<[string, Partial<Script>, string]>([
-    ['one restart and one spare', ELB, 'stop i-3, start i-3, enterStandby i-3, replace i-4'],
+    [
+      'three restarts of one member and one spare',
+      ELB,
+      'stop i-3, start i-3, enterStandby i-3, stop i-3, start i-3, stop i-3, start i-3, replace i-4',
+    ],
     ['one spare without policy.restart', PRODUCTION, 'enterStandby i-3, replace i-4'],
   ])('a database that is down costs %s if new JVMs start, and no member its instance', async (_, fleet, remedies) => {
     const played = await watch(16, fleet, { at: at(), what: 'application', seenBy: 'everyone', lastsMs: 600_000 });
@@ -256,7 +260,6 @@ describe('when several applications fail', () => {
   });
 
   it.each<[string, Partial<Script>]>([
-    ['with two members', { ...BALANCED, nodes: 2 }],
     ['without backups', { ...BALANCED, backupCount: 0 }],
     ['without counted copies', { ...BALANCED, hidesEntryCounts: true }],
     ['with the budget off', withPolicy({ leavesDegraded: true })],

@@ -170,6 +170,11 @@ it('the third new instance whose member appears only at a second start is restar
   ]);
 });
 
+it('a further failure in an outage that has paged gets a message', async () => {
+  const played = await watch(5, RECOMMENDED, outage(0, 60), applicationErrors(1, 120, 50), outage(150, 60));
+  expect(played.messages.filter(({ atMs }) => atMs > at(150) && atMs < at(180))).not.toEqual([]);
+});
+
 describe('under load', () => {
   const away = (forS: number, more: object = {}) => ({ ...dependencyAway(forS), ...more }) as Trouble;
 
