@@ -40,7 +40,10 @@ export const railsBroken = (
   const isPutBack = (earlier: JournalAction, atMs: number): boolean =>
     acts.some(
       (each) =>
-        each.kind === 'register' && each.target === earlier.target && each.atMs > earlier.atMs && each.atMs <= atMs,
+        ['register', 'exitStandby'].includes(each.kind) &&
+        each.target === earlier.target &&
+        each.atMs > earlier.atMs &&
+        each.atMs <= atMs,
     );
   const crossing = taking.filter(({ target, atMs }, index) =>
     taking

@@ -64,15 +64,26 @@ export const removalsOf = (
     const instance = region.instances.all().find(({ id }) => id === instanceId);
     return instance === undefined || instance.group === routing.at(atMs);
   };
+  // The spare of a replacement that was called off is terminated once the member has returned from Standby.
+  const isNeedlessSpare = (instanceId: string): boolean => {
+    const launchedAtMs =
+      region.activities.of(null).findLast((each) => each.instanceId === instanceId)?.startedAtMs ?? 0;
+    const standby = acts.filter(({ kind, outcome }) => kind.endsWith('Standby') && outcome === 'done');
+    return (
+      standby.findLast(({ atMs }) => atMs <= launchedAtMs)?.kind === 'enterStandby' &&
+      standby.find(({ atMs }) => atMs > launchedAtMs)?.kind === 'exitStandby'
+    );
+  };
   const killed = acts
     .filter(({ kind, outcome }) => outcome === 'done' && LETHAL.includes(kind))
-    .filter(({ target, atMs }) => isAmongUsers(target, atMs))
+    .filter(({ target, atMs }) => isAmongUsers(target, atMs) && !isNeedlessSpare(target))
     .map(({ target, atMs }) => ({ what: 'killed' as const, instanceId: target, atMs }));
   const evicted = region.instances.all().flatMap(({ id, address }) => {
     const atMs = truth.goneAtMs(address);
     if (atMs === null) return [];
     const byFault = removesItself && victims.some(({ instanceId }) => instanceId === id);
-    const isExcused = byFault || isRetired(id) || isRefreshed(region.activities, id) || !isAmongUsers(id, atMs);
+    const isExcused =
+      byFault || isRetired(id) || isNeedlessSpare(id) || isRefreshed(region.activities, id) || !isAmongUsers(id, atMs);
     return isExcused ? [] : [{ what: 'evicted' as const, instanceId: id, atMs }];
   });
   return [...killed, ...evicted, ...(isLeftToAws ? terminatedByAws(region.activities) : [])];
