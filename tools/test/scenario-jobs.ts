@@ -34,6 +34,7 @@ const ALONE: Readonly<Record<string, readonly string[]>> = {
   'runs a real collection': ['real-gc', 'medium-gc', 'long-gc', 'repeated-pauses', 'data-grows'],
   'starves its members': ['all-starved'],
   'runs Spring Boot': SCENARIOS.filter(({ app }) => app === 'spring').map(({ name }) => name),
+  'has failed beside other labs': ['the-incident-host', 'courier-killed', 'poison-call', 'rehearsal'],
   'boots nine members': ['large-zone-with-master'],
 };
 
