@@ -91,9 +91,7 @@ export const outageAfter = (known: Outage | undefined, sample: OutageSample): Ou
     nowMs - sinceMs >= ALERT_TIMES.unconfirmedPageMs &&
     mostMsOf(affected, nowMs - MINUTE_MS) >= ALERT_TIMES.outagePageMs;
   const rounded = Math.ceil(share * 100) / 100;
-  // A further failure is news once it has lasted as long as a first one must for its notification.
-  const isNews = (slices: Outage['affected']): boolean => recentMsOf(slices, nowMs) >= ALERT_TIMES.outageNotifyMs;
-  const hasReturned = same?.pageAtMs !== undefined && isNews(affected) && !isNews(same.affected);
+  const hasReturned = same?.pageAtMs !== undefined && isNews(affected, nowMs) && !isNews(same.affected, nowMs);
   return {
     ...(mostMsOf(affected) + unseenMs(sample) >= ALERT_TIMES.outageNotifyMs && { notifyAtMs: nowMs }),
     ...((confirmedMsOf(affected) >= ALERT_TIMES.outagePageMs || isLongDoubt) && { pageAtMs: nowMs }),
@@ -144,6 +142,12 @@ const confirmedMsOf = (affected: Outage['affected']): number => sum(affected.map
 
 const recentMsOf = (affected: Outage['affected'], nowMs: number): number =>
   confirmedMsOf(affected.filter(({ fromMs }) => nowMs - fromMs < GAP_MS + SLICE_MS));
+
+/** A further failure has begun in the last two slices, and has lasted as long as a first one must for its notification. */
+const isNews = (affected: Outage['affected'], nowMs: number): boolean => {
+  const latestMs = confirmedMsOf(affected.filter(({ fromMs }) => nowMs - fromMs < 2 * SLICE_MS));
+  return latestMs >= ALERT_TIMES.outageNotifyMs && latestMs === recentMsOf(affected, nowMs);
+};
 
 const mostMsOf = (affected: Outage['affected'], sinceMs = -Infinity): number =>
   sum(affected.filter(({ fromMs }) => fromMs + SLICE_MS > sinceMs).map(({ ms, mostMs = ms }) => mostMs));
