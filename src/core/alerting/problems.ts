@@ -259,13 +259,19 @@ export const isCapacityShort = ({ state, group, nowMs }: Situation): boolean => 
 
 /** The notices about a wait that an operator may want to prolong, and about load. */
 const applicationRemedyProblemsOf = (situation: Situation): readonly (Problem | null)[] => {
-  const { state, summary } = situation;
+  const { state, summary, nowMs } = situation;
+  // An overload causes errors too. Their notice must not take the place of the one for a page that is closed later.
+  const isLoaded = nowMs - (state.applicationRemedies?.load?.seenAtMs ?? -Infinity) < GAP_MS;
   const waiting = applicationRemediesOf(state).filter(({ mayBeDeliberate }) => mayBeDeliberate);
   const victims = summary.symptoms ?? [];
   return [
     ...waiting.map(({ instanceId }): Problem => {
       const about = { topic: 'check', level: 'notice', victims: [instanceId] } as const;
-      return { ...about, section: 'application-check-fails', keys: [`check ${instanceId}`] };
+      return {
+        ...about,
+        section: 'application-check-fails',
+        keys: [isLoaded ? 'check under load' : `check ${instanceId}`],
+      };
     }),
     isCapacityShort(situation)
       ? { section: 'capacity-is-short', topic: 'capacity', level: 'notice', keys: ['capacity'], victims }
