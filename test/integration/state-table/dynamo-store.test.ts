@@ -6,6 +6,7 @@ import {
   DynamoDBClient,
   GetItemCommand,
   UpdateItemCommand,
+  waitUntilTableExists,
 } from '@aws-sdk/client-dynamodb';
 import dynalite from 'dynalite';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
@@ -62,6 +63,8 @@ const freshTable = async (): Promise<string> => {
       BillingMode: 'PAY_PER_REQUEST',
     }),
   );
+  // As in AWS, a new table refuses writes until it is active.
+  await waitUntilTableExists({ client: direct, minDelay: 0.01, maxDelay: 0.1, maxWaitTime: 10 }, { TableName: table });
   return table;
 };
 

@@ -1,7 +1,7 @@
 /** Pausing over the real protocols: with Lambda down, by several operators at once, and with only the AWS CLI. */
 import { once } from 'node:events';
 import type { Server } from 'node:http';
-import { CreateTableCommand, DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import { CreateTableCommand, DynamoDBClient, waitUntilTableExists } from '@aws-sdk/client-dynamodb';
 import dynalite from 'dynalite';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { printedCommand, updateItemByHand } from '../../../lab/aws/cli-commands.ts';
@@ -39,6 +39,8 @@ beforeAll(async () => {
       BillingMode: 'PAY_PER_REQUEST',
     }),
   );
+  // As in AWS, a new table refuses writes until it is active.
+  await waitUntilTableExists({ client: direct, minDelay: 0.01, maxDelay: 0.1, maxWaitTime: 10 }, { TableName: TABLE });
   store = createDynamoStore({ table: TABLE, clients });
   for (const fleet of ['api', 'web']) {
     await store.save(fleet, { expectedVersion: 0, state: stateWith(1), lease: null });
