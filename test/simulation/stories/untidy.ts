@@ -19,7 +19,7 @@ import { type Story, story } from './story.ts';
 const { hang, crash, stall, 'host-gone': hostGone } = FAULTS;
 const ALWAYS = { at: at(-20), lastsMs: Infinity } as const;
 /** The policy that `quorate init` writes. */
-const AS_INIT = { ...PRODUCTION, heartbeatMs: 60_000, failover: 'tell', policy: { restart: true } } as const;
+export const AS_INIT = { ...PRODUCTION, heartbeatMs: 60_000, failover: 'tell', policy: { restart: true } } as const;
 const NO_RESTART = { ...AS_INIT, policy: {} } as const;
 const ELB = { ...AS_INIT, hasElbChecks: true } as const;
 
