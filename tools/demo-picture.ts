@@ -1,4 +1,4 @@
-/** `node tools/demo-picture.ts`: takes the manual's screenshot of an incident report, from the demo's stored recording. */
+/** `node tools/demo-picture.ts`: takes the manual's screenshots of an incident report, from the demo's stored recording. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { chromium } from 'playwright-core';
@@ -13,6 +13,9 @@ import { reportOf } from '../src/incidents/report/summary.ts';
 export const PICTURED = 'metaspace-zombie';
 const PICTURE = join(HOME, 'docs/images/incident-report.png');
 const VIEWPORT = { width: 1200, height: 1262 };
+/** The README shows only the top of the report, down to this card. */
+const SUMMARY = join(HOME, 'docs/images/incident-summary.png');
+const LAST_CARD = 'section:has(> h2:text-is("Probable cause"))';
 
 /** @throws Error without Chromium */
 export const takePicture = async (): Promise<void> => {
@@ -26,6 +29,8 @@ export const takePicture = async (): Promise<void> => {
     const page = await browser.newPage({ viewport: VIEWPORT });
     await page.setContent(html);
     await page.screenshot({ path: PICTURE });
+    const { y = 0, height = 0 } = (await page.locator(LAST_CARD).boundingBox()) ?? {};
+    await page.screenshot({ path: SUMMARY, clip: { x: 0, y: 0, width: VIEWPORT.width, height: y + height + 14 } });
   } finally {
     await browser.close();
   }

@@ -1,6 +1,6 @@
 /**
  * The conditions under which Quorate cannot observe a failure. They are the only exceptions that the judge allows, and
- * docs/safety.md states the same ones.
+ * docs/rules.md states the same ones.
  */
 export const LIMITS = {
   'not-watching': 'Quorate does not run, cannot see the cluster, or has not yet seen it serve.',

@@ -11,19 +11,19 @@ export const remedyFields = {
   restart: v.pipe(
     v.exactOptional(v.boolean(allowed('true or false'))),
     v.description(
-      'Restarts a killed, crashed or degraded member on its host. See docs/how-it-works.md for when its instance is replaced instead. Needs a systemd unit or a container. The profile fast turns it on. Default false.',
+      'Restarts a killed, crashed or degraded member on its host. See docs/rules.md for when its instance is replaced instead. Needs a systemd unit or a container. The profile fast turns it on. Default false.',
     ),
   ),
   restartMajority: v.pipe(
     v.exactOptional(v.boolean(allowed('true or false'))),
     v.description(
-      'Kills and restarts members that hang together, if the other members hold a copy of every map entry. Needs restart and two backups of all maps, and cannot be combined with prefer: data. See docs/safety.md for the other conditions. Default false.',
+      'Kills and restarts members that hang together, if the other members hold a copy of every map entry. Needs restart and two backups of all maps, and cannot be combined with prefer: data. See docs/rules.md for the other conditions. Default false.',
     ),
   ),
   deregisterAfter: v.pipe(
     durationOrOff,
     v.description(
-      `How long a member may fail before it is deregistered from the load balancer, with the exceptions in docs/how-it-works.md. Write off to wait for its eviction; a degraded member is still drained. The profile fast sets 0s. The profile careful and low-cost mode default to off. Behind a Network Load Balancer it is always off. Default ${formatDuration(DEREGISTER_AFTER_MS)}.`,
+      `How long a member may fail before it is deregistered from the load balancer, with the exceptions in docs/rules.md. Write off to wait for its eviction; a degraded member is still drained. The profile fast sets 0s. The profile careful and low-cost mode default to off. Behind a Network Load Balancer it is always off. Default ${formatDuration(DEREGISTER_AFTER_MS)}.`,
     ),
   ),
   failureBudget: v.pipe(

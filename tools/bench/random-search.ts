@@ -18,7 +18,7 @@ export const RANDOM_SEARCH = [
   '',
   'The time is weighted by the share of the requests that fail. Worse means more sessions lost or unreachable, or over 5 s more of that time.',
   '',
-  'Of the 25 worse stories, 17 match a [trade-off](safety.md#when-doing-nothing-is-better). Seven of the others had more failed requests, and in one, 23 % of the sessions were still unreachable at the end.',
+  'Of the 25 worse stories, 17 match a [trade-off](rules.md#when-doing-nothing-is-better). Seven of the others had more failed requests, and in one, 23 % of the sessions were still unreachable at the end.',
   '',
   'The search also checks [the guarantees](safety.md#the-guarantee). In the 2,010 stories, it found these faults:',
   '',
@@ -42,5 +42,5 @@ export const RANDOM_SEARCH = [
   '| A needless page | 0 |',
   '| An overloaded fleet rejected over 30 s of traffic more than without Quorate | 0 |',
   '',
-  'Needless means that without Quorate, the fleet had served every request in time and lost no session for three minutes. Rarer findings exist. In three of the 4,243 stories of seeds 850219075 and 974083385, a [trade-off](safety.md#when-doing-nothing-is-better) in an overload led to more rejected traffic or to a page.',
+  'Needless means that without Quorate, the fleet had served every request in time and lost no session for three minutes. Rarer findings exist. In three of the 4,243 stories of seeds 850219075 and 974083385, a [trade-off](rules.md#when-doing-nothing-is-better) in an overload led to more rejected traffic or to a page.',
 ];

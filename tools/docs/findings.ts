@@ -32,8 +32,8 @@ export const findingsReference = (): string =>
       ['Id', 'See'],
       [
         [code(MISSING_COPIES), linkTo('docs/tuning.md, "Raise the backup count"')],
-        [code(SHORT_TOLERANCE), linkTo('docs/how-it-works.md, "Tolerances"')],
-        [code(LOW_RATE_LIMIT), linkTo('docs/safety.md, "The rules"')],
+        [code(SHORT_TOLERANCE), linkTo('docs/rules.md, "Eviction"')],
+        [code(LOW_RATE_LIMIT), linkTo('docs/rules.md, "Safety rules"')],
       ],
     ),
     '## The steps to the recommended set-up',

@@ -111,7 +111,7 @@ export const EVENT_SCHEMAS = {
   }),
   ActHeld: v.object({
     ...commonFields,
-    rail: described(v.string(), 'the safety rule that blocks the action, see docs/safety.md'),
+    rail: described(v.string(), 'the safety rule that blocks the action, see docs/rules.md'),
     instanceId: v.nullable(v.string()),
     reason: v.string(),
     untilMs: described(v.nullable(v.number()), 'null: until something changes'),

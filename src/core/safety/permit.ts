@@ -2,7 +2,7 @@
  * The permit: the single table of the safety rules that each destructive action must pass. Every plan is checked
  * against it (`withPermit`). Planners and reports also consult it in advance, to choose another action or to say what
  * blocks one. All rules for an action are evaluated, even after one has blocked it, so that "why did Quorate not act?"
- * gets a complete answer. The rules read the facts of this tick (../facts/), and docs/safety.md describes them.
+ * gets a complete answer. The rules read the facts of this tick (../facts/), and docs/rules.md describes them.
  */
 
 import {

@@ -67,7 +67,7 @@ const doubtAboutSurvivor = ({ state, facts, nodes, observation }: Assessment, id
   if (member === undefined || node === undefined || instance === undefined) return `${id} cannot be evaluated`;
   if (typeof backupConfigOf(node, observation.nowMs) === 'string') return `the backup count of ${id} is outdated`;
   const isShort = nodes.some(({ instanceId, shortage }) => instanceId === id && shortage !== undefined);
-  // Most fleets have no heap metrics, so `unknown` passes on purpose (docs/safety.md, "Actions without evidence").
+  // Most fleets have no heap metrics, so `unknown` passes on purpose (docs/rules.md, "Actions without evidence").
   if (isShort || heapRoomOf(node) === 'short') return `${id} is short of memory`;
   if (standingOf(instance) !== 'serving' || instance.impairments.length > 0 || instance.isRetiring === true)
     return `the instance ${id} is impaired or leaving`;

@@ -567,7 +567,7 @@ export const RULES: readonly AuditRule[] = [
     },
     remedy: ({ startupGraceMs }) =>
       `remove policy.startupGrace from the fleets file, or set it to at least ${formatDuration(startupGraceMs)}, and deploy. If no boot takes that long, shorten the group's HealthCheckGracePeriod instead`,
-    source: 'docs/how-it-works.md, "Restarting members"',
+    source: 'docs/rules.md, "Startup grace"',
   },
   {
     name: 'suspended processes',

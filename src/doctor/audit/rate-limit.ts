@@ -48,7 +48,7 @@ export const rateLimitAdvice = ({ fleet: { policy }, group }: AuditFacts): reado
         ...FREE,
         risk: `if a bad release makes one member after another fail, Quorate kills ${proposed} in an hour before it stops`,
       },
-      source: 'docs/safety.md, "The rules"',
+      source: 'docs/rules.md, "Safety rules"',
     },
   ];
 };

@@ -49,7 +49,7 @@ export const toleranceFindings = (
       remedy: `remove the cause of the pause, or set ${change}, and deploy`,
       commands: [],
       flags: [],
-      source: 'docs/safety.md, "The profile fast"',
+      source: 'docs/rules.md, "Fast kill"',
       ...tradeOffsOf(bounds, { apply }),
     },
   ];

@@ -122,7 +122,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)('Getting started', () 
     rmSync(join(base, /quorate-\S+\.tgz/.exec(commandsWith('npm install').join())?.[0] ?? ''));
 
     let last = '';
-    for (const command of commandsWith('npm ci')) last = await runCommand(command, clone);
+    for (const command of commandsWith('npm ci', 'docs/deploy.md')) last = await runCommand(command, clone);
 
     expect(last).toContain('deployed');
   });

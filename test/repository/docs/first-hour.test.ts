@@ -1,8 +1,6 @@
 /** Checks the first pages of the manual against what Quorate prints. `WRITE=1` regenerates their sample output. */
 import { readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { statusLines } from '../../../src/cli/inspect/status-lines.ts';
-import { processTerminal } from '../../../src/cli/shared/terminal.ts';
 import { tellPeople } from '../../../src/core/alerting/notifications.ts';
 import type { Observation } from '../../../src/core/model/observation.ts';
 import type { State } from '../../../src/core/model/state.ts';
@@ -12,7 +10,6 @@ import { HOME, versionOf } from '../../../src/deploy/home.ts';
 import type { RecordedTick } from '../../../src/incidents/recording/format.ts';
 import { readRecording } from '../../../src/incidents/recording/read.ts';
 import { writeMessage } from '../../../src/views/message.ts';
-import { statusOf } from '../../../src/views/status.ts';
 import { newFile, quorate } from '../../support/cli/cli.ts';
 import { read } from './manual.ts';
 import { expectShown } from './shown.ts';
@@ -68,29 +65,15 @@ describe('An incident', () => {
     expectShown(PAGE, 'first message', first!);
     expectShown(PAGE, 'last message', last!);
   });
-
-  it('shows the status after the first message', () => {
-    const tick = nextOf(ticks.find(hasNotified)!);
-    const row = { version: 1, state: stateOf(tick), lease: null, watcher: null, pause: null, orders: [] };
-    const lines = statusLines(statusOf('api', row, tick.atMs), FLAGS, { ...processTerminal, colours: false });
-
-    expectShown(PAGE, 'status', lines.slice(0, lines.findIndex((line) => line.startsWith('because')) + 1).join('\n'));
-  });
-
-  it("shows the report's summary", async () => {
-    const { out } = await quorate('report', RECORDING, '--out', newFile());
-
-    expectShown(PAGE, 'report', out.replace(/\nreport .*$/, ''));
-  });
 });
 
-describe('The README', () => {
-  it("shows the audit's table, and what a short heartbeat timeout would achieve", () => {
+describe('Audit', () => {
+  it('shows its table, and what a short heartbeat timeout would achieve', () => {
     const audit = read('test/unit/doctor/golden/first-look.txt');
     const [table = 'no table'] = /^Time until .*?(?=\n\n)/ms.exec(audit) ?? [];
     const [shortTimeout = 'no short timeout'] = /A heartbeat timeout of [^.]+\./.exec(audit) ?? [];
 
-    expectShown('README.md', 'audit', `${table}\n\n${shortTimeout}`);
+    expectShown('docs/audit.md', 'audit', `${table}\n\n${shortTimeout}`);
   });
 });
 

@@ -69,6 +69,7 @@ describe('links in messages, alarms and comments', () => {
     ['docs/frameworks.md', ['Apereo CAS']],
     ['docs/how-it-works.md', ['Drain, restart, replace', 'Restarting members']],
     ['docs/safety.md', ['The profile fast', 'The rules']],
+    ['docs/failover.md', ['Experimental routing', 'Session snapshots']],
     ['docs/security.md', ['Entry points']],
     ['docs/troubleshooting.md', ['Notifications']],
     ['docs/tuning.md', ['Raise the backup count', 'Recommended settings', 'Why not just tune Hazelcast?']],

@@ -43,12 +43,12 @@ describe('the manual', () => {
   });
 
   it("states each of the judge's limits, and no other", () => {
-    const stated = [...read('docs/safety.md').matchAll(/<!--limit:([\w-]+)-->/g)];
+    const stated = [...read('docs/rules.md').matchAll(/<!--limit:([\w-]+)-->/g)];
     expect(new Set(stated.map(([, id]) => id))).toEqual(new Set(Object.keys(LIMITS)));
   });
 
   it('states each trade-off of the random search, and no other', () => {
-    const stated = [...read('docs/safety.md').matchAll(/<!--trade-off:([\w-]+)-->/g)];
+    const stated = [...read('docs/rules.md').matchAll(/<!--trade-off:([\w-]+)-->/g)];
     expect(stated.map(([, id]) => id)).toEqual(TRADE_OFFS.map(({ story }) => story.name));
   });
 
@@ -61,7 +61,7 @@ describe('the manual', () => {
   it('explains every safety rule under its name, and has a runbook entry for it', () => {
     const union = /type SafetyRuleId =([^;]+);/.exec(read('src/core/model/actions.ts'))?.[1] ?? '';
     const rules = union.match(/I\d+/g) ?? [];
-    const safety = read('docs/safety.md').toLowerCase();
+    const safety = read('docs/rules.md').toLowerCase();
 
     expect(rules.length).toBeGreaterThan(7);
     expect(rules.filter((rule) => !safety.includes(ruleName(rule).toLowerCase()))).toEqual([]);

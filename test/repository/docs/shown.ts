@@ -3,10 +3,10 @@ import { writeFileSync } from 'node:fs';
 import { expect } from 'vitest';
 import { read } from './manual.ts';
 
-/** Expects `text` as a code block between the page's markers `<!-- shown: NAME -->` and `<!-- /shown -->`. */
-export const expectShown = (page: string, name: string, text: string): void => {
+/** Expects `markdown` between the page's markers `<!-- shown: NAME -->` and `<!-- /shown -->`. */
+export const expectBetween = (page: string, name: string, markdown: string): void => {
   const between = new RegExp(`(<!-- shown: ${name} -->\\n)[^]*?(<!-- /shown -->)`);
-  const block = `\`\`\`\n${text}\n\`\`\`\n`;
+  const block = `${markdown}\n`;
   if (process.env['WRITE'] === '1') {
     writeFileSync(
       page,
@@ -15,3 +15,7 @@ export const expectShown = (page: string, name: string, text: string): void => {
   }
   expect(between.exec(read(page))?.[0]).toContain(block);
 };
+
+/** Expects `text` as a code block between those markers. */
+export const expectShown = (page: string, name: string, text: string): void =>
+  expectBetween(page, name, `\`\`\`\n${text}\n\`\`\``);

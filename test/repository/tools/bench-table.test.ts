@@ -145,7 +145,7 @@ describe('the plan of the table', () => {
     expect(stored.sessions[0]?.machine).toEqual(MACHINE);
     expect(stored.sessions[0]?.runs).toHaveLength(PLAN.length - 8);
     expect(linesOf(pageOf(stored), 'Hang')[0]?.slice(0, 3)).toEqual(['1,234', '1,234', '7']);
-    expect(pageOf(stored)).toMatch(/^- abc1234: Long pause, .*\n- def5678: Hang, Packet loss$/m);
+    expect(stored.sessions.map((each) => each.machine.commit)).toEqual(expect.arrayContaining(['abc1234', 'def5678']));
   });
 
   it('tries a run without a result once more, and then gives up', () => {
@@ -175,8 +175,6 @@ describe('the table', () => {
       '150 (100-220)',
       'better',
     ]);
-    expect(page).toContain('rest on 4 of the 99 planned runs');
-    expect(page).toContain('commit abc1234');
   });
 
   it.each([
@@ -329,7 +327,7 @@ describe('the table', () => {
     ).toEqual(expected);
   });
 
-  it('counts only the commits at which Quorate was measured', () => {
+  it('says if Quorate was measured at several commits, and names none', () => {
     const session = (commit: string, runs: readonly PlannedRun[]) => ({
       command: 'npm run bench',
       machine: { ...MACHINE, commit },
@@ -340,8 +338,8 @@ describe('the table', () => {
       session('abc1234', PLAN.slice(3)),
       session('def5678', PLAN.slice(2, 3)),
     ];
-    expect(pageOf(report([], { sessions }))).toContain('with Quorate at 2 different commits.');
-    expect(pageOf(report([], { sessions: sessions.slice(0, 2) }))).toContain('with Quorate at commit abc1234.');
+    expect(pageOf(report([], { sessions }))).toContain('with several versions of Quorate.');
+    expect(pageOf(report([], { sessions: sessions.slice(0, 2) }))).not.toMatch(/several versions|abc1234/);
   });
 
   it.each([

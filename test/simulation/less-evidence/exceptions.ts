@@ -1,7 +1,7 @@
 /** Where a gap may permit more. No other field of the observation may. */
 
 /**
- * Quorate acts without this evidence on purpose, as docs/safety.md says under "Actions without evidence". The fields are
+ * Quorate acts without this evidence on purpose, as docs/rules.md says under "Actions without evidence". The fields are
  * not replayed. A case without any has no block to lose, or a deadline that outlasts the stories.
  */
 export const ON_PURPOSE: Readonly<Record<string, readonly string[]>> = {

@@ -26,7 +26,7 @@ it('makes exceptions only for fields that exist', () => {
 });
 
 it('has the exceptions that the manual states', () => {
-  const manual = readFileSync(new URL('../../../docs/safety.md', import.meta.url), 'utf8');
+  const manual = readFileSync(new URL('../../../docs/rules.md', import.meta.url), 'utf8');
   expect([...manual.matchAll(/<!--without-evidence:([\w-]+)-->/g)].map(([, id]) => id)).toEqual(
     Object.keys(ON_PURPOSE),
   );

@@ -1,5 +1,5 @@
 /**
- * The conditions under which Quorate may be worse than doing nothing. docs/safety.md states each of them. A condition
+ * The conditions under which Quorate may be worse than doing nothing. docs/rules.md states each of them. A condition
  * reads ground truth, and never Quorate's own reasons. Do not widen one to pass a story.
  */
 import { FAULTS, processFault, threadFault } from '../stories/faults.ts';

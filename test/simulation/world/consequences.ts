@@ -13,7 +13,7 @@ const WINDOW_MS = 600_000;
  */
 const REPEATS_MAX = 40;
 
-/** With the profile `fast`, each pause of a member gets a conditional kill of its own (docs/safety.md). */
+/** With the profile `fast`, each pause of a member gets a conditional kill of its own (docs/rules.md). */
 const pauseNumberOf = (truth: Truth, { act, atMs }: Done): number => {
   const node = act.kind === 'kill' && act.ifSilentAtMs !== undefined ? truth.find(act.target.instanceId) : undefined;
   return node?.spells.filter(([, endMs]) => endMs <= atMs).length ?? 0;

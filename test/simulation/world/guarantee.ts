@@ -190,7 +190,7 @@ export class Guarantee {
   }
 }
 
-/** The commands that override the guarantee (docs/safety.md). */
+/** The commands that override the guarantee (docs/rules.md). */
 const OVERRIDING = ['evict', 'failover', 'retire'];
 
 const DESTRUCTIVE: readonly Action['kind'][] = ['kill', 'fence', 'replace', 'terminate'];

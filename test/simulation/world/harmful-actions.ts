@@ -191,7 +191,7 @@ const impatience = (truth: Truth, node: Node): Violation | null => {
     // its fault impossible to measure.
     return null;
   }
-  // A JVM that is out of memory has no tolerance (docs/how-it-works.md).
+  // A JVM that is out of memory has no tolerance (docs/rules.md).
   if (node.process === 'zombie' && node.isExhausted) return null;
   // A hung member that its peers have dropped gets the shorter fault tolerance, because it would run outside the
   // cluster even if it recovered.

@@ -1,7 +1,7 @@
 /**
  * The judge that obliges Quorate to act: if restarts would end an outage without losing data, it ends within 12 minutes
  * of the last fault or the dependency's return, plus the current retry interval. `EXCEPTIONS` is the list of
- * docs/safety.md.
+ * docs/rules.md.
  */
 import type { TickReport } from '../../../src/controller/ports.ts';
 import { ASSUMED_IN_SYNC_MS } from '../../../src/core/diagnosis/backups.ts';

@@ -72,11 +72,11 @@ const cellsOf = (run: SizeRun): readonly string[] => [
 
 export const sizeSection = ({ size }: Pick<Report, 'size'>): readonly string[] => {
   if (size === undefined) return [];
-  const { date, commit, cores, cpu } = size.machine;
+  const { date, cores, cpu } = size.machine;
   return [
     '## Large fleets',
     '',
-    `\`npm run bench -- --size\`, ${date.slice(0, 10)} (commit ${commit ?? 'unknown'}), ${cores} cores (${cpu}). The built controller runs with the real AWS clients against stubs on loopback, without TLS.`,
+    `\`npm run bench -- --size\`, ${date.slice(0, 10)}, ${cores} cores (${cpu}). The built controller runs with the real AWS clients against stubs on loopback, without TLS.`,
     "Its clock advances by its CPU time, divided by Lambda's share of a core at its memory. Each size is one run of six minutes, and a member hangs just after a probe. The state is compressed, and the recorded tick is not.",
     '',
     ...table(COLUMNS, size.runs.map(cellsOf)),

@@ -11,7 +11,7 @@ import { failuresLabelOf, type Label, recoveryLabelOf } from './chart-labels.ts'
 import { type Comparison, comparisonOf, type Verdict } from './comparison.ts';
 import { COLUMNS, ROWS, type Row, WATCH_S } from './layout.ts';
 
-// All sizes are in px. GitHub scales the chart down slightly, to the width of a README.
+// All sizes are in px. GitHub scales the chart down slightly, to the width of its page.
 const WIDTH = 900;
 const MARGIN = 16;
 /** Where the bars of each figure begin, and how long they can be. The rest is room for the longest label. */

@@ -66,6 +66,22 @@ const verdictIn = (runs: Runs, row: Row): string => {
   return compared.prices.length === 0 ? verdict : `${verdict}, at the price of ${compared.prices.join(' and ')}`;
 };
 
+/** Check these sentences whenever a row is measured again. */
+const READING: readonly string[] = [
+  '### What the benchmark shows',
+  '',
+  "Against tuning, Quorate gains most on stuck threads, repeated pauses, full request pools, a hang and a slow leak. A [local watchdog](concepts.md#why-not-a-watchdog) can end the first four too, and is not among the columns. Most other faults are a tie, although restarted members return minutes sooner. Two of Quorate's wins have a price:",
+  '',
+  '- **A vanished host** fails fewer requests because the profile `fast` waits 3 s, and tuning 10 s. For the same reason, Quorate needlessly kills a member that is offline for 6 s.',
+  '- **A cut link** loses no writes, but requests fail until the member has spent its [budget](rules.md#degraded-members) and is gone. Tuning drops it sooner, though only with [an option that we do not recommend](adr/0031-a-budget-of-failing-time.md#hazelcasts-own-remedy-for-a-cut-link). The dropped member keeps serving, so writes are lost.',
+  '',
+  'Quorate can also do worse:',
+  '',
+  '- Packet loss has the same budget, so tuning can fail fewer requests. But tuning can lose writes there.',
+  '- A host that vanishes during a probe gets the whole tolerance, so tuning can be quicker.',
+  '- Two hung members of three fail requests for longer, unless Quorate may [restart them](rules.md#restart-of-a-hung-majority). With one backup, sessions that only they hold are still lost.',
+];
+
 const comparison = (runs: Runs, rows: readonly Row[]): readonly string[] => [
   'Each cell has the **failed requests**, after any users who were logged out and any acknowledged writes that a later read did not show. Several runs are shown as their mean and range. *Still failing* means that requests still failed in the last minute of a run, so the count is a lower limit. A user whose session was unreadable at the end counts as logged out.',
   '',
@@ -74,7 +90,7 @@ const comparison = (runs: Runs, rows: readonly Row[]): readonly string[] => [
     rows.map((row) => [...lineOf(runs, row, COLUMNS, (cell) => costOf(cell) + pausesOf(cell)), verdictIn(runs, row)]),
   ),
   '',
-  '[Tuning](tuning.md#what-the-benchmark-shows) explains the results.',
+  ...READING,
   '',
   ...VERDICT_RULE,
   '',
@@ -126,38 +142,18 @@ const datesOf = (sessions: readonly Session[]): string => {
 };
 
 /** Only the cells with Quorate depend on its version. */
-const commitsOf = (sessions: readonly Session[]): string => {
-  const commits = new Set(sessions.filter(ranQuorate).map(({ machine }) => machine.commit ?? 'unknown'));
-  if (commits.size > 1) return `, with Quorate at ${commits.size} different commits`;
-  return commits.size === 0 ? '' : `, with Quorate at commit ${[...commits].join()}`;
-};
+const versionsOf = (sessions: readonly Session[]): string =>
+  new Set(sessions.filter(ranQuorate).map(({ machine }) => machine.commit)).size > 1
+    ? ', with several versions of Quorate'
+    : '';
 
-/** Names the faults of each commit, once the recommended set-up has been measured at several. */
-const faultsByCommit = (sessions: readonly Session[]): readonly string[] => {
-  const byCommit = Map.groupBy(sessions, ({ machine }) => machine.commit ?? 'unknown');
-  const lines = [...byCommit].flatMap(([commit, some]) => {
-    const faults = measured(runsOf({ sessions: some }), ROWS, [SET_UP]).map(({ fault }) => fault);
-    return faults.length === 0 ? [] : `- ${commit}: ${faults.join(', ')}`;
-  });
-  return lines.length < 2 ? [] : ['', 'The recommended set-up was measured at these commits:', '', ...lines];
-};
-
-const provenanceOf = (report: Report, runs: readonly PlayedRun[]): readonly string[] => {
+const provenanceOf = (report: Report, runs: readonly PlayedRun[]): string => {
   const sessions = report.sessions.filter((each) => each.runs.some((run) => runs.includes(run)));
-  const machines = sessions.map(({ machine }) => machine);
-  const where = machines.map(
-    ({ cores, cpu, memoryGiB, os, node, java }) =>
-      `${cores} cores (${cpu}), ${memoryGiB} GiB, ${os}, Node ${node}, ${java}`,
+  const where = sessions.map(
+    ({ machine: { cores, memoryGiB, os, node, java } }) =>
+      `${cores} cores, ${memoryGiB} GiB, ${os}, Node ${node}, ${java}`,
   );
-  const loads = runs.flatMap(({ load }) => load?.mean ?? []);
-  return [
-    `Measured ${datesOf(sessions)}${commitsOf(sessions)}. Machine: ${distinct(where)}.`,
-    ...(loads.length === 0
-      ? []
-      : [
-          `Its load average during a run, including the lab, was between ${Math.min(...loads)} and ${Math.max(...loads)}. \`tools/bench/published.json\` has each run and its commit.`,
-        ]),
-  ];
+  return `Measured ${datesOf(sessions)}${versionsOf(sessions)}. Machine: ${distinct(where)}. \`tools/bench/published.json\` has each run, with its commit, processor and load.`;
 };
 
 export const tableSection = (report: Report): readonly string[] => {
@@ -169,12 +165,12 @@ export const tableSection = (report: Report): readonly string[] => {
   }
   return [
     ...heading,
+    '![Failed requests, lost data and the time until all members serve again, for each fault](images/benchmark.svg)',
+    '',
     ...comparison(runs, measured(runs, ROWS, COLUMNS)),
     ...starter(runs),
     ...lagging(runs),
     '',
-    ...provenanceOf(report, runs),
-    ...(runs.length < planned.size ? [`The tables rest on ${runs.length} of the ${planned.size} planned runs.`] : []),
-    ...faultsByCommit(report.sessions),
+    provenanceOf(report, runs),
   ];
 };
