@@ -17,6 +17,7 @@ const pause = (seconds: number) => processFault({ kind: 'pause', lastsMs: second
 export const MANUAL_STORIES: readonly Story[] = [
   story('hang', 4, FLEET, [hang(2)]),
   story('gc8', 2, FLEET, [pause(8)]),
+  story('gc12', 4, FLEET, [pause(12)]),
   story('gc15', 4, FLEET, [pause(15)]),
   story('fast', 4, { ...FLEET, profile: 'fast', backupCount: 2 }, [hang(2)]),
   story('crash', 4, FLEET, [crash(2)]),
@@ -33,6 +34,7 @@ export const MANUAL_STORIES: readonly Story[] = [
   story('refresh', 8, { ...FLEET, drainMs: 20_000 }, [{ at: at(), what: 'refresh', everyMs: 60_000 }]),
   story('five', 8, { ...FIVE, calmMs: 360_000 }, TWO_HANG),
   story('wait', 8, { ...FLEET, calmMs: 360_000 }, TWO_HANG),
+  story('heartbeat', 12, { ...FLEET, heartbeatMs: 300_000, calmMs: 600_000 }, TWO_HANG),
   story('data', 8, { ...FLEET, calmMs: 420_000, policy: { restart: true, prefer: 'data' } }, TWO_HANG),
   story('failover', 6, { ...FLEET, failover: 'standby' }, TWO_HANG),
   story('switchover', 6, { ...FLEET, failover: 'standby' }, [command('move')(0)]),
