@@ -175,6 +175,7 @@ describe('the table', () => {
       '150 (100-220)',
       'better',
     ]);
+    expect(page).toContain('rest on 4 of the 99 planned runs');
   });
 
   it.each([

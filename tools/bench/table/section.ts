@@ -172,5 +172,6 @@ export const tableSection = (report: Report): readonly string[] => {
     ...lagging(runs),
     '',
     provenanceOf(report, runs),
+    ...(runs.length < planned.size ? [`The tables rest on ${runs.length} of the ${planned.size} planned runs.`] : []),
   ];
 };
