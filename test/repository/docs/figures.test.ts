@@ -46,6 +46,14 @@ describe('the rules', () => {
   it('name the source of every time', () => {
     expect(read(RULES).match(/\d (?:ms|s|seconds?|minutes?|hours?)\b(?!<!--).{0,30}/g)).toBeNull();
   });
+
+  it('spell out no time, because it would have no source', () => {
+    const count = 'an?|one|two|three|four|five|six|seven|eight|nine|ten|twelve|fifteen|twenty|thirty|sixty|last';
+    // An example may state the length of its story's fault.
+    const rules = read(RULES).replaceAll(/^\*\*Example\.\*\*.*$/gm, '');
+
+    expect(rules.match(new RegExp(`\\b(?:${count}) (?:seconds|minutes?|hours?)\\b.{0,30}`, 'gi'))).toBeNull();
+  });
 });
 
 describe('the guide', () => {

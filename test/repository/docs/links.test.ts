@@ -44,6 +44,10 @@ describe('links between pages', () => {
   });
 });
 
+it('keeps the FAQ, to which the READMEs of released versions link', () => {
+  expect(resolves('docs/faq.md')).toBe(true);
+});
+
 describe('links in messages, alarms and comments', () => {
   it('resolve', () => {
     const files = globSync(['{src,handlers,infra}/**/*.{ts,cjs,yml,sh}', '*.yml']);
