@@ -36,7 +36,8 @@ describe('the documentation', () => {
       // The total also includes the fixed cost of the deployment.
       expect(usd).toBeLessThanOrEqual(totalGoalUsd);
       const costSection = new RegExp(`(<!-- cost: ${kind} -->\n)[^<]*(<!-- /cost -->)`);
-      const block = `\`\`\`\n${textReport.out}\n\`\`\`\n`;
+      const amounts = textReport.out.replaceAll(/ {2}= .*$/gm, '');
+      const block = `\`\`\`\n${amounts}\n\`\`\`\n`;
       if (process.env['WRITE'] === '1') {
         writeFileSync(
           PAGE,
