@@ -7,6 +7,7 @@ import { isFlapping } from '../../core/alerting/outage.ts';
 import type { Situation } from '../../core/alerting/problem.ts';
 import { isCapacityShort, lastingBlocksOf } from '../../core/alerting/problems.ts';
 import { isAtOwner, NO_TARGET_HEALTH } from '../../core/alerting/signs.ts';
+import { ALERT_TIMES } from '../../core/alerting/times.ts';
 import { lossWithOnly } from '../../core/data/loss.ts';
 import { degradationOf } from '../../core/diagnosis/degradation.ts';
 import { overrideCommand } from '../../core/model/actions.ts';
@@ -14,6 +15,7 @@ import { applicationRemediesOf } from '../../core/model/application-remedies.ts'
 import { isSame } from '../../core/model/observed/identity.ts';
 import { restartsInProgress } from '../../core/model/restarts.ts';
 import { evictionsOf } from '../../core/model/state.ts';
+import type { Eviction } from '../../core/model/stored/eviction.ts';
 import type { Symptom } from '../../core/model/symptoms.ts';
 import { ruleOf } from '../../core/safety/names.ts';
 import { awsCommand, shell } from '../../core/shell.ts';
@@ -55,6 +57,9 @@ export const causeStepOf = ({ symptom, isNetworkFault }: Pick<Culprit, 'symptom'
 
 const SEE_MEMBERS = check('check the members that fail, and whether a deployment is restarting them');
 const SEE_OWNERS = check('bring back the members that store the data, including any outside the group');
+const SEE_WAIT = check(
+  'find out what the member waits for, or what cuts it off. Do not restart it: that can lose data',
+);
 const AWAIT_DROP = check(
   'let the new member at its address start, or the heartbeat time out. Do not evict the new one',
 );
@@ -66,6 +71,15 @@ const COMPARE_PROBERS: Step = {
 const answeringOf = ({ group }: Situation): readonly string[] =>
   group.core.filter((id) => group.nodes[id]?.failingSinceMs === null);
 
+/** The members whose stall has come from a member that was killed. The remedy check says so only after their tolerance. */
+const nextToStallOf = ({ summary: { suspects = [] } }: Situation): readonly string[] =>
+  suspects.filter(({ reprieve }) => reprieve === 'futile').map(({ instanceId }) => instanceId);
+
+const movedStallOf = (situation: Situation): readonly string[] =>
+  diagnosesOf(situation, nextToStallOf(situation)).map(
+    (each) => `${each}. The fault follows the data: it has moved there from a member that was killed`,
+  );
+
 export const withoutQuorum = (situation: Situation): Wording => {
   const { state, summary } = situation;
   const share = state.incident?.loss === undefined ? lossWithOnly(state, answeringOf(situation)) : undefined;
@@ -74,7 +88,7 @@ export const withoutQuorum = (situation: Situation): Wording => {
     : 'one more failure can lose sessions';
   return {
     title: 'quorum lost',
-    why: [summary.because ?? '', ...launchFailureOf(situation), ...diagnosesOf(situation)],
+    why: [...movedStallOf(situation), summary.because ?? '', ...launchFailureOf(situation), ...diagnosesOf(situation)],
     ...(share !== undefined && { risk }),
     ...(share && { riskPercent: share.percent }),
   };
@@ -92,6 +106,7 @@ const quorumStepOf = (situation: Situation): Step => {
   if (summary.signs?.some(({ onlyBy = NO_TARGET_HEALTH }) => onlyBy !== NO_TARGET_HEALTH) === true)
     return COMPARE_PROBERS;
   if (summary.signs?.some(({ kind }) => kind === 'cut') === true) return NETWORK_STEP;
+  if (nextToStallOf(situation).length > 0) return SEE_WAIT;
   const block = mainBlock(summary.holds ?? [], state);
   if (block !== undefined && block.override?.name !== 'failover' && ruleOf(block).protectsData)
     return blockStepOf(situation);
@@ -142,19 +157,26 @@ const blockStepOf = (situation: Situation): Step => {
           text: 'bring the member back without a restart, or it is evicted when the wait ends. To give it longer',
           command: shell`keep ${instanceId ?? ''} --for 30m --reason "..."`,
         }
-      : check('find out what the member waits for, or what cuts it off. Do not restart it: that can lose data');
+      : SEE_WAIT;
   return { ...step, option: overriding };
 };
 
 const memberStepOf = (situation: Situation, instanceId: string): Step => {
   if (lastingBlocksOf(situation).length > 0 && situation.summary.mode === 'act') return blockStepOf(situation);
-  return evictionsOf(situation.state).some(isSame({ instanceId }))
+  const eviction = evictionsOf(situation.state).find(isSame({ instanceId }));
+  if (eviction === undefined)
+    return {
+      text: 'check the member. If it stays unhealthy and is not evicted, preview its eviction',
+      command: shell`evict ${instanceId} --dry-run`,
+    };
+  return hasHadItsTime(eviction, situation.nowMs)
     ? check("the eviction has not helped yet: check the member's host and its SSM agent, and end its process by hand")
-    : {
-        text: 'check the member. If it stays unhealthy and is not evicted, preview its eviction',
-        command: shell`evict ${instanceId} --dry-run`,
-      };
+    : { text: 'let the eviction finish, and follow it', command: 'status' };
 };
+
+/** An eviction is timed from its first step, because a pause or a block may have held it back before that. */
+const hasHadItsTime = ({ rungs }: Eviction, nowMs: number): boolean =>
+  rungs.some(({ outcome, startedAtMs }) => outcome === 'failed' || nowMs - startedAtMs >= ALERT_TIMES.killWaitMs);
 
 /** The title leads with the claim about requests only if it is confirmed. */
 const outageTitleOf = ({ summary }: Situation, otherwise: Subject): Subject => {
