@@ -27,6 +27,8 @@ interface GivenCommand extends Period {
   readonly instanceId: string | null;
   /** The command ran until `toMs`, and succeeded. */
   readonly isDone: boolean;
+  /** Its latest answer says that it is running, or has succeeded. */
+  readonly isAccepted?: boolean;
 }
 
 export interface ActionRecord {
@@ -67,6 +69,7 @@ export const givenCommands = (
       // An abort is answered before its rollback, whose end is therefore unknown.
       toMs: answer === undefined || (kind === 'abort' && answer.status === 'done') ? Infinity : answer.atMs,
       isDone: answer?.status === 'done' && kind !== 'abort',
+      isAccepted: answers.some((each) => each.id === id && each.status === 'accepted') || answer?.status === 'done',
     };
   });
 
@@ -101,10 +104,17 @@ const missing = ({ entries, received, omitted, atMs }: ActionRecord): readonly F
   return calls.slice(omitted).map(found('has no entry'));
 };
 
+const unrecordedRequests = ({ entries, commands, omitted }: ActionRecord): readonly Finding[] =>
+  commands
+    .filter(({ isAccepted, request }) => isAccepted && !entries.some((each) => each.request?.id === request.id))
+    .slice(omitted)
+    .map(({ fromMs, request }) => ({ atMs: fromMs, detail: `the request ${request.id} has no entry` }));
+
+/** A request is no call. `misattributed` compares it with the commands. */
 const invented = ({ entries, received }: ActionRecord): readonly Finding[] => {
   const unused = new Set(received);
   return entries
-    .filter(({ result }) => result !== 'unknown' && result !== 'failed')
+    .filter(({ action, result }) => action !== 'request' && result !== 'unknown' && result !== 'failed')
     .filter((entry) => {
       const own = [...unused].find((call) => call.isAccepted && isSame(call, entry));
       return own === undefined || !unused.delete(own);
@@ -131,7 +141,7 @@ const isTakenOver = (record: ActionRecord, command: GivenCommand, entry: Entry):
   if (entry.action === 'killIfSilent') return true;
   const isOwn = ({ target, atMs }: Pick<Entry, 'atMs' | 'target'>): boolean =>
     target === command.instanceId && atMs >= command.fromMs && atMs <= Math.min(command.toMs, entry.atMs + TICK_MS);
-  if (entry.action === 'stop' || !record.standbys.some(isOwn)) return false;
+  if (entry.action === 'stop' || entry.action === 'request' || !record.standbys.some(isOwn)) return false;
   const own = record.entries.filter(isOwn);
   const stop = own.find(({ action }) => action === 'stop');
   const dueAtMs = (stop?.atMs ?? Infinity) + (stop?.result === 'failed' ? 0 : record.stopDeadlineMs);
@@ -163,7 +173,7 @@ const unannounced = ({ entries, atMs }: ActionRecord, { messages }: Pick<UserVie
   entries
     .filter(
       ({ action, result }) =>
-        !['start', 'fence', 'switch'].includes(action) && !['failed', 'declined'].includes(result),
+        !['start', 'fence', 'switch', 'request'].includes(action) && !['failed', 'declined'].includes(result),
     )
     .filter((entry) => {
       const later = messages.filter((each) => each.atMs >= entry.atMs);
@@ -183,7 +193,7 @@ const unannounced = ({ entries, atMs }: ActionRecord, { messages }: Pick<UserVie
 export const judgeRecord = (seen: ActionRecord, view: Pick<UserView, 'messages' | 'originMs'>): readonly Breach[] => {
   const record = { ...seen, entries: [...new Map(seen.entries.map((each) => [each.number, each])).values()] };
   const findings: readonly (readonly [Rule, readonly Finding[]])[] = [
-    ['action-not-recorded', missing(record)],
+    ['action-not-recorded', [...missing(record), ...unrecordedRequests(record)]],
     ['action-invented', invented(record)],
     ['entry-changed', changed(seen.entries)],
     ['wrong-requester', misattributed(record)],

@@ -35,7 +35,7 @@ export const readRecord = async (stage: Stage, build: string): Promise<ActionRec
   const { state = '{}', orders = '[]' } = await storedRow(stage);
   return {
     atMs,
-    entries: actions.filter(isOnMember),
+    entries: actions.filter((each) => isOnMember(each) || each.action === 'request'),
     omitted: omittedActions,
     received: actionsOf(stage.region.journal.find())
       .map(({ kind, outcome, ...call }) => ({

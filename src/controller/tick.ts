@@ -8,7 +8,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { loggedActions, withActionLog, withHostAnswers } from '../core/alerting/action-log.ts';
+import { loggedActions, withActionLog, withHostAnswers, withRequests } from '../core/alerting/action-log.ts';
 import type { Message } from '../core/alerting/message.ts';
 import { tellPeople } from '../core/alerting/notifications.ts';
 import { finalCheckQuestions } from '../core/diagnosis/extra-probes.ts';
@@ -84,8 +84,10 @@ export const tick = async (context: TickContext, leasedRow: LeasedRow): Promise<
   const decision = step(policy, leasedRow.state, observation);
   const { plan, nodes } = decision;
   const { nowMs, commands, pause, orders } = observation;
-  const answered = withHostAnswers(decision.state, nowMs, commands, plan.kind === 'act' ? [] : await pendingAnswers);
-  const planned = { before: leasedRow.state, state: answered, nodes, observation };
+  const decided = { before: leasedRow.state, state: decision.state, nodes, observation };
+  const lateAnswers = plan.kind === 'act' ? [] : await pendingAnswers;
+  const answered = withHostAnswers(withRequests(decided), nowMs, commands, lateAnswers);
+  const planned = { ...decided, state: answered };
 
   // The notification about an action is decided after the action has run. A notification is stored before it is sent, so a
   // write conflict sends none. If the store fails after an action, the notification is sent all the same.

@@ -14,7 +14,7 @@ export const actionName = ({ action, desired, result }: ActionEntry): string => 
   return desired === undefined ? (NAMES.get(action) ?? action) : `scale to ${desired}`;
 };
 
-export const isOnMember = ({ action }: ActionEntry): boolean => action !== 'scale' && action !== 'switch';
+export const isOnMember = ({ target }: ActionEntry): boolean => target !== 'blue' && target !== 'green';
 
 export const targetName = (entry: ActionEntry): string => (isOnMember(entry) ? entry.target : `${entry.target} group`);
 

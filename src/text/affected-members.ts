@@ -8,12 +8,16 @@ import type { Affected } from '../core/model/stored/history.ts';
 export const conditionOf = ({ condition, askedBy }: Affected): string =>
   condition === 'Healthy' && askedBy === undefined ? 'Suspect' : condition;
 
-/** Whether the member recovered because Quorate restarted it, and not by itself. */
-export const isOnlyRestarted = ({ fate, restart }: Affected): boolean => fate === 'recovered' && restart === 'rejoined';
+/** Whether the diagnosis had found nothing yet, as for a member that an operator removes. */
+export const hasNoFault = ({ condition }: Pick<Affected, 'condition'>): boolean =>
+  condition === 'Healthy' || condition === 'Retiring';
 
-/** Earlier versions also stored the requester of a later restart in `askedBy`, so it proves only an eviction without one. */
-export const provenRequesterOf = ({ fate, restart, askedBy }: Affected): string | undefined =>
-  fate === 'evicted' && restart === undefined ? askedBy : undefined;
+/**
+ * Earlier versions also stored the requester of a later restart in `askedBy`. So it proves only an eviction without a
+ * restart, or an action on a member that had no fault.
+ */
+export const provenRequesterOf = (member: Affected): string | undefined =>
+  hasNoFault(member) || (member.fate === 'evicted' && member.restart === undefined) ? member.askedBy : undefined;
 
 /** The most instance ids that fit a message's subject beside its text. */
 export const NAMED_MEMBERS_MAX = 3;

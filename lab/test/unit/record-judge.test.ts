@@ -19,6 +19,11 @@ it.each<readonly [string, Partial<ActionRecord>, string]>([
   ['a later command', { entries: requested, commands: [{ ...command, fromMs: 110_000 }] }, 'wrong-requester'],
   ['a finished command', { entries: requested, commands: [{ ...command, toMs: 60_000 }] }, 'wrong-requester'],
   ['a command that is not named', { commands: [command] }, 'wrong-requester'],
+  [
+    'a request without an entry',
+    { commands: [{ ...command, isDone: false, isAccepted: true }] },
+    'action-not-recorded',
+  ],
   ['a kill that no message lists', { entries: [{ ...entry, number: 2 }] }, 'action-not-announced'],
 ])('judges %s', (_, change, rule) => {
   const record = {

@@ -1,8 +1,7 @@
-/** The rows of `quorate history`: each incident, each action, and each affected member that no action accounts for. */
+/** The rows of `quorate history`: each incident, each action and request, and each member that these do not account for. */
 
-import { firstActionOn } from '../../core/alerting/action-log.ts';
 import type { ActionEntry } from '../../core/model/stored/action-log.ts';
-import type { Affected, Incident } from '../../core/model/stored/history.ts';
+import type { Incident } from '../../core/model/stored/history.ts';
 import {
   actionName,
   describeOmitted,
@@ -11,13 +10,14 @@ import {
   requesterName,
   targetName,
 } from '../../text/actions.ts';
-import { isOnlyRestarted, listMembers, provenRequesterOf } from '../../text/affected-members.ts';
 import { describeData } from '../../text/claims.ts';
+import { failoverOutcomeOf } from '../../text/failover-outcome.ts';
 import { describeImpact } from '../../text/impact.ts';
 import { AFFECTED_MIN_MS, describeLength, episodesOf, timesOf } from '../../text/incident-times.ts';
 import { span } from '../../text/span.ts';
 import { wrapped } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
+import { memberRows } from './history-members.ts';
 import { BY_WIDTH, formatLocalTime, type HistoryRow, tableLines } from './history-table.ts';
 import { caveatLines } from './report-lines.ts';
 
@@ -45,7 +45,10 @@ export const historyLines = (fleetHistory: FleetHistory, nowMs: number, terminal
   const omitted =
     omittedActions === 0 ? [] : [`${describeOmitted(omittedActions)}: the history could not store them all`];
   const rows = [
-    ...incidents.flatMap((each) => [...incidentRows(each, nowMs, terminal), ...memberRows(each, actions)]),
+    ...incidents.flatMap((each) => {
+      const own = actions.filter(({ atMs }) => atMs >= each.sinceMs && atMs < (each.endedMs ?? Infinity));
+      return [incidentRow(each, own, nowMs, terminal), ...memberRows(each, own), ...episodeRows(each)];
+    }),
     ...actions.map((each, index) => actionRow(each, actions[index - 1])),
   ];
   return [
@@ -78,18 +81,24 @@ const actionRow = (entry: ActionEntry, previous: ActionEntry | undefined): Histo
       result,
     ],
     notes: [
-      ...(entry.request && !isNextStep ? [`requested by ${by}: ${entry.request.reason}`] : []),
+      ...(entry.request && entry.request.id !== previous?.request?.id
+        ? [`requested by ${by}: ${entry.request.reason}`]
+        : []),
       ...(describeResult(entry) === result ? [] : [describeResult(entry)]),
     ],
   };
 };
 
-const incidentRows = (incident: Incident, nowMs: number, terminal: Terminal): readonly HistoryRow[] => {
+const incidentRow = (
+  incident: Incident,
+  actions: readonly ActionEntry[],
+  nowMs: number,
+  terminal: Terminal,
+): HistoryRow => {
   const { sinceMs, cluster, because, members, failover, failoverFailure, loss, impacts = [] } = incident;
   const times = timesOf(incident);
   const length = describeLength(times, nowMs);
   const lasted = times.endMs === null ? paint(terminal, 'red', length) : length;
-  const episodes = episodesOf(incident);
   const isQuorumLost = NO_QUORUM_CONDITIONS.includes(cluster);
   // Two kinds of impact are left out here, because they are printed on their own lines below: unhealthy members, and a
   // confirmed loss of quorum.
@@ -98,67 +107,48 @@ const incidentRows = (incident: Incident, nowMs: number, terminal: Terminal): re
     `Incident${members.some(({ isRehearsal }) => isRehearsal) ? ' (rehearsal)' : ''}: ${lasted}, ${describeRequestImpact(times.affectedMs)}`,
     isQuorumLost && `${cluster}: ${because}`,
     ...others.filter((kind) => kind !== 'requests' || members.length === 0).map(describeImpact),
-    incident.otherMembers && `also affected: ${listMembers(incident.otherMembers)}`,
-    failover && describeFailover(failover),
+    ...failoverNotes(incident, actions),
     failoverFailure !== undefined && failoverFailure !== failover?.end && `a failover failed: ${failoverFailure}`,
     loss && describeData({ loss }),
     members.length + others.length === 0 &&
       failover === undefined &&
       !isQuorumLost &&
-      'requests failed, but all members were healthy',
+      (incident.reported ?? loss) === undefined &&
+      'no member failed for longer than its tolerance',
   ].filter((each) => typeof each === 'string');
-  return [
-    { atMs: sinceMs, notes },
-    ...episodes.flatMap((each, index) => [
-      ...(index === 0 ? [] : [{ atMs: each.sinceMs, notes: ['The incident resumes'] }]),
-      ...(each.endMs === null
-        ? []
-        : [{ atMs: each.endMs, notes: [`Recovered after ${span(each.endMs - each.sinceMs)}`] }]),
-    ]),
-  ];
+  return { atMs: sinceMs, notes };
 };
+
+const episodeRows = (incident: Incident): readonly HistoryRow[] =>
+  episodesOf(incident).flatMap((each, index) => [
+    ...(index === 0 ? [] : [{ atMs: each.sinceMs, notes: ['The incident resumes'] }]),
+    ...(each.endMs === null
+      ? []
+      : [{ atMs: each.endMs, notes: [`Recovered after ${span(each.endMs - each.sinceMs)}`] }]),
+  ]);
 
 const NO_QUORUM_CONDITIONS: readonly string[] = ['Down', 'QuorumLost', 'Split'];
 
 const describeRequestImpact = (feltMs: number): string =>
   feltMs < AFFECTED_MIN_MS ? 'no request impact' : `requests affected for ${span(feltMs)}`;
 
-const memberRows = (incident: Incident, actions: readonly ActionEntry[]): readonly HistoryRow[] =>
-  incident.members
-    .filter((member) => (firstActionOn(actions, member)?.atMs ?? Infinity) >= (incident.endedMs ?? Infinity))
-    .map((member) => {
-      const { instanceId, because, sinceMs, dueAtMs } = member;
-      const [action, by, result, ...notes] = outcomeOf(member, incident);
-      const due =
-        dueAtMs === undefined ? [] : [`in act mode it would have been evicted after ${span(dueAtMs - sinceMs)}`];
-      return {
-        atMs: Math.max(sinceMs, incident.sinceMs),
-        cells: [instanceId, because, action, by, result],
-        notes: [...notes, ...due],
-      };
-    });
-
-/** Earlier versions kept no entries, so their actions are known only from the member's outcome. */
-const outcomeOf = (
-  member: Affected,
-  { failover }: Incident,
-): readonly [action: string, by: string, result: string, ...notes: string[]] => {
-  const { fate, fateAtMs, sinceMs, askedBy, restart } = member;
-  const after = `after ${span(fateAtMs - sinceMs)}`;
-  const by = askedBy === undefined && failover === undefined ? 'Quorate' : 'unknown';
-  const requester = provenRequesterOf(member);
-  if (requester !== undefined) return ['evict', 'operator', 'done', `evicted ${after}, requested by ${requester}`];
-  if (isOnlyRestarted(member)) return ['restart', by, 'done'];
-  if (fate === 'evicted')
-    return ['evict', by, 'done', `evicted ${after}${restart === 'rejoined' ? ', and restarted' : ''}`];
-  if (fate === 'taken')
-    return ['none', '-', 'removed', `removed externally ${after}: Auto Scaling, a person or a program`];
-  return fate === 'recovered' ? ['none', '-', 'recovered', `recovered by itself ${after}`] : ['none', '-', 'unhealthy'];
-};
-
-const describeFailover = ({ path, to, because, end }: NonNullable<Incident['failover']>): string => {
-  const what = path === 'move' ? `failed over to ${to}` : 'rebuilt in place';
-  return `Quorate ${what} (${because}): ${end}`;
+const failoverNotes = (incident: Incident, actions: readonly ActionEntry[]): readonly string[] => {
+  const { failover } = incident;
+  if (failover === undefined) return [];
+  const { path, to, because } = failover;
+  const { traffic, moves, end, isIdle } = failoverOutcomeOf(incident, failover, actions);
+  const last = moves.at(-1)?.target ?? to;
+  const isOwn = path === 'move' && last === to && end === 'done';
+  const why = isOwn ? ` (${because})` : '';
+  const moved = end === 'under way' ? `traffic moved to ${last}` : `Quorate failed over to ${last}${why}`;
+  const ofTraffic = { moved: [moved], returned: [`traffic moved, and returned to ${last}${why}`], stayed: [] }[traffic];
+  if (isOwn && traffic !== 'stayed') return ofTraffic;
+  const how = {
+    done: isIdle ? 'replaced no member' : 'completed',
+    'under way': 'is under way',
+    'rolled back': `was rolled back: ${failover.end}`,
+  }[end];
+  return [...ofTraffic, `the ${path === 'move' ? `failover to ${to}` : 'rebuild in place'} (${because}) ${how}`];
 };
 
 const zoneOf = (ms: number): string =>

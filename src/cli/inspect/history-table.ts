@@ -8,6 +8,8 @@ export interface HistoryRow {
   readonly cells?: readonly [member: string, happened: string, action: string, by: string, result: string];
   /** Lines that span the columns. */
   readonly notes: readonly string[];
+  /** The row belongs to the one before it, and shows no time of its own. */
+  readonly isContinued?: boolean;
 }
 
 const HEAD = ['MEMBER', 'WHAT HAPPENED', 'ACTION', 'BY', 'RESULT'];
@@ -49,8 +51,8 @@ export const tableLines = (rows: readonly HistoryRow[], terminal: Terminal): rea
     '',
     paint(terminal, 'bold', day),
     ...timed('TIME', cellLines(HEAD)),
-    ...own.flatMap(({ atMs, cells, notes }) =>
-      timed(formatLocalTime(atMs).slice(-8), [
+    ...own.flatMap(({ atMs, cells, notes, isContinued }) =>
+      timed(isContinued ? '' : formatLocalTime(atMs).slice(-8), [
         ...cellLines(cells ?? []),
         ...notes.flatMap((note) => wrapped(note, COLUMNS - INDENT)),
       ]),

@@ -6,12 +6,12 @@
 import type { Action, ActionOutcome, PlanOutcome } from '../model/actions.ts';
 import type { CommandResult } from '../model/observed/commands.ts';
 import type { State } from '../model/state.ts';
-import { type ActionEntry, type ActionLog, EMPTY_ACTION_LOG } from '../model/stored/action-log.ts';
+import { type ActionEntry, type ActionLog, EMPTY_ACTION_LOG, isRequest } from '../model/stored/action-log.ts';
 import { stateOfFence } from '../remediation/fence.ts';
-import { originOf, type PlannedTick } from './action-origin.ts';
+import { acceptedRequestsOf, originOf, type PlannedTick } from './action-origin.ts';
 
-/** The log's share of the row's 400 KB, before compression. That is about 150 entries. */
-const BYTES_MAX = 40_000;
+/** The log's share of the row's 400 KB, before compression. That is about 140 entries. */
+const BYTES_MAX = 37_400;
 const DETAIL_MAX = 120;
 /** How long an entry stays in the row at least, so that a failed write to the history can be repeated. */
 const KEPT_MS = 600_000;
@@ -63,6 +63,23 @@ export const loggedActions = (
     if (!isRepetition(entries, entry)) entries.push(entry);
   }
   return count() === known.count ? tick.state.actionLog : bounded({ ...known, entries, count: count() });
+};
+
+/** Logs the commands that the tick has accepted, so that a request stays on record even if no action follows from it. */
+export const withRequests = (tick: PlannedTick): State => {
+  const known = tick.state.actionLog ?? EMPTY_ACTION_LOG;
+  const added = acceptedRequestsOf(tick).map(
+    (each, index): ActionEntry => ({
+      number: known.count + index + 1,
+      atMs: tick.observation.nowMs,
+      action: 'request',
+      ...each,
+      result: 'accepted',
+    }),
+  );
+  if (added.length === 0) return tick.state;
+  const entries = [...known.entries, ...added];
+  return withActionLog(tick.state, bounded({ ...known, entries, count: known.count + added.length }));
 };
 
 export const withActionLog = (state: State, actionLog: ActionLog | undefined): State => {
@@ -159,8 +176,12 @@ export const firstActionOn = (
   { instanceId, sinceMs }: { readonly instanceId: string; readonly sinceMs: number },
 ): ActionEntry | undefined =>
   entries.find(
-    ({ target, atMs, result, isPlanned }) =>
-      target === instanceId && atMs >= sinceMs && result !== 'declined' && isPlanned !== true,
+    (each) =>
+      each.target === instanceId &&
+      each.atMs >= sinceMs &&
+      each.result !== 'declined' &&
+      each.isPlanned !== true &&
+      !isRequest(each),
   );
 
 /** The field `askedBy` of an incident's member. */

@@ -2,7 +2,7 @@
 
 import type { OperatorCommand } from '../model/observed/commands.ts';
 import type { State } from '../model/state.ts';
-import { type ActionEntry, EMPTY_ACTION_LOG } from '../model/stored/action-log.ts';
+import { type ActionEntry, EMPTY_ACTION_LOG, isRequest } from '../model/stored/action-log.ts';
 import { awaitsTermination, operationsOf } from '../operations.ts';
 import type { ListedActions, Message } from './message.ts';
 import { followPlannedRestart } from './planned-restart.ts';
@@ -20,7 +20,7 @@ export const listActions = (state: State): { readonly state: State; readonly don
   return {
     state: state.actionLog === undefined ? state : { ...state, actionLog: { ...log, notified: log.count, closed } },
     done: {
-      entries: open.filter(({ result }) => result !== 'declined'),
+      entries: open.filter((each) => each.result !== 'declined' && !isRequest(each)),
       omitted: log.count - log.closed - open.length,
     },
   };
@@ -36,7 +36,7 @@ export const tellOfActions = (
   const about = { moment: 'advice', problems: [], pause, sinceMs: news?.sinceMs ?? nowMs } as const;
   if (news?.stage === 'begun') return { state, message: { ...about, topic: 'restart', state, restart: news } };
   const { entries, notified } = state.actionLog ?? EMPTY_ACTION_LOG;
-  const unlisted = entries.filter(({ number }) => number > notified);
+  const unlisted = entries.filter((each) => each.number > notified && !isRequest(each));
   if (news === undefined && !isListDue({ ...situation, state }, unlisted)) return { state, message: null };
   const listed = listActions(state);
   if (news !== undefined)

@@ -3,9 +3,11 @@
 import type { Action } from '../model/actions.ts';
 import type { Diagnosis } from '../model/diagnosis.ts';
 import type { Observation } from '../model/observation.ts';
-import { isPlannedRestart } from '../model/restarts.ts';
-import type { State } from '../model/state.ts';
-import type { ActionEntry, Request } from '../model/stored/action-log.ts';
+import { RESTART_MEMBER, RETAINED_GROUP } from '../model/observed/commands.ts';
+import { oppositeGroup } from '../model/observed/identity.ts';
+import { isPlannedRestart, restartsInProgress } from '../model/restarts.ts';
+import type { OperatorCommandRecord, State } from '../model/state.ts';
+import { type ActionEntry, isRequest, type Request } from '../model/stored/action-log.ts';
 import type { Failover } from '../model/stored/failover.ts';
 import { type Operation, operationsOf } from '../operations.ts';
 
@@ -33,7 +35,7 @@ export const originOf = (
   target: string,
 ): Pick<ActionEntry, 'fence' | 'because' | 'request' | 'isPlanned'> => {
   const { before, state, nodes, observation } = tick;
-  const earlier = state.actionLog?.entries.findLast((each) => each.target === target);
+  const earlier = state.actionLog?.entries.findLast((each) => each.target === target && !isRequest(each));
   // An operation may end in the tick of its last action.
   const operations = [...operationsOf(state), ...operationsOf(before)];
   const owner =
@@ -59,6 +61,35 @@ export const requestOf = (state: State, commands: Observation['orders'], id: str
   const by = known?.by ?? state.orders.find((each) => each.id === id)?.by ?? 'an operator';
   return { id, by, reason: known?.reason ?? 'the reason was not kept' };
 };
+
+const REQUESTED: Readonly<Record<OperatorCommandRecord['kind'], string>> = {
+  evict: 'eviction',
+  replace: 'replacement',
+  failover: 'failover',
+  move: 'switchover',
+  abort: 'rollback',
+};
+
+/** The commands that were decided in this tick, and not refused. */
+export const acceptedRequestsOf = ({
+  before,
+  state,
+  observation,
+}: PlannedTick): readonly Pick<ActionEntry, 'target' | 'fence' | 'because' | 'request' | 'isPlanned'>[] =>
+  state.orders
+    .filter(({ id, status }) => status !== 'refused' && before.orders.every((each) => each.id !== id))
+    .map(({ id, kind, instanceId, member }) => {
+      const [what, target] =
+        instanceId === RETAINED_GROUP
+          ? ['retirement', oppositeGroup(state.active)]
+          : [
+              instanceId === RESTART_MEMBER ? 'restart' : REQUESTED[kind],
+              member ?? instanceId ?? (before.failover ?? state.failover)?.to ?? state.active,
+            ];
+      const isPlanned = restartsInProgress(state).some((each) => each.orderId === id && isPlannedRestart(each));
+      const request = requestOf(state, observation.orders, id);
+      return { target, fence: 0, because: `${what} requested`, request, ...(isPlanned && { isPlanned }) };
+    });
 
 const ownsMember = ({ kind, record, instanceId }: Operation, act: Action, target: string): boolean => {
   if (act.kind === 'replace' && act.shrink) return kind === 'replacement';

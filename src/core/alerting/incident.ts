@@ -20,6 +20,7 @@ import { askedByOf, firstActionOn } from './action-log.ts';
 import type { DataOutcome, Estimate } from './data-loss.ts';
 import { confirmedImpacts } from './impact.ts';
 import { isRemediating, stuckRestartsOf, unplannedRemediationsOf } from './planned-restart.ts';
+import { withoutRecorded } from './reported-members.ts';
 import { ALERT_TIMES } from './times.ts';
 
 /** `unsettled`: nothing is worth a message, but the fleet has not recovered either (recovery.ts). */
@@ -88,7 +89,7 @@ export const incidentAfter = (
     ...new Set([...(known?.otherMembers ?? []), ...affected.slice(MEMBERS_MAX).map(({ instanceId }) => instanceId)]),
   ];
   const incident = {
-    ...known,
+    ...(known ?? { isLogged: true as const }),
     ...worst,
     sinceMs,
     episodes: episodesAfter(tick, known, { beganAtMs, quietSinceMs, outageSinceMs }),
@@ -102,7 +103,7 @@ export const incidentAfter = (
     ...(kinds.length > 0 && { impacts: kinds }),
     ...(failure !== null && { failoverFailure: failure.slice(0, TEXT_MAX) }),
   };
-  return withData(tick, incident, data);
+  return withData(tick, withoutRecorded(incident), data);
 };
 
 /**
@@ -251,6 +252,8 @@ const beginningOf = (
   );
 };
 
+/** The condition of a member in a planned restart. */
+export const RESTARTING = 'Restarting';
 const NOT_STARTED = 'was stopped for a planned restart, and has not been started';
 
 /** The members already in the incident and the newly affected ones, each with its current outcome (`fate`). */
@@ -270,10 +273,13 @@ const affectedIn = (tick: IncidentContext, known: readonly Affected[]): readonly
     .map(({ instanceId, condition, because, suspicion, degraded }): Affected => {
       const sinceMs = Math.min(suspicion?.sinceMs ?? nowMs, degraded?.sinceMs ?? nowMs);
       const killed = evictionsOf(state).find(isSame({ instanceId }));
-      const { detail = because } = troubled.find(isSame({ instanceId })) ?? {};
+      const restart = troubled.find(isSame({ instanceId }));
+      const { detail = because } = restart ?? {};
+      // A member that is down because Quorate has stopped it has not failed: its restart has.
+      const isOnlyRestarting = restart !== undefined && ['Healthy', 'Dead', 'Starting'].includes(condition);
       const about =
         killed?.because === undefined
-          ? { instanceId, condition, because: detail.slice(0, TEXT_MAX) }
+          ? { instanceId, condition: isOnlyRestarting ? RESTARTING : condition, because: detail.slice(0, TEXT_MAX) }
           : { instanceId, condition: killed.condition, because: killed.because };
       return { ...about, sinceMs, fate: 'sick', fateAtMs: sinceMs, ...(degraded && { degradedAtMs: nowMs }) };
     });

@@ -14,6 +14,7 @@ import { type Level, type Problem, rankOf, type Situation, situationOf } from '.
 import { problemsOf } from './problems.ts';
 import { healthOf } from './recovery.ts';
 import { remind } from './reminders.ts';
+import { withReported } from './reported-members.ts';
 import { ALERT_TIMES } from './times.ts';
 
 /** The most topics and members that are remembered: the largest group, and a replacement for each member. */
@@ -147,7 +148,8 @@ const send = (situation: Situation, moment: Message['moment'], problems: readonl
     ),
   };
   const level = moment === 'begun' ? 'notice' : (problems[0]?.level ?? 'page');
-  const next = { ...state, told: sent, ...(state.incident && { incident: raisedTo(state.incident, level) }) };
+  const incident = state.incident && withReported(raisedTo(state.incident, level), situation, problemsOf(situation));
+  const next = { ...state, told: sent, ...(incident && { incident }) };
   return { state: next, message: messageOf({ ...situation, state: next }, moment, problems, sent.sinceMs) };
 };
 

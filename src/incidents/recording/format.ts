@@ -29,6 +29,7 @@ const Verbatim = v.custom<Readonly<Record<string, unknown>>>(
 const RecordedIncident: v.GenericSchema<unknown, Incident> = v.pipe(
   Incident,
   v.check((incident) => [incident, ...incident.members].every(({ sinceMs }) => v.is(Time, sinceMs))),
+  v.check(({ reported = [] }) => reported.every(({ atMs }) => v.is(Time, atMs))),
 );
 
 export const Header = v.object({

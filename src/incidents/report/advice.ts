@@ -3,8 +3,9 @@
  * visibility.
  */
 import { quorateCommand } from '../../core/shell.ts';
+import { listMembers } from '../../text/affected-members.ts';
 import { isRuleBlock } from './events.ts';
-import type { Advice, Cause, Timeline } from './model.ts';
+import type { Advice, Cause, Failure, Timeline } from './model.ts';
 
 const EXIT_ON_OOM =
   'Start the JVM with -XX:+ExitOnOutOfMemoryError, so that it leaves the cluster instead of staying in it unresponsive.';
@@ -41,15 +42,21 @@ const BY_CAUSE: Readonly<Record<Cause['kind'], readonly (Advice | string)[]>> = 
   ],
 };
 
-export const adviceFor = (timeline: Timeline, causes: readonly Cause[]): readonly Advice[] => {
+export const adviceFor = (
+  timeline: Timeline,
+  failures: readonly Failure[],
+  causes: readonly Cause[],
+): readonly Advice[] => {
   const { incident, mode, events, members, gaps, replication } = timeline;
   if (incident === null) return [];
   const rules = new Set(events.filter(isRuleBlock).map(({ name }) => name));
-  const isLeftUnhealthy = incident.members.some(({ fate }) => fate === 'sick');
+  const isLeftUnhealthy = failures.some(({ instanceIds, fate }) => instanceIds.length > 0 && fate === 'sick');
+  const reported = (incident.reported ?? []).flatMap(({ instanceIds }) => instanceIds);
   const failed = events.filter(({ outcome }) => outcome === 'failed').map(({ name }) => name);
   const conditional: readonly (readonly [boolean, Advice | string])[] = [
+    [causes.length === 0 && reported.length > 0, `Read the logs of ${listMembers(reported)}, which Quorate reported.`],
     [
-      causes.length === 0,
+      causes.length === 0 && failures.length > 0 && reported.length !== 1,
       'No member was found unhealthy. Check the last release, and what all members depend on: database, network, credentials.',
     ],
     [

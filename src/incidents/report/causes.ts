@@ -3,9 +3,9 @@
 import type { Affected } from '../../core/model/stored/history.ts';
 import { describeDegradation } from '../../core/model/symptoms.ts';
 import { seconds } from '../../core/seconds.ts';
-import { conditionOf } from '../../text/affected-members.ts';
+import { conditionOf, hasNoFault } from '../../text/affected-members.ts';
 import type { HostEvidence, MemoryPoolUsage } from '../recording/evidence.ts';
-import type { Cause, MemoryUse, Timeline, TimelineMember } from './model.ts';
+import type { Cause, Failure, MemoryUse, Timeline, TimelineMember } from './model.ts';
 import { count, plural, poolUse } from './units.ts';
 
 type CauseFinding = Omit<Cause, 'instanceIds'>;
@@ -39,8 +39,17 @@ export const READING_AGE_MS = 70_000;
 /** A conditional kill can be sent this long before its member's failure is recorded. Older evidence is of another process. */
 const SENT_EARLY_MS = 30_000;
 
-export const causesOf = (timeline: Timeline): readonly Cause[] => {
-  const found = (timeline.incident?.members ?? []).map((affected) => {
+/** The stored members, each as its first failure shows it. A member that an operator removed may have failed first. */
+const affectedIn = ({ incident }: Timeline, failures: readonly Failure[]): readonly Affected[] =>
+  (incident?.members ?? []).flatMap((stored) => {
+    const failure = failures.find(({ instanceIds }) => instanceIds.includes(stored.instanceId));
+    if (failure === undefined) return [];
+    const { condition, because, beganAtMs: sinceMs } = failure;
+    return [hasNoFault(stored) ? { ...stored, condition, because, sinceMs } : stored];
+  });
+
+export const causesOf = (timeline: Timeline, failures: readonly Failure[]): readonly Cause[] => {
+  const found = affectedIn(timeline, failures).map((affected) => {
     const { instanceId } = affected;
     const records = timeline.evidence.filter(
       (each) => each.instanceId === instanceId && each.atMs >= affected.sinceMs - SENT_EARLY_MS,
@@ -73,13 +82,13 @@ export const causesOf = (timeline: Timeline): readonly Cause[] => {
  */
 const findingOf = (facts: MemberFailureFacts): CauseFinding =>
   rehearsal(facts) ??
+  operatorRequest(facts) ??
   stoppedProcess(facts) ??
   exhaustedMetaspace(facts) ??
   stuckThreads(facts) ??
   exhaustedHeap(facts) ??
   impairedInstance(facts) ??
   longCollections(facts) ??
-  operatorRequest(facts) ??
   fullByMetrics(facts) ??
   unknown(facts);
 
@@ -214,7 +223,7 @@ const impairedInstance = ({ member, affected }: MemberFailureFacts): CauseFindin
 };
 
 const operatorRequest = ({ affected: { askedBy, condition } }: MemberFailureFacts): CauseFinding | null =>
-  askedBy !== undefined && ['Healthy', 'Retiring'].includes(condition)
+  askedBy !== undefined && condition === 'Healthy'
     ? { kind: 'operator', title: 'An operator requested it', evidence: [`Requested by ${askedBy}`] }
     : null;
 

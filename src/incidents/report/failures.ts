@@ -6,7 +6,7 @@
 import type { Incident } from '../../core/model/stored/history.ts';
 import { timesOf } from '../../text/incident-times.ts';
 import type { Period } from '../recording/segments.ts';
-import { type MemberFailure, memberFailuresOf } from './member-failures.ts';
+import { BREAK_MS, type MemberFailure, memberFailuresOf } from './member-failures.ts';
 import type { Failure, Moment, Timeline } from './model.ts';
 import { joined, overlaps, runsOf } from './periods.ts';
 
@@ -14,14 +14,26 @@ import { joined, overlaps, runsOf } from './periods.ts';
 const TOGETHER_MS = 5_000;
 /** Trouble that no member's failure explains is a missed probe if it ends within this time and does not return. */
 const MISSED_PROBE_MS = 4_000;
-/** Such trouble is one failure if it returns within this time. */
-const BREAK_MS = 20_000;
 
 export const CLUSTER_FAILURES: ReadonlyMap<string, string> = new Map([
   ['Down', 'The whole cluster was down'],
   ['QuorumLost', 'The cluster lost its quorum'],
   ['Split', 'The cluster split'],
 ]);
+
+/**
+ * Returns the cluster failure (`Down`, `QuorumLost` or `Split`) that was seen in the most ticks. The condition stored
+ * with the incident is only the fallback, because it is the worst one, which may have lasted a single tick.
+ */
+export const clusterFailureOf = ({ moments }: Timeline, incident: Incident): string | undefined => {
+  const failing = moments.filter(({ cluster }) => CLUSTER_FAILURES.has(cluster));
+  const [longest] = [...Map.groupBy(failing, ({ cluster }) => cluster)].toSorted(([, a], [, b]) => b.length - a.length);
+  return CLUSTER_FAILURES.has(incident.cluster) ? (longest?.[0] ?? incident.cluster) : undefined;
+};
+
+export const membersOf = (failures: readonly Failure[]): readonly string[] => [
+  ...new Set(failures.flatMap(({ instanceIds }) => instanceIds)),
+];
 
 /** A timeline and its incident. */
 interface Context extends Timeline {
@@ -120,6 +132,7 @@ const isTogether = (a: Failure, b: Failure): boolean =>
   a.condition === b.condition &&
   a.fate === b.fate &&
   a.restart === b.restart &&
+  a.isUnconfirmed === b.isUnconfirmed &&
   TIMES.every((time) => Math.abs((a[time] ?? 0) - (b[time] ?? 0)) <= TOGETHER_MS);
 
 /** A group has the times of the member that failed first, and has recovered when all of its members have. */

@@ -19,6 +19,8 @@ export interface Moment extends Period {
   readonly failingShare: number;
   /** The kinds of impact that the tick saw. */
   readonly impacts: readonly string[];
+  /** No prober could read any member, although they may all have been serving. */
+  readonly isUnreadable?: true;
   readonly blocks: readonly RecordedBlock[];
   readonly failoverPhase: string | null;
 }
@@ -117,6 +119,8 @@ export interface Failure {
   readonly recoveredAtMs: number | null;
   /** When the probes showed failing requests; `null` if the recording does not say. */
   readonly outages: readonly Period[] | null;
+  /** When it was detected, the probers may only have been unable to read the members. */
+  readonly isUnconfirmed?: true;
 }
 
 export interface Cause {

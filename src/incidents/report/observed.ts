@@ -106,10 +106,17 @@ const RecordedSummary = orNull(
   }),
 );
 
+const UnreadableGroup = v.object({ isUnreadable: v.literal(true) });
+const RecordedGroups = orNull(v.record(v.string(), v.unknown()));
+
 /** What a recorded state says about the tick that wrote it, which is the tick before the one that recorded it. */
-export const impactIn = (state: Readonly<Record<string, unknown>>): Pick<Moment, 'failingShare' | 'impacts'> => {
+export const impactIn = (
+  state: Readonly<Record<string, unknown>>,
+): Pick<Moment, 'failingShare' | 'impacts' | 'isUnreadable'> => {
+  const group = v.parse(RecordedGroups, state['sides'])?.[state['active'] === 'green' ? 'green' : 'blue'];
   const { atMs, outage, impacts = [] } = v.parse(RecordedSummary, state['summary']) ?? {};
   return {
+    ...(v.is(UnreadableGroup, group) && { isUnreadable: true }),
     failingShare: outage && outage.failing.atMs === atMs ? outage.failing.share : 0,
     impacts: [...new Set(impacts.filter(({ seenAtMs = atMs }) => seenAtMs === atMs).map(({ kind }) => kind))],
   };

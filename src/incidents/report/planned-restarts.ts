@@ -1,6 +1,8 @@
 /** Keeps planned restarts apart from failures. Version 0.6 and earlier stored both in the incident's members. */
 import * as v from 'valibot';
 import { askedByOf, firstActionOn } from '../../core/alerting/action-log.ts';
+import { RESTARTING } from '../../core/alerting/incident.ts';
+import { isRequest } from '../../core/model/stored/action-log.ts';
 import type { Affected, Incident } from '../../core/model/stored/history.ts';
 import { describeReason, requesterName } from '../../text/actions.ts';
 import { provenRequesterOf } from '../../text/affected-members.ts';
@@ -9,8 +11,6 @@ import { itemsOf } from './actions.ts';
 import { toneOf } from './html/tones.ts';
 import type { Timeline } from './model.ts';
 import { clockTime, names } from './units.ts';
-
-export const RESTARTING = 'Restarting';
 
 const Restart = v.object({
   instanceId: v.string(),
@@ -59,7 +59,9 @@ const provenMember = (
 ): readonly Affected[] => {
   const { askedBy, ...member } = stored;
   if (askedBy === undefined) return [stored];
-  const first = actions.find(({ target, atMs }) => target === member.instanceId && atMs >= member.sinceMs);
+  const first = actions.find(
+    (each) => each.target === member.instanceId && each.atMs >= member.sinceMs && !isRequest(each),
+  );
   if (first === undefined) return [provenRequesterOf(stored) === undefined ? member : stored];
   const proven = { ...member, ...askedByOf(firstActionOn(actions, member)) };
   if (first.isPlanned !== true || member.condition !== 'Healthy') return [proven];

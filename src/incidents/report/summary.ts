@@ -1,23 +1,23 @@
 /** The first screen of a report: what happened, for how long, what users lost, the probable cause, and what to change. */
 
-import { isRehearsal } from '../../core/alerting/incident.ts';
 import type { Incident } from '../../core/model/stored/history.ts';
 import { describeOmitted } from '../../text/actions.ts';
 import { describeData } from '../../text/claims.ts';
-import { describeImpact } from '../../text/impact.ts';
 import { AFFECTED_MIN_MS, describeLength, episodesOf, timesOf } from '../../text/incident-times.ts';
 import { span } from '../../text/span.ts';
 import type { RecordingEntry } from '../recording/read.ts';
 import { adviceFor } from './advice.ts';
 import { countFigure, countSentences } from './balancer-counts.ts';
 import { causesOf } from './causes.ts';
-import { isRuleBlock, KILL_IF_SILENT } from './events.ts';
-import { memberSentence, timeOf } from './failure-texts.ts';
-import { CLUSTER_FAILURES, failuresOf, recoveryOf } from './failures.ts';
-import type { Cause, Failure, Figure, IncidentReport, IncidentSummary, Timeline, TimelineEvent } from './model.ts';
+import { KILL_IF_SILENT } from './events.ts';
+import { timeOf } from './failure-texts.ts';
+import { failuresOf, membersOf, recoveryOf } from './failures.ts';
+import { happenedIn } from './happened.ts';
+import type { Failure, Figure, IncidentReport, IncidentSummary, Timeline, TimelineEvent } from './model.ts';
 import { joined, lengthOf, overlaps } from './periods.ts';
 import { plannedSentences } from './planned-restarts.ts';
 import { timelineOf } from './timeline.ts';
+import { titleOf } from './title.ts';
 import { clockTime, count, plural, sentence } from './units.ts';
 
 /** @throws RecordingRefused */
@@ -30,10 +30,10 @@ const summaryOf = (timeline: Timeline): IncidentSummary => {
   const { incident, moments } = timeline;
   const failures = failuresOf(timeline);
   const endedAtMs = recoveryOf(timeline, failures, incident && timesOf(incident).endMs);
-  const causes = causesOf(timeline);
-  const advice = adviceFor(timeline, causes);
+  const causes = causesOf(timeline, failures);
+  const advice = adviceFor(timeline, failures, causes);
   const shared = {
-    figures: figuresOf(timeline),
+    figures: figuresOf(timeline, failures),
     failures,
     impact: impactOf(timeline, failures),
     causes,
@@ -58,8 +58,8 @@ const summaryOf = (timeline: Timeline): IncidentSummary => {
     };
   }
   return {
-    title: titleOf(timeline, incident, causes),
-    status: endedAtMs === null ? openStatusOf(timeline, incident) : 'recovered',
+    title: titleOf(timeline, incident, failures, causes),
+    status: endedAtMs === null ? openStatusOf(timeline, failures) : 'recovered',
     startedAtMs: incident.sinceMs,
     durationMs: endedAtMs === null ? null : endedAtMs - incident.sinceMs,
     happened: happenedIn(timeline, incident, failures),
@@ -67,120 +67,12 @@ const summaryOf = (timeline: Timeline): IncidentSummary => {
   };
 };
 
-const openStatusOf = ({ moments }: Timeline, { members }: Incident): IncidentSummary['status'] => {
+const openStatusOf = ({ moments }: Timeline, failures: readonly Failure[]): IncidentSummary['status'] => {
   const last = moments.at(-1);
   const isServing = last?.failingChecks === 0 && ['Quorate', 'Degraded'].includes(last.cluster);
-  const isEveryoneOut = members.length > 0 && members.every(({ fate }) => fate !== 'sick');
-  return isServing && isEveryoneOut ? 'mitigated' : 'unresolved';
-};
-
-/**
- * Returns the cluster failure (`Down`, `QuorumLost` or `Split`) that was seen in the most ticks. The condition stored
- * with the incident is only the fallback, because it is the worst one, which may have lasted a single tick.
- */
-const clusterFailureOf = ({ moments }: Timeline, incident: Incident): string | undefined => {
-  const failing = moments.filter(({ cluster }) => CLUSTER_FAILURES.has(cluster));
-  const [longest] = [...Map.groupBy(failing, ({ cluster }) => cluster)].toSorted(([, a], [, b]) => b.length - a.length);
-  return CLUSTER_FAILURES.has(incident.cluster) ? (longest?.[0] ?? incident.cluster) : undefined;
-};
-
-const FAILURES: Readonly<Record<Cause['kind'], string>> = {
-  metaspace: 'ran out of Metaspace',
-  heap: 'ran out of heap',
-  gc: 'kept pausing for garbage collection',
-  'stuck-threads': 'had stuck partition threads',
-  'process-stopped': 'hung',
-  instance: 'had an instance problem',
-  operator: 'was removed at the request of an operator',
-  unknown: 'became unhealthy',
-};
-
-const memberCountOf = ({ members, otherMembers = [] }: Incident): number => members.length + otherMembers.length;
-
-const titleOf = (timeline: Timeline, incident: Incident, causes: readonly Cause[]): string => {
-  const { members, failover } = incident;
-  const subject = members.length === 1 ? 'A member' : `${memberCountOf(incident)} members`;
-  const [cause, ...others] = causes;
-  const failure =
-    CLUSTER_FAILURES.get(clusterFailureOf(timeline, incident) ?? '') ??
-    (isRehearsal(incident) ? `${subject} hung in a rehearsal` : undefined) ??
-    (cause &&
-      `${subject} ${cause.isUnconfirmed && others.length === 0 ? 'probably ' : ''}${FAILURES[others.length === 0 ? cause.kind : 'unknown']}`) ??
-    (failover ? 'A switchover was requested' : sentence(impactsOf(incident)).slice(0, -1));
-  const response = responseOf(timeline, incident);
-  return response === null ? failure : `${failure}; ${response}`;
-};
-
-const responseOf = (
-  { events, mode, actions }: Timeline,
-  { members, failover, cluster, sinceMs }: Incident,
-): string | null => {
-  const them = members.length === 1 ? 'it' : 'them';
-  const allHave = (fate: string): boolean => members.length > 0 && members.every((each) => each.fate === fate);
-  if (failover?.end === 'under way') return 'a failover is under way';
-  if (failover?.end === 'done') {
-    return failover.path === 'rebuild' ? 'Quorate rebuilt it in place' : 'Quorate failed over to the standby group';
-  }
-  if (failover !== undefined) return 'the failover was rolled back';
-  const remedies = actions.filter(({ atMs, isPlanned, result }) => atMs >= sinceMs && !isPlanned && result === 'done');
-  const countOf = (...kinds: readonly string[]): number =>
-    new Set(remedies.filter(({ action }) => kinds.includes(action)).map(({ target }) => target)).size;
-  const [restarted, replaced] = [countOf('start'), countOf('replace', 'terminate')];
-  if (restarted > 0 && replaced > 0)
-    return members.length === 1
-      ? 'Quorate restarted and then replaced it'
-      : `Quorate restarted ${restarted} and replaced ${replaced}`;
-  if (members.length > 0 && members.every(({ restart }) => restart === 'rejoined')) return `Quorate restarted ${them}`;
-  if (allHave('evicted')) return `Quorate evicted ${them}`;
-  if (allHave('recovered')) return `${members.length === 1 || CLUSTER_FAILURES.has(cluster) ? 'it' : 'they'} recovered`;
-  if (restarted + replaced > 0)
-    return `Quorate ${restarted > 0 ? 'restarted' : 'replaced'} ${plural(restarted + replaced, 'member')}`;
-  if (mode === 'shadow') return 'no action in shadow mode';
-  return events.some(isRuleBlock) ? 'remediation was blocked' : null;
-};
-
-const happenedIn = (timeline: Timeline, incident: Incident, failures: readonly Failure[]): readonly string[] => {
-  const { events, mode } = timeline;
-  const { members, failover, sinceMs } = incident;
-  const during = events.filter(({ atMs }) => atMs >= sinceMs);
-  const failure = clusterFailureOf(timeline, incident);
   const ofMembers = failures.filter(({ instanceIds }) => instanceIds.length > 0);
-  // Blocks by safety rules are not mentioned if there was a failover. A failover starts because evictions are blocked,
-  // so the blocks would add nothing.
-  const blocks = failover === undefined ? during.filter(isRuleBlock) : [];
-  const firstOfEachRule = [...Map.groupBy(blocks, ({ name }) => name).values()].flatMap((each) => each.slice(0, 1));
-  const clusterSentence =
-    during.find(({ type, name }) => type === 'cluster' && name === failure)?.text ??
-    sentence(`Cluster is ${incident.cluster}: ${incident.because}`);
-  return [
-    ...ofMembers.map((each) => memberSentence(each, timeline)),
-    ...plannedSentences(timeline),
-    ...(failure === undefined ? [] : [clusterSentence]),
-    ...(failover === undefined ? [] : [failoverSentence(failover, during, sinceMs)]),
-    ...firstOfEachRule.slice(0, 2).map(({ text }) => text),
-    ...(members.length === 0 && failover === undefined && failure === undefined
-      ? [sentence(`No member was past its tolerance, but ${impactsOf(incident)}`)]
-      : []),
-    ...(mode === 'shadow' ? ['Quorate ran in shadow mode and changed nothing.'] : []),
-  ];
-};
-
-const impactsOf = ({ impacts = [] }: Incident): string =>
-  impacts.length === 0 ? 'requests were failing' : impacts.map(describeImpact).join(', and ');
-
-const failoverSentence = (
-  { path, to, end }: NonNullable<Incident['failover']>,
-  events: readonly TimelineEvent[],
-  sinceMs: number,
-): string => {
-  const what = path === 'rebuild' ? 'The rebuild in place' : `The failover to group ${to}`;
-  const switched = events.find(({ type, name }) => type === 'action' && name === 'switch');
-  if (end === 'done') {
-    return switched === undefined
-      ? `${what} completed.`
-      : `${what} switched traffic at ${timeOf(switched.atMs, sinceMs)}.`;
-  }
-  return end === 'under way' ? `${what} is under way.` : sentence(`${what} was undone: ${end}`);
+  const isEveryoneOut = ofMembers.length > 0 && ofMembers.every(({ fate }) => fate !== 'sick');
+  return isServing && isEveryoneOut ? 'mitigated' : 'unresolved';
 };
 
 const requestTotals = ({ requests }: Timeline): { total: number; failed: number } | null =>
@@ -259,7 +151,7 @@ const PREPARATORY: readonly string[] = ['suspend', 'unsuspend', 'markHealthy', '
 
 const isRemediation = ({ type, name }: TimelineEvent): boolean => type === 'action' && !PREPARATORY.includes(name);
 
-const figuresOf = (timeline: Timeline): readonly Figure[] => {
+const figuresOf = (timeline: Timeline, failures: readonly Failure[]): readonly Figure[] => {
   const { incident, events, fromMs, toMs } = timeline;
   const totals = requestTotals(timeline);
   const failed = totals
@@ -274,7 +166,11 @@ const figuresOf = (timeline: Timeline): readonly Figure[] => {
   const first = events.find((event) => event.atMs >= sinceMs && isRemediation(event));
   return [
     { label: 'Users affected (estimate)', value: affected, note: 'from the probes' },
-    failed ?? { label: 'Members affected', value: count(memberCountOf(incident)), note: 'past tolerance' },
+    failed ?? {
+      label: 'Members affected',
+      value: count(new Set([...membersOf(failures), ...(incident.otherMembers ?? [])]).size),
+      note: 'past tolerance',
+    },
     first
       ? { label: 'First action', value: span(first.atMs - sinceMs), note: 'after the start' }
       : { label: 'First action', value: 'None', note: 'in the recording' },

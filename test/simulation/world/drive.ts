@@ -6,8 +6,9 @@
 
 import { judgeUserView } from '../../../lab/user-judge/judge.ts';
 import { judgeRecord } from '../../../lab/user-judge/record.ts';
+import { judgeSummaries } from '../../../lab/user-judge/summaries.ts';
 import type { Breach, SeenMessage, SeenStatus } from '../../../lab/user-judge/view.ts';
-import type { Deps, TickReport } from '../../../src/controller/ports.ts';
+import type { Deps, TickRecord, TickReport } from '../../../src/controller/ports.ts';
 import type { State } from '../../../src/core/model/state.ts';
 import type { MemoryStore } from '../../support/fakes/memory-store.ts';
 import { inSimulatedTime } from '../../support/fakes/simulated-time.ts';
@@ -15,6 +16,7 @@ import { harmfulConsequences } from './consequences.ts';
 import { describeHarm, type Harm } from './harm.ts';
 import { recordViewOf } from './record-view.ts';
 import { Died, type Done, Stage } from './stage.ts';
+import { accountsOf, type IncidentAccount, summaryViewOf, withTicksKept } from './summary-view.ts';
 import type { OutageWatch, Unended } from './unended.ts';
 import { userViewOf } from './user-view.ts';
 import type { Users } from './users.ts';
@@ -60,6 +62,8 @@ export interface Played {
   readonly store: MemoryStore;
   /** The violations that the user-impact checks in lab/user-judge found. */
   readonly breaches: readonly Breach[];
+  /** What `history` and `report` say about each incident. */
+  readonly accounts: readonly IncidentAccount[];
   /** The stored state at the end. */
   readonly state: State | null;
 }
@@ -96,7 +100,8 @@ const play = async (script: Script): Promise<Played> => {
   if (script.hidesBackupCount !== true) await stage.readBackupCount();
   const { policy } = truth;
   const own = { ...stage.deps(), ...(script.recorder && { recorder: script.recorder }) };
-  const deps = script.adapt?.(own, stage) ?? own;
+  const ticks: TickRecord[] = [];
+  const deps = withTicksKept(script.adapt?.(own, stage) ?? own, ticks);
   for (let n = 1; truth.nowMs < script.untilMs && !stage.over.signal.aborted; n += 1) {
     const begunMs = truth.nowMs;
     if (!stage.isHealed && begunMs >= (script.healAtMs ?? Infinity)) {
@@ -121,9 +126,11 @@ const play = async (script: Script): Promise<Played> => {
   const wrongs = harms.map(describeHarm);
   const { messages, statuses } = onCall;
   const view = userViewOf(stage, script);
+  const accounts = stage.hasRunOtherVersion ? [] : await accountsOf(stage, ticks);
   const breaches = [
     ...judgeUserView(view),
     ...(stage.hasRunOtherVersion ? [] : judgeRecord(recordViewOf(stage), view)),
+    ...judgeSummaries(summaryViewOf(stage, script, accounts), view),
   ];
   return {
     truth,
@@ -138,6 +145,7 @@ const play = async (script: Script): Promise<Played> => {
     statuses,
     store,
     breaches,
+    accounts,
     state: store.row('api').state,
   };
 };

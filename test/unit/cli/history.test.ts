@@ -74,6 +74,36 @@ describe('quorate history', () => {
     await expect(transcript()).toMatchFileSnapshot('golden/history/incidents.txt');
   });
 
+  it('shows what version 0.6 stored, and dates no action that it did not date', async () => {
+    const store = await watched();
+    const { sinceMs } = member();
+    const restarted = { fate: 'recovered', restart: 'rejoined' };
+    const failing = { ...restarted, condition: 'Impaired', because: 'keeps failing its application check' };
+    const healthy = { ...restarted, condition: 'Healthy', because: 'is a healthy cluster member' };
+    const members = [
+      member({ ...failing, instanceId: 'i-3', fateAtMs: sinceMs + 156_000 }),
+      member({ ...failing, instanceId: 'i-2', fateAtMs: sinceMs + 217_000, askedBy: 'bob: later' }),
+      member({ ...healthy, instanceId: 'i-1', fateAtMs: sinceMs + 37_000, askedBy: 'ana: flag' }),
+    ];
+    const failover = { path: 'move', to: 'green', because: 'QuorumLost: 1 of 3 members healthy', end: 'done' };
+    const later = (hours: number, more: Partial<Incident>): Incident => {
+      const endedMs = sinceMs + hours * HOUR_MS + 60_000;
+      return incident({ sinceMs: sinceMs + hours * HOUR_MS, endedMs, members: [], ...more });
+    };
+    await noted(
+      store,
+      'api',
+      later(0, { members, endedMs: sinceMs + 280_000 }),
+      later(0.5, { failover, members: [member()] }),
+      later(1, { failover: { ...failover, end: 'the standby did not start' } }),
+      later(1.5, { failover: { ...failover, to: 'blue', because: 'aborted by bob: wrong AMI' } }),
+    );
+
+    await quorate('history', '--store', store);
+
+    await expect(transcript()).toMatchFileSnapshot('golden/history/older.txt');
+  });
+
   it('lists the actions of the history and of the row, and counts those that neither has', async () => {
     const target = 'i-0a1b2c3d4e5f60002';
     const kill = {
@@ -117,7 +147,7 @@ describe('quorate history', () => {
   it('includes the ongoing incident as of the last tick', async () => {
     const open = { endedMs: null, quietSinceMs: null, sinceMs: NOW_MS - 60_000 };
     const unhealthy = member({ sinceMs: NOW_MS - 60_000, fate: 'sick', fateAtMs: NOW_MS - 60_000 });
-    const now = incident({ ...open, feltMs: 60_000, members: [unhealthy] });
+    const now = incident({ ...open, feltMs: 60_000, members: [unhealthy], isLogged: true });
     const store = await watched({ incident: now });
     await noted(store, 'api', incident({ ...open, feltMs: 11_000, members: [] }));
 

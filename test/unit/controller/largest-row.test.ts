@@ -211,7 +211,7 @@ describe('the row of a fleet', () => {
 
     expect(log?.entries.at(-1)).toMatchObject({ number: 201, action: 'switch' });
     // The rest of the row has under 350,000 bytes.
-    expect(bytesOf(log)).toBeLessThan(41_000);
+    expect(bytesOf(log)).toBeLessThan(38_400);
   });
 
   it('truncates a reason that an older version accepted, before any decision uses it', () => {

@@ -175,7 +175,7 @@ it('a crashed member did not recover by itself', () => {
 it("an operator's restart is reported as requested, and not as a failure", async () => {
   expect(statuses(played.command)).toMatch(/command restart i-2 waiting[\s\S]*command restart i-2 done/);
   expect(history(played.command)).toMatch(
-    /no incident.* i-2 planned restart stop ops done requested by ops: test.* start ops done$/,
+    /no incident.* i-2 restart requested request ops accepted requested by ops: test.* planned restart stop ops done.* start ops done$/,
   );
   expect((await reportOf(recordingOf(played.command))).summary).toMatchObject({
     status: 'no incident',

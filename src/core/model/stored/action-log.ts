@@ -7,12 +7,12 @@ import { type DataOf, Integer, Ms, OptionalTrue } from './fields.ts';
 const Request = v.looseObject({ id: v.string(), by: v.string(), reason: v.string() });
 export type Request = DataOf<typeof Request>;
 
-/** One action. Only the result `sent` is ever replaced. */
+/** One action, or an operator's request for actions. Only the result `sent` is ever replaced. */
 export const ActionEntry = v.looseObject({
   /** A fleet's entries are numbered from 1, so a gap shows that some were left out. */
   number: Integer,
   atMs: v.pipe(Ms, v.minValue(0), v.maxValue(8.64e15)),
-  /** `kill`, `killIfSilent`, `stop`, `start`, `fence`, `replace`, `terminate`, `dismiss`, `scale` or `switch`. */
+  /** `kill`, `killIfSilent`, `stop`, `start`, `fence`, `replace`, `terminate`, `dismiss`, `scale`, `switch` or `request`. */
   action: v.string(),
   /** An instance id, or `blue` or `green` for an action on a group. */
   target: v.string(),
@@ -25,13 +25,18 @@ export const ActionEntry = v.looseObject({
   request: v.exactOptional(v.nullable(Request)),
   /** The action is part of the restart of a healthy member. */
   isPlanned: OptionalTrue,
-  /** `sent` until the host answers, and then `done`, `failed`, `declined` (the host spared the member) or `unknown`. */
+  /**
+   * `sent` until the host answers, and then `done`, `failed`, `declined` (the host spared the member) or `unknown`. A
+   * request is `accepted`.
+   */
   result: v.string(),
   detail: v.exactOptional(v.string()),
   /** The SSM command to the member's own host. */
   commandId: v.exactOptional(v.string()),
 });
 export type ActionEntry = DataOf<typeof ActionEntry>;
+
+export const isRequest = ({ action }: ActionEntry): boolean => action === 'request';
 
 export const ActionLog = v.looseObject({
   /** The recent entries, oldest first. The history keeps them for longer. */

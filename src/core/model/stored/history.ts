@@ -365,6 +365,9 @@ const Affected = v.looseObject({
 });
 export type Affected = DataOf<typeof Affected>;
 
+/** The members that a message has named for one reason (alerting/reported-members.ts). */
+const Reported = v.looseObject({ atMs: Ms, because: v.string(), instanceIds: v.array(InstanceId) });
+
 /** A part of an incident: from the first sign of trouble, or of a new outage, until the fleet has recovered. */
 const Episode = v.looseObject({
   sinceMs: Ms,
@@ -393,6 +396,10 @@ export const Incident = v.looseObject({
   members: v.array(Affected),
   /** The affected members that `members` has no room for. */
   otherMembers: v.exactOptional(v.array(InstanceId)),
+  /** The members that a message named while neither list had them. */
+  reported: v.exactOptional(v.array(Reported)),
+  /** The action log has covered the incident from its start. Absent: only `fate` may show what was done. */
+  isLogged: OptionalTrue,
   failover: v.exactOptional(
     v.looseObject({
       path: v.string(),
