@@ -69,6 +69,7 @@ const denialOf = (
   const isEmptied = received.some(({ action, isAccepted }) => action === 'scale' && isAccepted);
   if (fate === 'evicted' && !isEmptied && !calls.some(({ action }) => REMOVING.includes(action)))
     return 'was evicted, but no such call arrived';
+  if ((detectedAtMs ?? beganAtMs) < beganAtMs) return `was found ${condition} before its failure began`;
   // These conditions claim no fault, but that an operator had the member removed or restarted.
   if (condition === 'Healthy' || condition === 'Restarting')
     return commands.some(({ instanceId }) => (instanceId ?? id) === id)

@@ -25,6 +25,7 @@ it.each<readonly [string, Partial<Summary>, Partial<SummaryRecord>, string]>([
     {},
     'failure-invented',
   ],
+  ['a detection before the failure', { failures: [{ ...hang, detectedAtMs: 95_000 }] }, {}, 'failure-invented'],
   ['an eviction without a call', {}, { received: [] }, 'failure-invented'],
   ['a request that nobody made', { failures: [{ ...hang, condition: 'Healthy' }] }, {}, 'failure-invented'],
   ['a failover', FAILED_OVER, { received: [kill, toGreen] }, ''],

@@ -76,7 +76,9 @@ export const memberSentence = (failure: Failure, timeline: Timeline): string => 
     ['evicted', `Quorate ${describeRemoval(removal, it)}${at(evictedAtMs)}${requested}.`],
     [
       'recovered',
-      `Recovered${restart === null && condition !== RESTARTING && isUntouched(failure, actions) ? ' without action' : ''}${at(failure.recoveredAtMs)}.`,
+      failure.recoveredAtMs === null
+        ? 'Answered again, but the fleet had not recovered when the recording ended.'
+        : `Recovered${restart === null && condition !== RESTARTING && isUntouched(failure, actions) ? ' without action' : ''}${at(failure.recoveredAtMs)}.`,
     ],
     ['taken', `Auto Scaling, an operator or another program removed ${it}${at(evictedAtMs)}.`],
   ]).get(fate);

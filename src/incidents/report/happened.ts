@@ -66,16 +66,16 @@ const requestsIn = ({ actions }: Timeline, { sinceMs }: Incident): readonly Acti
 
 type Alike = readonly [ActionEntry, ...ActionEntry[]];
 
-/** The terminations of members that have no failure of their own, such as one whose instance EC2 has ended. */
+/** The terminations that end no failure, such as that of an instance which EC2 has ended. */
 const otherActionsIn = (
   { actions }: Timeline,
   { sinceMs }: Incident,
   failures: readonly Failure[],
 ): readonly Alike[] => {
-  const failed = membersOf(failures);
+  const evicted = membersOf(failures.filter(({ fate }) => fate === 'evicted'));
   const others = actions.filter(
     ({ action, result, target, atMs }) =>
-      TERMINATIONS.includes(action) && result === 'done' && atMs >= sinceMs && !failed.includes(target),
+      TERMINATIONS.includes(action) && result === 'done' && atMs >= sinceMs && !evicted.includes(target),
   );
   return [...Map.groupBy(others, describeReason).values()].flatMap(([first, ...more]) =>
     first === undefined ? [] : [[first, ...more] as const],

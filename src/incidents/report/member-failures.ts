@@ -42,7 +42,11 @@ export const memberFailuresOf = (timeline: Timeline, incident: Incident, endMs: 
       const spells = spellsOf(timeline, instanceId, stored, during);
       return withoutBreaks(spells.flatMap((spell) => failureIn(timeline, incident, spell)));
     })
-    .map((each) => ({ ...each, beganAtMs: Math.max(each.beganAtMs, incident.sinceMs) }))
+    .map((each) => ({
+      ...each,
+      beganAtMs: Math.max(each.beganAtMs, incident.sinceMs),
+      detectedAtMs: each.detectedAtMs && Math.max(each.detectedAtMs, incident.sinceMs),
+    }))
     .toSorted((a, b) => a.beganAtMs - b.beganAtMs);
 
 /** A member that passes a few probes between its failures has not recovered. */
@@ -139,6 +143,8 @@ const isOnlyProbed = ({ moments }: Timeline, { fromMs, statuses }: Spell): boole
   );
 };
 
+const isDiagnosed = ({ condition }: Status): boolean => ['bad', 'warn'].includes(toneOf(condition));
+
 type Fault = Pick<Failure, 'condition' | 'because' | 'beganAtMs' | 'detectedAtMs'>;
 
 /** Returns what was wrong before the first action; `null` if the spell is neither a failure nor an operator's request. */
@@ -147,11 +153,18 @@ const faultIn = (timeline: Timeline, spell: Spell, evictedAtMs: number | null): 
   const [first] = actions;
   const before = statuses.filter((each) => each.fromMs <= (first?.atMs ?? Infinity));
   const confirmed = before.find(({ condition }) => toneOf(condition) === 'bad');
-  const diagnosed = before.find(({ condition }) => ['bad', 'warn'].includes(toneOf(condition)));
+  const diagnosed = before.find(isDiagnosed);
   const isolatedAtMs = actions.some(({ action }) => ISOLATIONS.includes(action)) ? evictedAtMs : null;
-  const detectedAtMs = diagnosed?.fromMs ?? isolatedAtMs;
-  if (stored !== undefined && !hasNoFault(stored))
-    return { condition: stored.condition, because: stored.because, beganAtMs: stored.sinceMs, detectedAtMs };
+  // A member may have had a milder condition before the one that the failure is named after.
+  const detectedAs = (condition: string, beganAtMs: number): number | null => {
+    const since = before.filter(({ toMs }) => toMs > beganAtMs);
+    const status = since.find((each) => each.condition === condition) ?? since.find(isDiagnosed);
+    return status === undefined ? isolatedAtMs : Math.max(status.fromMs, beganAtMs);
+  };
+  if (stored !== undefined && !hasNoFault(stored)) {
+    const { condition, because, sinceMs } = stored;
+    return { condition, because, beganAtMs: sinceMs, detectedAtMs: detectedAs(condition, sinceMs) };
+  }
   const isOnMember = first?.target === instanceId;
   const wasRequested =
     stored?.askedBy !== undefined ||
@@ -164,7 +177,7 @@ const faultIn = (timeline: Timeline, spell: Spell, evictedAtMs: number | null): 
       (each) => each.fromMs < (confirmed?.fromMs ?? Infinity) && hasNoFault(each) && !each.isSuspect,
     );
     const beganAtMs = wasRequested ? Math.min(lastWell?.toMs ?? fromMs, first?.atMs ?? Infinity) : fromMs;
-    return { condition, because, beganAtMs, detectedAtMs };
+    return { condition, because, beganAtMs, detectedAtMs: detectedAs(condition, beganAtMs) };
   }
   // What is left is a missed probe or two, a departure, or a request from which no action has followed.
   if (!(isOnMember && first.request) && stored?.askedBy === undefined) return null;

@@ -129,7 +129,7 @@ const responseOf = (
   if (restarted + replaced > 0)
     return `Quorate ${restarted > 0 ? 'restarted' : 'replaced'} ${plural(restarted + replaced, 'member')}`;
   if (isolated > 0) return `Quorate evicted ${plural(isolated, 'member')}`;
-  if (areAll(({ fate }) => fate === 'recovered'))
+  if (areAll(({ fate, recoveredAtMs }) => fate === 'recovered' && recoveredAtMs !== null))
     return `${length === 1 || CLUSTER_FAILURES.has(cluster) ? 'it' : 'they'} recovered`;
   if (mode === 'shadow') return 'no action in shadow mode';
   return events.some(isRuleBlock) ? 'remediation was blocked' : null;
