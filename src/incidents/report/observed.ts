@@ -113,10 +113,10 @@ const RecordedGroups = orNull(v.record(v.string(), v.unknown()));
 export const impactIn = (
   state: Readonly<Record<string, unknown>>,
 ): Pick<Moment, 'failingShare' | 'impacts' | 'isUnreadable'> => {
-  const group = v.parse(RecordedGroups, state['sides'])?.[state['active'] === 'green' ? 'green' : 'blue'];
+  const active = v.parse(RecordedGroups, state['sides'])?.[state['active'] === 'green' ? 'green' : 'blue'];
   const { atMs, outage, impacts = [] } = v.parse(RecordedSummary, state['summary']) ?? {};
   return {
-    ...(v.is(UnreadableGroup, group) && { isUnreadable: true }),
+    ...(v.is(UnreadableGroup, active) && { isUnreadable: true }),
     failingShare: outage && outage.failing.atMs === atMs ? outage.failing.share : 0,
     impacts: [...new Set(impacts.filter(({ seenAtMs = atMs }) => seenAtMs === atMs).map(({ kind }) => kind))],
   };

@@ -38,7 +38,7 @@ export const titleOf = (
     return `${subjectOf(membersOf(failures))} failed the probes, but nothing else confirmed a failure`;
   const failure =
     CLUSTER_FAILURES.get(clusterFailureOf(timeline, incident) ?? '') ??
-    ofMembers(incident, failures, causes) ??
+    ofFailedMembers(incident, failures, causes) ??
     sentence(withoutFailedMembers(timeline, incident)).slice(0, -1);
   const response = ofFailover(timeline, incident) ?? responseOf(timeline, incident, failures);
   return response === null ? failure : `${failure}; ${response}`;
@@ -47,7 +47,11 @@ export const titleOf = (
 const subjectOf = ({ length }: readonly string[]): string => (length === 1 ? 'A member' : `${length} members`);
 
 /** A member that an operator removed has not failed, so it counts only if no other did. */
-const ofMembers = (incident: Incident, failures: readonly Failure[], causes: readonly Cause[]): string | undefined => {
+const ofFailedMembers = (
+  incident: Incident,
+  failures: readonly Failure[],
+  causes: readonly Cause[],
+): string | undefined => {
   if (isRehearsal(incident)) return `${subjectOf(incident.members.map((each) => each.instanceId))} hung in a rehearsal`;
   const failed = membersOf(failures.filter(({ condition }) => condition !== 'Healthy'));
   const removed = membersOf(failures);
