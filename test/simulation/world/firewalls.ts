@@ -29,10 +29,14 @@ export class Firewalls {
     this.#rules = this.#rules.filter((each) => each.host !== host);
   }
 
-  /** Whether any of the hosts, or the given one, rejects the victim. */
+  /** Whether any of the running hosts, or the given one, rejects the victim. */
   rejects(victim: Node, nowMs: number, host?: Node): boolean {
     return this.#rules.some(
-      (each) => each.victim === victim && nowMs < each.untilMs && each.host === (host ?? each.host),
+      (each) =>
+        each.victim === victim &&
+        nowMs < each.untilMs &&
+        each.host === (host ?? each.host) &&
+        hasAddress(each.host, nowMs),
     );
   }
 

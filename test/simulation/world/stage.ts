@@ -137,9 +137,10 @@ export class Stage {
     return nowMs < this.#unnoticedAtMs + COUNTED_FOR_MS;
   }
 
-  /** A story in which operators repair everything lasts until Auto Scaling is resumed, because its end is judged. */
-  #awaitsResume(): boolean {
-    return this.#isRepaired && this.truth.groups[this.truth.active].suspended.length > 0;
+  /** A story in which operators repair everything lasts until Quorate has undone its changes, because its end is judged. */
+  #awaitsUndo(): boolean {
+    const isSuspended = this.truth.groups[this.truth.active].suspended.length > 0;
+    return this.#isRepaired && (isSuspended || this.state?.aside.some(({ isOut }) => isOut) === true);
   }
 
   /** Adds faults to the running story. Their times count from now, instead of from the start of the story. */
@@ -362,7 +363,7 @@ export class Stage {
           this.onCall.receive(report, truth.nowMs);
           const isQuiet = isCalm(report) && !this.#awaitsMetrics() && this.state?.summary?.lossCheck === undefined;
           this.#calmTicks?.noteTick(isQuiet);
-          if (this.onCall.isIncidentOpen || !isQuiet || truth.isUnfolding || this.#awaitsResume())
+          if (this.onCall.isIncidentOpen || !isQuiet || truth.isUnfolding || this.#awaitsUndo())
             this.#calmSinceMs = Math.max(this.#calmSinceMs, report.atMs);
           if (report.atMs - this.#calmSinceMs >= this.#calmMs || this.#skipper?.isOver(this.state)) this.over.abort();
           await Promise.resolve();
