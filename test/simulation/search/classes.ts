@@ -31,6 +31,7 @@ const BUDGET_OF: Partial<Record<Rule, BudgetName>> = {
   'needless-page': 'statements',
   'false-loss-page': 'lossPages',
   'more-rejected': 'overload',
+  'longer-overload': 'overload',
 };
 
 const worseClassOf = (judged: Judged): Omit<ClassedFinding, 'detail'> => {

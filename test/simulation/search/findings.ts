@@ -19,7 +19,8 @@ export type Rule =
   | 'not-recovered'
   | 'page-without-harm'
   | 'action-without-harm'
-  | 'more-rejected';
+  | 'more-rejected'
+  | 'longer-overload';
 
 export interface Finding {
   readonly rule: Rule;

@@ -19,6 +19,11 @@ const hasSuffered = ({ users, truth }: World, toMs: number): boolean =>
     .concat(truth.load.timeoutsAtMs)
     .some((atMs) => atMs <= toMs && atMs >= toMs - EXCUSED_FOR_MS);
 
+/** Both worlds were overloaded, and the load balancer's oscillation has ended only in the twin. ADR 32 accepts that. */
+const outlastsTwin = (played: World, twin: World, toMs: number): boolean =>
+  twin.truth.load.timeoutsAtMs.some((atMs) => atMs <= toMs) &&
+  played.truth.load.timeoutsAtMs.some((atMs) => atMs <= toMs && atMs >= toMs - EXCUSED_FOR_MS);
+
 const isTerminating = ({ truth }: World, { act, atMs }: Done): boolean =>
   'target' in act && (truth.find(act.target.instanceId)?.terminatingSinceMs ?? Infinity) < atMs;
 
@@ -39,7 +44,9 @@ export const needlessIn = (played: Played, twin: World): readonly Finding[] => {
   return [
     ...played.messages
       .filter(({ kind }) => kind === 'page')
-      .flatMap(({ atMs, subject }) => finding('page-without-harm', atMs, `"${subject}"`)),
+      .flatMap(({ atMs, subject }) =>
+        finding(outlastsTwin(played, twin, atMs) ? 'longer-overload' : 'page-without-harm', atMs, `"${subject}"`),
+      ),
     ...played.acts
       .filter((done) => ENDING.includes(done.act.kind) && !isTerminating(played, done))
       .flatMap(({ atMs, act }) => finding('action-without-harm', atMs, nameOf(act))),
