@@ -75,6 +75,8 @@ const denialOf = (
     return commands.some(({ instanceId }) => (instanceId ?? id) === id)
       ? null
       : 'was acted on by request, but nobody asked';
+  // An operator may also remove a member that is still starting.
+  if (condition === 'Starting' && commands.some(({ instanceId }) => instanceId === id)) return null;
   if (truth.unhealthy === undefined) return null;
   const own = truth.unhealthy.filter(({ instanceId }) => instanceId === id);
   // A host may refuse a command that AWS has accepted.
