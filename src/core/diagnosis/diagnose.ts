@@ -17,7 +17,7 @@ import type { Observation } from '../model/observation.ts';
 import { type InstanceId, isSame, oppositeGroup } from '../model/observed/identity.ts';
 import { type Instance, type Inventory, isDetached } from '../model/observed/inventory.ts';
 import { isRestarting } from '../model/restarts.ts';
-import { activeGroupState, answerOf, type State, withGroupState } from '../model/state.ts';
+import { activeGroupState, answerOf, type State } from '../model/state.ts';
 import type { GroupState, MemberState, NodeCondition } from '../model/stored/group.ts';
 import type { Policy } from '../policy.ts';
 import { backupsAfter } from './backups.ts';
@@ -59,7 +59,10 @@ type Operations = Pick<State, 'retirement' | 'evictions' | 'failover' | 'asked' 
 /** Diagnoses the active group. */
 export const diagnose = (policy: Policy, state: State, observation: Observation): Diagnosed => {
   const { memory, ...diagnosis } = diagnoseGroup(policy, activeGroupState(state), state, observation);
-  return { policy, observation, ...diagnosis, state: withGroupState(state, state.active, memory) };
+  // Other steps keep fields of their own in the group's state. This one ends when the diagnosis leaves it out.
+  const { isUnreadable: _, ...others } = activeGroupState(state);
+  const sides = { ...state.sides, [state.active]: { ...others, ...memory } };
+  return { policy, observation, ...diagnosis, state: { ...state, sides } };
 };
 
 /**
@@ -338,7 +341,8 @@ const judgeInstance = (
   const isSameProcess = process.uuidSinceMs !== observation.nowMs;
   const late = lateAfter(policy, { instanceId, ...(isSameProcess && wasLate && { late: wasLate }) }, observation);
   const rechecks = rechecksAfter(policy, isSameProcess ? asked : undefined, instanceId, observation);
-  const checked = { instanceId, isHealthy: verdict.verdict === 'works' };
+  // The application's check is the only evidence about an unreadable member, so a slow one is repeated for it too.
+  const checked = { instanceId, isHealthy: verdict.verdict === 'works' || state.isUnreadable === true };
   const [listedAs] = findingsOf(instanceId, observation.rounds).flatMap((finding) => finding.listedAs ?? []);
   return {
     instance,

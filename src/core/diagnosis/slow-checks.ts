@@ -28,7 +28,7 @@ export const checkTimeoutOf = (inventory: Observation['inventory']): number => {
   );
 };
 
-/** @param isHealthy the member passes its Hazelcast probes in this round */
+/** @param isHealthy the member passes its Hazelcast probes in this round, or may only be unreadable */
 export const slowCheckAfter = (
   { blindGapMs }: Policy,
   before: SlowCheck | undefined,

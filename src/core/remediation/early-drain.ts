@@ -7,6 +7,7 @@
 
 import { isUnsteady, keepsFailing } from '../diagnosis/degradation.ts';
 import { losesPackets } from '../diagnosis/packet-loss.ts';
+import { mayOnlyBeUnreadable } from '../diagnosis/unreadable.ts';
 import { standingOf } from '../facts/instance.ts';
 import { isHealthyTarget } from '../facts/targets.ts';
 import type { Member, PlanContext } from '../model/actions.ts';
@@ -34,12 +35,14 @@ export const mayDrainEarly = (tick: PlanContext, node: Member): boolean => {
         (isEvictable(node, nowMs) && isAwaitedLastCopy(tick, node.facts))));
   if (!isDue || !inventory.ok || state.failover !== null) return false;
   const instance = instanceIn(observation, node.instanceId);
+  // A suspect may be drained in the same tick, so it takes nothing over.
+  const isSuspected = (other: Instance): boolean => tick.nodes.find(isSame(other))?.suspicion != null;
   return (
     instance !== undefined &&
     inventory.value.mayRegisterSlowly !== true &&
     standingOf(instance) === 'serving' &&
     instance.kept === undefined &&
-    inventory.value.instances.some((each) => canTakeOver(each, instance, inventory.value)) &&
+    inventory.value.instances.some((each) => canTakeOver(each, instance, inventory.value) && !isSuspected(each)) &&
     blocksDeregistration(tick, node.instanceId).length === 0
   );
 };
@@ -71,6 +74,7 @@ const isSoleSuspect = (tick: PlanContext, node: Member, deregisterAfterMs: numbe
   // A stalled member (`stuck`) is not drained. Requests for its data hang whichever member receives them, so draining
   // it would not help.
   if (suspicion === null || suspicion.evidence === 'stuck' || isLeftToBalancer(tick, node)) return false;
+  if (mayOnlyBeUnreadable(activeGroupState(state), facts)) return false;
   const { streaks = {}, hasWorked = false } = activeGroupState(state).nodes[instanceId] ?? {};
   const failing = Object.values(streaks).filter(
     ({ sinceMs, quietSinceMs }) => quietSinceMs === null && startedAtMs - sinceMs >= deregisterAfterMs,
