@@ -208,9 +208,11 @@ const outageAfter = (situation: Diagnosed, outage: HostOutage, node: Diagnosis):
   // No host is queried while `quorate pause` is in effect, so operators may stop and start the service unobserved.
   const isUnderOperatorControl = isPaused(observation) || facts.chosenState !== null;
   // An operator may reboot a member that has been unhealthy for minutes. The grace period then restarts when its port
-  // stops being open.
-  const hasJustGone =
-    hostOf(state, node.instanceId)?.outage?.mayRestart === false && outage.port === 'open' && port !== 'open';
+  // stops being open. A process that has outlived a whole grace period is no part of a crash loop.
+  const hasRun =
+    hostOf(state, node.instanceId)?.outage?.mayRestart === false ||
+    nowMs - outage.changedAtMs >= memberGraceOf(situation.policy, activeGroupState(state), node.instanceId);
+  const hasJustGone = hasRun && outage.port === 'open' && port !== 'open';
   const isHostStart = outage.port === 'unreachable' && port === 'closed' && outage.hasHostStarted !== true;
   // The reboot has erased the evidence. A service that was down long before, and whose host was not asked, may be stopped.
   const wasDownBeforeReboot =
