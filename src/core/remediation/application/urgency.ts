@@ -26,14 +26,13 @@ import {
 
 type Load = ApplicationRemedies['load'];
 
-/** Whether another member is slow, fails or gets no traffic, so that the fleet may have no capacity to spare. */
-export const isPeerStrained = ({ nodes }: Assessment, node: Member): boolean =>
-  nodes.some(
-    ({ instanceId, facts }) =>
-      instanceId !== node.instanceId &&
-      facts.slot !== null &&
-      (facts.serving.delay !== 'none' || facts.serving.traffic === 'no' || possiblyFailsUsers(facts)),
-  );
+/** Whether the fleet may have no capacity to spare: there is no other member, or one is slow, fails or gets no traffic. */
+export const isPeerStrained = ({ nodes }: Assessment, node: Member): boolean => {
+  const peers = nodes.filter(({ instanceId, facts }) => instanceId !== node.instanceId && facts.slot !== null);
+  const isStrained = ({ facts }: Member): boolean =>
+    facts.serving.delay !== 'none' || facts.serving.traffic === 'no' || possiblyFailsUsers(facts);
+  return peers.length === 0 || peers.some(isStrained);
+};
 
 /** The checks have shown load within the time that a load balancer needs to move it. */
 export const isLoadedNow = (tick: Assessment, load: Load = tick.state.applicationRemedies?.load): boolean =>
