@@ -71,7 +71,7 @@ const timesOf = (): Readonly<Record<Section, Times>> => {
     'failover-failed': atOnce,
     'sessions-lost': [
       '',
-      `At once, or after [a check](notifications.md#session-loss) of up to ${time(ALERT_TIMES.announcedLossCheckMs)}`,
+      `At once, or after [a check](notifications.md#session-loss) of up to ${time(ALERT_TIMES.lossCheckMaxMs)}`,
     ],
     'unverified-copy': atOnce,
     'blocked-actions': [

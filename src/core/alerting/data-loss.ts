@@ -86,7 +86,9 @@ const lossByDepartures = (tick: DataLossContext, account: DataAccount): Estimate
   if (isUnseenLoss(account)) return unseenLoss(tick, account.holders);
   const share = probableLossOf(account);
   if (share === null) return null;
-  if (share.percent < 100 || share.isUpperBound) return partialLoss(share, account);
+  // Unreadable members do not show whether a new process has joined in time to get the data.
+  const isUpperBound = share.isUpperBound || activeGroupState(tick.state).isUnreadable === true;
+  if (share.percent < 100 || isUpperBound) return partialLoss(share, account);
   if (isOldGroupIntact(tick.state))
     return { extent: 'some', detail: 'those created since the switch; the old group still holds the earlier ones' };
   return mayRestore(tick) ? LOSS_SINCE_SNAPSHOT : TOTAL_LOSS;

@@ -42,7 +42,7 @@ const EPISODES_MAX = 8;
 /** Returns `null` if nothing is wrong and the last incident ended in an earlier tick. */
 export const incidentAfter = (
   tick: IncidentContext,
-  { impacts = [], outage, crashLoops }: Summary,
+  { impacts = [], outage, crashLoops, signs: current = [] }: Summary,
   data: DataOutcome,
   health: Health,
 ): Incident | null => {
@@ -84,6 +84,8 @@ export const incidentAfter = (
     ? { cluster: cluster.condition, because: cluster.because.slice(0, TEXT_MAX) }
     : { cluster: known.cluster, because: known.because };
   const kinds = [...new Set([...(known?.impacts ?? []), ...confirmed.map(({ kind }) => kind)])];
+  // The load balancer may have taken an island out before the incident opens.
+  const hasServedApart = [...current, ...(outage?.signs ?? [])].some(({ kind }) => kind === 'apart');
   const failure = failoverFailureOf(tick.state.failover);
   const others = [
     ...new Set([...(known?.otherMembers ?? []), ...affected.slice(MEMBERS_MAX).map(({ instanceId }) => instanceId)]),
@@ -101,6 +103,7 @@ export const incidentAfter = (
     ...(others.length > 0 && { otherMembers: others }),
     ...failoverIn(tick, known),
     ...(kinds.length > 0 && { impacts: kinds }),
+    ...(hasServedApart && { hasServedApart }),
     ...(failure !== null && { failoverFailure: failure.slice(0, TEXT_MAX) }),
   };
   return withData(tick, withoutRecorded(incident), data);
@@ -165,12 +168,13 @@ const withEarlierLoss = (found: Estimate, earlier: Incident['loss']): Estimate =
 
 /**
  * The session loss caused by a split-brain. Each side lacks the sessions of which it held no copy, and logs their users
- * out. That loss is reported only when the split ends, so that its message does not displace the page that says how to
- * end the split.
+ * out if it gets their requests. That loss is reported only when the split ends, so that its message does not displace
+ * the page that says how to end the split.
  */
-const lossBySplit = (tick: IncidentContext, { cluster, members }: Incident): Estimate | null => {
+const lossBySplit = (tick: IncidentContext, { cluster, members, hasServedApart }: Incident): Estimate | null => {
   const hasEnded = (cluster === 'Split' && clusterHasQuorum(tick.cluster)) || evictsServingIsland(tick);
-  if (hasEnded) return { extent: 'some', detail: 'members that were separated from each other served users' };
+  if (hasEnded && hasServedApart)
+    return { extent: 'some', detail: 'members that were separated from each other served users' };
   if (tick.nodes.some((node) => node.isAlone && !isKeptOut(tick.before, node))) return LOSS_BY_LONE_MEMBER;
   return cluster === 'Split' || members.some(({ condition }) => condition === 'Island')
     ? { extent: 'unknown', detail: 'writes to a separated member may not have been merged' }
@@ -198,16 +202,10 @@ const evictsServingIsland = ({ state, before }: IncidentContext): boolean =>
       !isAccountedFor(before, each),
   );
 
-/**
- * Whether an island's eviction is no news to its users. One that was deregistered early had none when it resumed, and a
- * process that never joined the cluster was reported when it was deregistered.
- */
+/** A process that never joined the cluster was reported when it was deregistered, so its eviction is no news. */
 const isAccountedFor = (state: State, island: Pick<Affected, 'instanceId'>): boolean => {
   const member = activeGroupState(state).nodes[island.instanceId];
-  const hasNeverJoined = member !== undefined && !hasProcessJoined(member);
-  return state.aside.some(
-    (each) => isSame(island)(each) && isConfirmedOut(each) && (each.isEarly === true || hasNeverJoined),
-  );
+  return member !== undefined && !hasProcessJoined(member) && isKeptOut(state, island);
 };
 
 /** Why a failover is being rolled back; `null` if it is not, an operator aborted it, or the cluster recovered first. */

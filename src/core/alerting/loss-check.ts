@@ -1,8 +1,10 @@
 /**
- * Members that shut down gracefully hand their data over, however close together they leave, but from outside that looks
- * like a loss. So an estimated loss waits for the next entry count, and is dropped if that shows the maps unchanged.
+ * Members that shut down gracefully hand their data over, and others may leave just after their new backups were made.
+ * From outside, both look like a loss. So a loss that is not certain waits for the next entry count, and is dropped if
+ * that shows the maps unchanged.
  */
 import { type DataAccount, isGone } from '../data/account.ts';
+import { isLossCertain } from '../data/loss.ts';
 import { backupsOf } from '../diagnosis/backups.ts';
 import type { Assessment } from '../model/actions.ts';
 import { activeGroupState } from '../model/state.ts';
@@ -39,7 +41,7 @@ export const checkLoss = (
     cluster.core.length > 1 &&
     state.failover === null &&
     state.incident?.loss?.isPending !== true &&
-    account.holders.filter(isGone).every(({ mayBeGraceful }) => mayBeGraceful === true);
+    !isLossCertain(account);
   if (!isPossible) return { loss: estimate };
   const { counts } = backupsOf(activeGroupState(state));
   if (counts === undefined || counts.atMs < leftAtMs)
@@ -57,20 +59,23 @@ const checkOf = (
   fresh: Estimate,
 ): LossCheck => {
   const known = state.summary?.lossCheck;
+  const isAnnounced = account.holders
+    .filter((each) => isGone(each) && (each.goneAtMs ?? 0) > (known?.leftAtMs ?? 0))
+    .every(({ instanceId }) => facts.members.get(instanceId)?.isDeregisteredByOthers === true);
+  const waitMs = isAnnounced ? ALERT_TIMES.announcedLossCheckMs : ALERT_TIMES.lossCheckMs;
   if (known !== undefined) {
     const isSmaller = (fresh.percent ?? 100) < (known.estimate.percent ?? 100);
-    return { ...known, estimate: isSmaller ? known.estimate : fresh, leftAtMs: nowMs };
+    const latestMs = (known.estimate.sinceMs ?? 0) + ALERT_TIMES.lossCheckMaxMs;
+    const untilMs = Math.max(known.untilMs, Math.min(nowMs + waitMs, latestMs));
+    return { ...known, estimate: isSmaller ? known.estimate : fresh, leftAtMs: nowMs, untilMs };
   }
   const { atMs = Infinity, largest = [] } = backupsOf(activeGroupState(state)).counts ?? {};
   // A map with more backups than the sessions could have survived without them.
   const maps = largest.filter(({ backupCount }) => backupCount <= account.backups.count);
-  const isAnnounced = account.holders
-    .filter(isGone)
-    .every(({ instanceId }) => facts.members.get(instanceId)?.isDeregisteredByOthers === true);
   return {
     estimate: fresh,
     maps: atMs < (fresh.sinceMs ?? 0) ? maps : [],
     leftAtMs: nowMs,
-    untilMs: nowMs + (isAnnounced ? ALERT_TIMES.announcedLossCheckMs : ALERT_TIMES.lossCheckMs),
+    untilMs: nowMs + waitMs,
   };
 };

@@ -42,10 +42,12 @@ export const ALERT_TIMES = {
   remedyWaitMs: 25_000,
   /** An eviction that is due at the end of the grace has begun by then, even if it had to wait for another. */
   leftDownMs: 10_000,
-  /** The longest wait of a page about lost sessions for an entry count. A deployment that loses them goes on meanwhile. */
-  lossCheckMs: 60_000,
+  /** The wait of a page about lost sessions for an entry count, from the last departure: a restart, new backups and the count. */
+  lossCheckMs: 90_000,
   /** The same wait after stops that a deregistration has announced. A count needs new backups, which can take minutes. */
   announcedLossCheckMs: 180_000,
+  /** Further departures prolong that wait only until this long after the first, because a deployment that loses sessions goes on meanwhile. */
+  lossCheckMaxMs: 360_000,
   /** The period in which a member's silences count as repeated. */
   silencesWindowMs: 60_000,
   /** The interval between the pages of a problem that lasts. */

@@ -320,8 +320,11 @@ export const Summary = v.looseObject({
   /** The start and the last tick of the outages that were reported, for as long as the counts can include them. */
   reportedOutageSinceMs: v.exactOptional(Ms),
   reportedOutageAtMs: v.exactOptional(Ms),
-  /** When the probers last saw a fault in that group, for three minutes (alerting/unreached-targets.ts). */
-  probedFault: v.exactOptional(v.looseObject({ side: v.string(), atMs: Ms })),
+  /**
+   * When the probers last saw a fault in that group, for three minutes (alerting/unreached-targets.ts). `instanceId`:
+   * only this member's application check has timed out.
+   */
+  probedFault: v.exactOptional(v.looseObject({ side: v.string(), atMs: Ms, instanceId: v.exactOptional(InstanceId) })),
   /** The load balancer reaches no target, although the probers do. */
   areTargetsUnreached: v.exactOptional(v.literal(true)),
   /** The members whose eviction is expected to end in a restart. Absent: none. */
@@ -423,6 +426,8 @@ export const Incident = v.looseObject({
   data: v.exactOptional(v.string()),
   /** The outcome `kept` rests on Hazelcast's default backup count, because the real one was unknown. */
   isBackupAssumed: v.exactOptional(v.literal(true)),
+  /** The load balancer has sent requests to a member that ran apart from the cluster. */
+  hasServedApart: v.exactOptional(v.literal(true)),
 });
 export type Incident = DataOf<typeof Incident>;
 

@@ -70,7 +70,7 @@ describe('terminations', () => {
 
   it('page before data is lost if the new members have joined, but are still empty', async () => {
     const fleet = { ...AS_INIT, bootMs: 20_000, resyncMs: 120_000, drainMs: 30_000 };
-    const played = await play(2.5, fleet, [terminate(0, 0), terminate(1, 45)]);
+    const played = await play(3, fleet, [terminate(0, 0), terminate(1, 45)]);
 
     expect(sentAt(played, 'page')[0]).toBeLessThan(65);
   });

@@ -95,10 +95,12 @@ describe('the session loss by separated members', () => {
       aside: [{ ...THIRD, ...times, isOut: true, commandId: null, service: null, isStartedAgain: false, ...more }],
     });
   const alone = node(3, { isAlone: true });
-  const evicted = evicting(3, { condition: 'Island' });
+  const island = evicting(3, { condition: 'Island' });
+  const evicted = all(island, open({ hasServedApart: true }));
 
   it.each<[string, string | undefined, Change]>([
-    ['a split-brain has ended', 'some', open({ cluster: 'Split' })],
+    ['a split-brain has ended', 'some', open({ cluster: 'Split', hasServedApart: true })],
+    ['only one of its sides got requests', 'unknown', open({ cluster: 'Split' })],
     ['a split-brain goes on', 'unknown', all(open({ cluster: 'Split' }), cluster('Split'))],
     ['an island has merged', 'unknown', open({ members: [{ ...sick(3), condition: 'Island' }] })],
     ['a registered member runs alone', 'unknown', all(alone, out({ isOut: false }))],
@@ -111,10 +113,8 @@ describe('the session loss by separated members', () => {
     ['it runs alone while deregistered', undefined, all(alone, out())],
     ['it runs alone while another is deregistered', 'unknown', all(alone, out({ instanceId: 'i-2' }))],
     ['an island is evicted', 'some', evicted],
-    ['that island was deregistered only after it resumed', 'some', all(evicted, out())],
-    ['that island was deregistered early', undefined, all(evicted, out({ isEarly: true }))],
-    ['its early deregistration was refused', 'some', all(evicted, out({ isEarly: true, isRefused: true }))],
-    ['another member was deregistered early', 'some', all(evicted, out({ isEarly: true, instanceId: 'i-2' }))],
+    ['that island was deregistered only after it got requests', 'some', all(evicted, out())],
+    ['that island never got a request', undefined, island],
     [
       'that island is a deregistered process that never joined',
       undefined,
