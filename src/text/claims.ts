@@ -5,10 +5,18 @@
 
 import { errorLevelOf, MINUTE_MS } from '../core/alerting/balancer-counts.ts';
 import { impactOf, isOutage } from '../core/alerting/impact.ts';
-import { isFailingAgain, isFlapping } from '../core/alerting/outage.ts';
+import { GAP_MS, isFailingAgain, isFlapping } from '../core/alerting/outage.ts';
 import type { Situation } from '../core/alerting/problem.ts';
+import { isCapacityShort } from '../core/alerting/problems.ts';
 import { repeatedSilencesOf } from '../core/alerting/repeated-silences.ts';
-import { FIRST_CHECK, MEMBER_PORT, NO_TARGET_HEALTH, type SignKind, shareOf } from '../core/alerting/signs.ts';
+import {
+  FIRST_CHECK,
+  MEMBER_PORT,
+  NO_TARGET_HEALTH,
+  OLD_LISTS,
+  type SignKind,
+  shareOf,
+} from '../core/alerting/signs.ts';
 import { isGone } from '../core/data/account.ts';
 import { lossWithOnly } from '../core/data/loss.ts';
 import type { DataLoss, Incident, Sign, Summary } from '../core/model/stored/history.ts';
@@ -78,6 +86,15 @@ export const withRepeatedSilences = (claim: UsersClaim, { state, group, summary,
   );
   return claim.state === 'noFailureSeen' && last !== undefined
     ? { state: 'failed', agoMs: nowMs - last.endedAtMs, isRecurring: true }
+    : claim;
+};
+
+/** An overload goes on between its failed checks, while the load balancer moves the requests to the next targets. */
+export const withOverload = (claim: UsersClaim, situation: Situation): UsersClaim => {
+  const { failing, signs } = situation.summary.outage ?? {};
+  const agoMs = situation.nowMs - lastFailedCheckMs(failing?.atMs ?? -Infinity, signs);
+  return claim.state === 'noFailureSeen' && agoMs < GAP_MS && isCapacityShort(situation)
+    ? { state: 'failed', agoMs, isRecurring: true }
     : claim;
 };
 
@@ -180,6 +197,8 @@ const describeClaim = ({ state, signs = [], agoMs = 0, isRecurring, counts }: Us
     return `${seen} within the probe deadline, so Quorate repeats it with a longer one. It may only be slow`;
   if (first.onlyBy === MEMBER_PORT)
     return `${seen}, but the application check passes. Quorate may be unable to read the members. If not, all requests fail`;
+  if (first.onlyBy === OLD_LISTS)
+    return `${seen}, but the member lists cannot be read, so the cluster may no longer wait for it. If it does, ${partOf(first)} of the data is unavailable`;
   if (first.onlyBy !== undefined && first.count === 0)
     return `${seen}, but only ${first.onlyBy} says so. If it is right, all requests fail`;
   if (first.onlyBy !== undefined)

@@ -24,7 +24,7 @@ import { errorLevelOf, STALE_AFTER_MS } from './balancer-counts.ts';
 import { dueTimesOf, isOngoing, outageAfter } from './outage.ts';
 import { signsOf, unservedCauseOf } from './signs.ts';
 import { ALERT_TIMES } from './times.ts';
-import { unreachedTargetsOf } from './unreached-targets.ts';
+import { areAllTargetsSilent, unreachedTargetsOf } from './unreached-targets.ts';
 import { routingDueAtMs, unroutedOf } from './unrouted.ts';
 
 /** The time in ms from the first observation of an impact until its notification and its page; `null`: no page. */
@@ -163,7 +163,7 @@ const shortened = (sign: Sign): Sign => ({ ...sign, instanceIds: sign.instanceId
 
 /** Updates the outage clock (outage.ts), and returns the forms that the outage has in this tick. */
 const outageOf = (
-  { policy, nodes, facts, observation: { nowMs } }: Assessment,
+  { policy, nodes, facts, observation: { nowMs, inventory } }: Assessment,
   before: State,
   all: readonly Sign[],
 ): { readonly outage: Outage | undefined; readonly forms: readonly Impact[] } => {
@@ -188,7 +188,8 @@ const outageOf = (
   const isRipe = members.length + cut.length + hasLasted('unserved').length > 0;
   const { lastTickMs } = activeGroupState(before);
   const intervalMs = (before.summary?.suspects ?? []).length > 0 ? policy.suspectTickEveryMs : policy.tickEveryMs;
-  const sample = { nowMs, lastTickMs, intervalMs, signs: signs.map(shortened), isRipe };
+  const areTargetsSilent = inventory.ok && areAllTargetsSilent(inventory.value);
+  const sample = { nowMs, lastTickMs, intervalMs, signs: signs.map(shortened), isRipe, areTargetsSilent };
   const outage = outageAfter(before.summary?.outage, sample);
   // An outage ends at the third good tick at the earliest, however far apart the ticks are.
   if (outage === undefined || !(isOngoing(outage, nowMs) || nowMs - outage.seenAtMs < 2.5 * (nowMs - lastTickMs)))

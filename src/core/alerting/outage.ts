@@ -38,6 +38,8 @@ interface OutageSample {
   readonly signs: readonly Sign[];
   /** A cause has outlasted its tolerance, so confirmed time counts in full. */
   readonly isRipe: boolean;
+  /** The load balancer's check times out on every target, so a sign at one of them may hide the failure of all. */
+  readonly areTargetsSilent?: boolean;
 }
 
 const sum = (values: readonly number[]): number => values.reduce((total, each) => total + each, 0);
@@ -57,7 +59,7 @@ const upperBoundOf = (signs: readonly Sign[]): number =>
 
 /** @returns `undefined` once no failure has been seen for the whole window */
 export const outageAfter = (known: Outage | undefined, sample: OutageSample): Outage | undefined => {
-  const { nowMs, lastTickMs, signs, isRipe } = sample;
+  const { nowMs, lastTickMs, signs, isRipe, areTargetsSilent = false } = sample;
   const breakMs = nowMs - (known?.seenAtMs ?? -Infinity);
   if (signs.length === 0) return breakMs < WINDOW_MS ? known : undefined;
   // Signs in two ticks in a row are one failure, even if they differ.
@@ -65,9 +67,9 @@ export const outageAfter = (known: Outage | undefined, sample: OutageSample): Ou
     known?.seenAtMs === lastTickMs ? lastTickMs : Math.min(...signs.map(({ sinceMs }) => sinceMs)) - ONSET_MS;
   const fromMs = Math.max(nowMs - breakMs, onsetMs);
   const confirmed = signs.filter(({ onlyBy }) => onlyBy === undefined);
-  // While the members were only unreadable, the application served. A confirmed failure after that is a new outage.
+  // While the members were only unreadable, the application served. Any other sign after that is a new outage.
   const isFirstFailure =
-    confirmed.length > 0 && known?.signs?.[0]?.onlyBy === MEMBER_PORT && nowMs - (known.failing?.atMs ?? 0) >= GAP_MS;
+    !areOnlyUnreadable(signs) && areOnlyUnreadable(known?.signs) && nowMs - (known?.failing?.atMs ?? 0) >= GAP_MS;
   const same = (known?.seenAtMs === lastTickMs || breakMs < GAP_MS) && !isFirstFailure ? known : undefined;
   const isRecurring = same !== undefined && same.seenAtMs < lastTickMs && fromMs - same.seenAtMs > WAVE_MS - ONSET_MS;
   const share = estimateOf(confirmed);
@@ -76,18 +78,19 @@ export const outageAfter = (known: Outage | undefined, sample: OutageSample): Ou
   const passedMs = Math.min(nowMs - fromMs, TICK_MAX_MS);
   // A new outage starts from zero if the previous one has paged. Otherwise it would page at once.
   const earlier = same === undefined && known?.pageAtMs !== undefined ? [] : (known?.affected ?? []);
-  const mostMs = upperBoundOf(signs) * passedMs + (known?.seenAtMs === lastTickMs ? uncountedMs(known, signs) : 0);
+  const mostShare = areTargetsSilent ? 1 : upperBoundOf(signs);
+  const mostMs = mostShare * passedMs + (known?.seenAtMs === lastTickMs ? uncountedMs(known, signs) : 0);
   // A repeated check that fails also confirms the time that its first one has waited for it.
   const firstChecks = (same?.signs ?? []).filter(({ onlyBy }) => onlyBy === FIRST_CHECK);
   const waitedMs = Math.max(0, ...firstChecks.map(({ sinceMs }) => fromMs - sinceMs + ONSET_MS));
   const affected = withTime(earlier, nowMs, weight * Math.min(passedMs + waitedMs, TICK_MAX_MS), mostMs);
   const sinceMs = same?.sinceMs ?? Math.max(fromMs + Math.min(ONSET_MS, passedMs), nowMs - TICK_MAX_MS);
   // Nothing is in doubt about checks that fail on up to half of the targets, as those that a deployment closes do.
-  const isMinor = signs.every(({ kind }) => kind === 'application') && upperBoundOf(signs) <= 0.5;
+  const isMinor = signs.every(({ kind }) => kind === 'application') && mostShare <= 0.5;
   // Members that may only be unreadable have had their page, which is about quorum.
   const isLongDoubt =
     !isMinor &&
-    signs.some(({ onlyBy }) => onlyBy !== MEMBER_PORT) &&
+    !areOnlyUnreadable(signs) &&
     nowMs - sinceMs >= ALERT_TIMES.unconfirmedPageMs &&
     mostMsOf(affected, nowMs - MINUTE_MS) >= ALERT_TIMES.outagePageMs;
   const rounded = Math.ceil(share * 100) / 100;
@@ -105,6 +108,9 @@ export const outageAfter = (known: Outage | undefined, sample: OutageSample): Ou
     affected,
   };
 };
+
+const areOnlyUnreadable = (signs: readonly Sign[] | undefined): boolean =>
+  signs?.every(({ onlyBy }) => onlyBy === MEMBER_PORT) === true;
 
 /** The time that the ticks can have missed, beyond the usual allowance. */
 const unseenMs = ({ nowMs, lastTickMs, intervalMs, signs }: OutageSample): number => {

@@ -91,6 +91,7 @@ export const signsOf = (situation: Assessment, inventory: Inventory, areTargetsU
       const earlier = before.filter(
         (each) =>
           isAtOwner(each) === isAtOwner({ kind }) &&
+          (each.onlyBy !== MEMBER_PORT || kind === 'faulty') &&
           all.some(({ instanceId }) =>
             instanceId === undefined ? each.kind === kind : each.instanceIds.includes(instanceId),
           ),
@@ -141,25 +142,28 @@ const findingsAt = (
   targets: readonly Instance[],
   owners: readonly Member[],
 ): readonly Finding[] => {
-  const { nodes } = activeGroupState(situation.state);
+  const { nodes, isUnreadable } = activeGroupState(situation.state);
   // The members that AWS has left out of the group's list may be serving.
   const isOmitted = unprobedMembers(nodes, inventory).length > 0;
   if (targets.length === 0)
     return [{ kind: 'noTarget', briefMs: 2 * PATIENCE_MS, ...(isOmitted && { onlyBy: 'AWS' }) }];
   const ofMembers = owners.flatMap((owner) => atOwner(situation, owner) ?? []);
+  // Unreadable members have not said whom they list now, so they may have dropped an owner long ago.
+  const fromLists = (finding: Finding): Finding =>
+    isUnreadable === true && finding.onlyBy !== MEMBER_PORT ? { ...finding, onlyBy: OLD_LISTS } : finding;
   const atOwners = [
-    ...ofMembers,
-    ...cutLinks(situation, owners, ofMembers),
+    ...[...ofMembers, ...cutLinks(situation, owners, ofMembers)].map(fromLists),
     ...(situation.facts.cluster.unserved === undefined ? [] : [{ kind: 'unserved', briefMs: 0 } as const]),
   ];
   // One unresponsive owner can fail a deep application check on every member, so that check adds nothing then,
   // unless it had begun to fail before.
   const isExplained =
-    atOwners.some(({ onlyBy }: Finding) => onlyBy !== MEMBER_PORT) &&
+    atOwners.length > 0 &&
+    isUnreadable !== true &&
     !situation.state.summary?.signs?.some(({ kind }) => kind === 'application');
 
   const atTargets = targets
-    .filter((target) => !ofMembers.some(({ instanceId }) => instanceId === target.instanceId))
+    .filter((target) => isUnreadable === true || !ofMembers.some(({ instanceId }) => instanceId === target.instanceId))
     .flatMap((target) => atTarget(situation, target) ?? [])
     .filter(({ kind }) => kind !== 'application' || !isExplained);
   const isAssumed = atTargets.length < targets.length && targets.every(lacksTargetHealth);
@@ -172,20 +176,24 @@ export const NO_TARGET_HEALTH = 'the probes';
 export const FIRST_CHECK = 'the first check';
 /** The source of a sign at a member that may only be unreadable, and whose application passes its check. */
 export const MEMBER_PORT = 'the member port';
+/** The source of a sign at an owner while the members are unreadable. */
+export const OLD_LISTS = 'the last member lists';
 
 /** Whether requests for the member's data wait. They do not if its port is closed, because its peers drop it at once. */
 const atOwner = (situation: Assessment, node: Member): Finding | null => {
   const { state, observation } = situation;
   const { instanceId, address, condition, suspicion } = node;
   const { port, answer, isUnreadable, failedFor } = node.facts.probes;
-  const { nodes, core } = activeGroupState(state);
+  const { nodes, core, isUnreadable: isAnyUnreadable } = activeGroupState(state);
   const { late, failingSinceMs, listedSinceMs, hasWorked, streaks = {} } = nodes[instanceId] ?? {};
   // A new member fails its probes while it boots, but no request waits for it until it has joined.
   const sinceMs = Math.max(failingSinceMs ?? observation.nowMs, listedSinceMs ?? 0, reachedSinceMs(streaks));
-  const about = { instanceId, sinceMs, briefMs: PATIENCE_MS };
-  if (condition === 'Ghost' || (answer === 'unknown' && condition === 'Dead')) return { ...about, kind: 'silent' };
+  // The probes of an unreadable member have failed since long before any request did.
+  const about = { instanceId, briefMs: PATIENCE_MS, ...(isAnyUnreadable !== true && { sinceMs }) };
   // A new instance has the address of a terminated member, for which the peers still wait.
-  if (port === 'closed') return hasWorked === false ? { ...about, kind: 'terminated' } : null;
+  if (hasWorked === false && port !== 'open' && condition !== 'Ghost') return { ...about, kind: 'terminated' };
+  if (condition === 'Ghost' || (answer === 'unknown' && condition === 'Dead')) return { ...about, kind: 'silent' };
+  if (port === 'closed') return null;
   // A member that Quorate stops gracefully fails its health check, but serves its data until it has handed it over.
   if (condition === 'Retiring' && suspicion === null && late === undefined) return null;
   // A member that has not dropped an island yet still sends it requests.
@@ -202,7 +210,7 @@ const atOwner = (situation: Assessment, node: Member): Finding | null => {
   const isStillWrong = isUnreadable && before.some(({ kind, count, of }) => kind === 'faulty' && count === of);
   // Only its application's check can show that an unreadable member fails requests.
   if ((answer === 'wrong' || isStillWrong) && mayOnlyBeUnreadable(activeGroupState(state), node.facts))
-    return certainlyFailsUsers(node.facts) ? null : { ...about, kind: 'faulty', onlyBy: MEMBER_PORT };
+    return certainlyFailsUsers(node.facts) ? null : { ...about, sinceMs, kind: 'faulty', onlyBy: MEMBER_PORT };
   if (answer === 'wrong') return witnessed(situation, node, { ...about, kind: 'faulty' });
   if (isStillWrong) return { ...about, kind: 'faulty' };
   if (hasJustLostAnswers(situation, node)) return { ...about, kind: 'silent', briefMs: 0 };
@@ -311,7 +319,8 @@ const atTarget = (situation: Assessment, instance: Instance): Finding | null => 
   const isIsland = coreUuid !== null && lastView !== null && group.core.length > 0 && (!listsCluster || isDropped);
   if (isIsland || node.isAlone === true) return { ...about, kind: 'apart' };
   const waiting = atOwner(situation, node);
-  if (waiting?.kind === 'silent' || waiting?.kind === 'faulty') return { ...waiting, kind: 'down' };
+  if (waiting?.kind === 'silent' || (waiting?.kind === 'faulty' && waiting.onlyBy !== MEMBER_PORT))
+    return { ...waiting, kind: 'down' };
   // A check that has never passed may have a wrong path, so it counts only if the load balancer's check fails too.
   const hasPassed = unservedSinceMs !== undefined || group.usersFail !== undefined;
   if (!(hasPassed || isUnhealthyTarget(instance))) return null;

@@ -16,6 +16,7 @@ import {
   olderBy,
   type UsersClaim,
   usersClaimOf,
+  withOverload,
   withRepeatedSilences,
 } from '../../text/claims.ts';
 import { refreshCommands } from '../../text/operations.ts';
@@ -62,7 +63,7 @@ export const briefingOf = (state: State, pause: Pause | null, about?: Problem): 
   const step = stepOf(situation, problem, wording, activity);
   return {
     problem: problem === undefined ? null : describeProblem(situation, problem),
-    users: withRepeatedSilences(usersClaimOf(situation.summary), situation),
+    users: withOverload(withRepeatedSilences(usersClaimOf(situation.summary), situation), situation),
     data:
       loss === undefined
         ? impactOf(situation.summary, 'unrouted')?.routedTo
