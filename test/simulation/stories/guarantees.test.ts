@@ -1,7 +1,7 @@
 /** Doubt stays doubt, messages count copies, `prefer: data` keeps last copies, and evictions are finished. */
 import { describe, expect, it } from 'vitest';
 import { judge, lossPagesOf } from '../search/findings.ts';
-import { ordinaryStory } from '../search/stories.ts';
+import { ordinaryStory, type Settings } from '../search/stories.ts';
 import type { Played } from '../world/drive.ts';
 import { at, type Trouble } from '../world/faults.ts';
 import { DEFAULT_CHECK, PRODUCTION, SET_UP } from '../world/fleet.ts';
@@ -27,6 +27,31 @@ describe('members that only the probers cannot read', () => {
   ])('keep their group and their sessions if %s', async (_, second) => {
     const played = await play(4, { ...INIT, nodes: 5, failover: 'standby' }, [unreadable, second]);
     expect([actionsOf(played, 'scale', 'switch'), lossPagesOf(played)]).toEqual([[], []]);
+  });
+
+  it('fail over if they lose quorum after they could be read again', async () => {
+    const played = await play(12, { ...INIT, failover: 'standby' }, [unreadable, hang(2, 240), hang(3, 240)]);
+    expect(actionsOf(played, 'switch')).toHaveLength(1);
+  });
+
+  it('stay in the load balancer, even if nobody lists the other one', async () => {
+    const fleet = { ...INIT, nodes: 2, heartbeatMs: 10_000, startAtMs: at(20), policy: {} };
+    const played = await play(1, fleet, [pause(11.3)(2, 4), { ...unreadable, at: at(27), lastsMs: 20_000 }]);
+    expect(actionsOf(played, 'deregister')).toEqual([]);
+  });
+
+  it('are not said to have lost all sessions in a rolling restart', async () => {
+    const rolling: Trouble = { at: at(29), what: 'rolling', bootMs: 3_000 };
+    const { script } = ordinaryStory('', { nodes: 4 }, [unreadable, rolling]);
+    const { played } = await judge({ ...script, untilMs: at(140) });
+    expect(played.messages.map(({ briefing }) => briefing.data?.state)).not.toContain('allLost');
+  });
+
+  it('are not said to wait for a member that has stopped', async () => {
+    const stop: Trouble = { at: at(30), what: 'instanceStop', nodes: [2], lastsMs: 100_000 };
+    const { messages } = await play(4, { ...INIT, nodes: 5 }, [unreadable, stop]);
+    const signs = messages.flatMap(({ briefing }) => briefing.users.signs ?? []);
+    expect(signs.filter(({ kind, onlyBy }) => kind === 'silent' && onlyBy === undefined)).toEqual([]);
   });
 });
 
@@ -58,6 +83,34 @@ describe('with backups by zone', () => {
       expect([played.users.lostShare, lossPagesOf(played)]).toEqual([0, []]);
     },
   );
+});
+
+describe('no page says that sessions were lost', () => {
+  it.each<readonly [string, Settings, readonly Trouble[]]>([
+    [
+      'after a rolling restart that leaves just enough time for new backups',
+      { resyncMs: 45_000, placesByZone: false },
+      [{ at: at(3), what: 'rolling', bootMs: 2_000 }],
+    ],
+    [
+      'after a graceful deployment by halves',
+      { nodes: 4, resyncMs: 45_000, placesByZone: false, stopsGracefully: true, healthCheck: DEFAULT_CHECK },
+      [deployment('deregistering', { at: at(52), drainMs: 20_000, downMs: 2_000, bootMs: 40_000, isByHalves: true })],
+    ],
+    [
+      'if a member that ran apart got no requests',
+      { placesByZone: false, healthCheck: DEFAULT_CHECK },
+      [{ at: at(24), what: 'cut', zone: 'b', lastsMs: 70_000 }],
+    ],
+  ])('%s', async (_, fleet, troubles) => {
+    const { played } = await judge(ordinaryStory('', fleet, troubles).script);
+    expect([played.users.lostShare, lossPagesOf(played)]).toEqual([0, []]);
+  });
+});
+
+it('the only member is not drained for an overload', async () => {
+  const played = await play(6, { ...INIT, nodes: 1 }, [load(0.6, 900), load(1.1, 240, 30, 6_000)]);
+  expect(actionsOf(played, 'deregister')).toEqual([]);
 });
 
 it('a page says that a pause has left half a fence', async () => {
@@ -110,4 +163,48 @@ it('an unhealthy target that a deployment stops is left to the load balancer, wh
   ]);
   const { played } = await judge({ ...script, untilMs: at(420) });
   expect(actionsOf(played, 'deregister', 'register')).toEqual([]);
+});
+
+it('the only member loses its data if it is terminated while a stall holds up the migration', async () => {
+  const stall = threadFault({ on: 'partition' })(1);
+  const played = await play(6, { ...INIT, nodes: 1 }, [stall, { at: at(10), what: 'refresh', everyMs: 180_000 }]);
+  expect(lossPagesOf(played)).toHaveLength(1);
+});
+
+describe('if the load balancer reaches no target', () => {
+  const fleet = { ...INIT, nodes: 2, healthCheck: DEFAULT_CHECK };
+  const blocked: Trouble = { at: at(), what: 'targetsBlocked', lastsMs: 120_000 };
+  const busy = (member: number, pageMs: number): Trouble => ({
+    at: at(20),
+    what: 'busy',
+    nodes: [member - 1],
+    pageMs,
+    capacity: 1,
+    lastsMs: 100_000,
+  });
+
+  it("one application's timeouts do not explain that", async () => {
+    expect(pagesOf(await play(2, fleet, [blocked, busy(2, 9_000)]))).toContain('timed out on every target');
+  });
+
+  it('a failing check pages, although the other one is only slow', async () => {
+    const { script } = ordinaryStory('', fleet, [blocked, busy(1, 3_000), busy(2, 9_000)]);
+    const { played } = await judge({ ...script, untilMs: at(120) });
+    expect(pagesOf(played)).toContain('the application check has failed');
+  });
+});
+
+it('a member that has run in a stalled cluster for a long time gets a new grace when its host reboots', async () => {
+  const { script } = ordinaryStory('', { nodes: 5, backupCount: 2, profile: 'fast', failover: 'rebuild' }, [
+    { at: at(3), what: 'patching', everyMs: 240_000 },
+    threadFault({ on: 'all', isPartial: true, staggerMs: 40_000 })(4, 3.536),
+  ]);
+  const { played } = await judge({ ...script, untilMs: at(510) });
+  expect([actionsOf(played, 'start'), actionsOf(played, 'replace')]).toEqual([['start i-3'], []]);
+});
+
+it('members that stay down together get one page', async () => {
+  const zone = [1, 4, 7].map((member, index) => FAULTS['host-gone'](member, index));
+  const { messages } = await play(6, { ...INIT, nodes: 9, hasElbChecks: true, policy: { prefer: 'data' } }, zone);
+  expect(messages.filter(({ subject }) => subject.includes('still down')).length).toBeLessThan(2);
 });
