@@ -22,7 +22,12 @@ interface Options {
 const command: Command = new Command('npm run test:mutations --')
   .description('Plants faults in the source. Without --random, fails unless each named fault is caught.')
   .argument('[name...]', 'only these named faults')
-  .addOption(new Option('--search', 'switch safety rules off, which the random search must notice').conflicts('random'))
+  .addOption(
+    new Option(
+      '--search',
+      'switch safety rules off and break guarantees, which the random search must notice',
+    ).conflicts('random'),
+  )
   .option('--random <N>', `drop N random operands of && and || in ${CORE}, and report the share caught`, wholeFrom(1))
   .option('--seed <S>', 'the same seed draws the same operands from the same source (default: a new one)', wholeFrom(0))
   .option('--in <place...>', 'draw only from these folders or files, or at FILE:LINE[:COLUMN]')

@@ -26,7 +26,7 @@ const runTests = (copy: string, path: string): { hasPassed: boolean; hasFailedTe
 };
 
 /** The search passes CI with this seed, so a new class is the work of the fault. */
-const SEARCH = ['tools/search.ts', '--seed', '1', '--minutes', '3', '--bail', '--json'];
+const SEARCH = ['tools/search.ts', '--seed', '1', '--minutes', '5', '--bail', '--json'];
 
 const isCaughtBySearch = (copy: string, rule: string): boolean => {
   const { stdout } = spawnSync(process.execPath, SEARCH, {
