@@ -38,6 +38,9 @@ export const isHealthyTarget = (instance: Target | undefined): boolean => instan
 
 export const isUnhealthyTarget = (instance: Target | undefined): boolean => instance?.target === 'unhealthy';
 
+/** No listener forwards to the target, so it is not checked either. */
+export const isUnusedTarget = ({ target }: Target): boolean => target === 'unused';
+
 /** The target is registered, and has yet to pass its first health check. */
 export const isNewTarget = ({ target }: Target): boolean => target === 'initial';
 

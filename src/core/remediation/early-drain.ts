@@ -64,7 +64,9 @@ export const isDegradedAlone = (tick: PlanContext, node: Member): boolean => {
     SYMPTOMS.filter(stallsPeers).every(
       (each) => !keepsFailing(policy, activeGroupState(state).nodes[instanceId] ?? {}, each, observation.nowMs),
     );
-  return peers.length > 0 && peers.every(isSound) && areOthersHealthy({ ...tick, nodes: peers }, node);
+  // Members with a cut link between them pass their probes, but may split once this one has left.
+  const arePeersCut = activeGroupState(state).cuts.some(({ via, to }) => ![via, to].includes(node.instanceId));
+  return peers.length > 0 && !arePeersCut && peers.every(isSound) && areOthersHealthy({ ...tick, nodes: peers }, node);
 };
 
 const isSoleSuspect = (tick: PlanContext, node: Member, deregisterAfterMs: number): boolean => {

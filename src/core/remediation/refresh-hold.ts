@@ -160,9 +160,12 @@ export const failingIn = (refresh: WatchedRefresh | undefined): readonly Instanc
  * When an instance got its release. AWS does not report when it replaced a root volume, so
  * the time at which the member's last process ended, or its new one began, stands in for that.
  */
-const deployedAtMs = ({ state }: Assessment, { replacesRootVolume }: ActiveRefresh, instance: Instance): number => {
-  const member = replacesRootVolume ? activeGroupState(state).nodes[instance.instanceId] : undefined;
-  return Math.max(instance.launchedAtMs, member?.failingSinceMs ?? member?.uuidSinceMs ?? 0);
+const deployedAtMs = (tick: Assessment, { replacesRootVolume }: ActiveRefresh, instance: Instance): number => {
+  const member = replacesRootVolume ? activeGroupState(tick.state).nodes[instance.instanceId] : undefined;
+  const { failingSinceMs = null, uuidSinceMs = 0 } = member ?? {};
+  // A replacement takes minutes, so a few missed probes of a slow member are none.
+  const hasEnded = failingSinceMs !== null && tick.observation.nowMs - failingSinceMs >= tick.policy.faultToleranceMs;
+  return Math.max(instance.launchedAtMs, hasEnded ? failingSinceMs : uuidSinceMs);
 };
 
 /**

@@ -75,6 +75,8 @@ const lastCopyReasonOf = (situation: Assessment, member: MemberFacts): string | 
   const { instanceId, membership, backups, suspicion, isResponsive, mayBeRunning } = member;
   const isCovered = backups === 'empty' || situation.facts.cluster.covered.includes(instanceId);
   if (suspicion === null || isResponsive || !mayBeRunning || (membership === 'unlisted' && isCovered)) return null;
+  if (activeGroupState(situation.state).seats.length === 1 && situation.facts.cluster.majority.length === 0)
+    return `${instanceId} holds the only copy of the data`;
   return membership === 'unlisted' && backups === 'unsynced'
     ? `${instanceId} may hold the only copy of some data (it left the cluster while another member had failed)`
     : (waitFor(situation, member)?.reason ?? null);

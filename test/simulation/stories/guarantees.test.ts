@@ -148,6 +148,11 @@ describe('with prefer: data', () => {
     expect(endsOf(played)).toEqual(['replace i-5']);
   });
 
+  it('the only member of a fleet is kept', async () => {
+    const played = await play(4, { ...DATA, nodes: 1, failover: 'never' }, [hang(1)]);
+    expect([endsOf(played), played.truth.aws.replacements]).toEqual([[], []]);
+  });
+
   it('a single hung member is evicted', async () => {
     expect(endsOf(await play(1, DATA, [hang(2)]))).toEqual(['kill i-2']);
   });
@@ -207,4 +212,27 @@ it('members that stay down together get one page', async () => {
   const zone = [1, 4, 7].map((member, index) => FAULTS['host-gone'](member, index));
   const { messages } = await play(6, { ...INIT, nodes: 9, hasElbChecks: true, policy: { prefer: 'data' } }, zone);
   expect(messages.filter(({ subject }) => subject.includes('still down')).length).toBeLessThan(2);
+});
+
+it('a member that loses packets stays while the link between its peers is cut', async () => {
+  const played = await play(1.5, INIT, [
+    { at: at(), what: 'packetLoss', node: 1, share: 0.3, lastsMs: Infinity },
+    { at: at(7), what: 'severed', nodes: [0], lastsMs: 84_000 },
+  ]);
+  expect(endsOf(played).filter((each) => each.endsWith('i-2'))).toEqual([]);
+});
+
+it('a slow member does not make a refresh of root volumes stop and go', async () => {
+  const slow = threadFault({ on: 'member', delayMs: 800 })(3);
+  const refresh: Trouble = { at: at(100), what: 'refresh', everyMs: 180_000, replacesRootVolume: true };
+  const played = await play(6, { ...INIT, nodes: 5, hasElbChecks: false, profile: 'careful' }, [slow, refresh]);
+  expect(actionsOf(played, 'suspend').length).toBeLessThan(5);
+});
+
+it('a check that only the probers cannot reach restarts nobody while no listener forwards', async () => {
+  const played = await play(3, { ...INIT, failover: 'standby', profile: 'fast' }, [
+    { at: at(), what: 'listener', side: 'green' },
+    { at: at(30), what: 'application', seenBy: 'probers', nodes: [1], lastsMs: 150_000 },
+  ]);
+  expect(endsOf(played)).toEqual([]);
 });
