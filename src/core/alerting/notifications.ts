@@ -55,11 +55,14 @@ const withTimers = ({ state, summary: { holds = [], outage }, told, nowMs }: Sit
   },
 });
 
-/** A page also stands for the failure of most requests in the minute after it, until that failure is over. */
+/** The longest time that the probes take to confirm that most requests fail. */
+const CONFIRMED_WITHIN_MS = 15_000;
+
+/** A page also stands for a failure of most requests that had begun by then, until that failure is over. */
 const withMostFail = ({ state, summary: { outage }, told, nowMs }: Situation): State => {
   const others = told.topics.filter((key) => key !== MOST_FAIL);
   const wasTold = others.length < told.topics.length;
-  const isJustPaged = nowMs - (told.pagedAtMs ?? -Infinity) < GAP_MS;
+  const isJustPaged = nowMs - (told.pagedAtMs ?? -Infinity) < CONFIRMED_WITHIN_MS;
   const isTold = (isJustPaged && doMostFail(outage, nowMs)) || (wasTold && haveMostFailedLately(outage, nowMs));
   return isTold === wasTold ? state : { ...state, told: { ...told, topics: isTold ? [...others, MOST_FAIL] : others } };
 };

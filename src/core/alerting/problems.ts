@@ -133,7 +133,7 @@ const outage = (situation: Situation, impacts: readonly Impact[]): Problem | nul
   const further = returnedAtMs > (told.atMs ?? Infinity) ? [`again ${returnedAtMs}`] : [];
   if (told.topics.includes(key)) return { ...about, level: 'page', keys: [key, ...further] };
   if (isDue && hasOutgrownPage(situation)) return { ...about, level: 'page', keys: [key, 'users'], isWorse: true };
-  if (isDue) return { ...about, level: 'page', keys: isPagedFor(situation, sinceMs) ? [] : [key, 'users'] };
+  if (isDue) return { ...about, level: 'page', keys: (told.pagedAtMs ?? 0) >= sinceMs ? [] : [key, 'users'] };
   if (nowMs < notifyAtMs) return { ...about, level: 'quiet', keys: [] };
   // The message announces the eviction of a single suspect, so a routine eviction sends only it and the closing one.
   const isAnnounced =
@@ -142,23 +142,15 @@ const outage = (situation: Situation, impacts: readonly Impact[]): Problem | nul
   return { ...about, level: 'notice', keys: (told.atMs ?? 0) >= sinceMs ? [] : keys };
 };
 
-/** A page stands for an outage that begins within the next minute too, because somebody is looking already. */
-const isPagedFor = ({ told: { pagedAtMs = -Infinity } }: Situation, sinceMs: number): boolean =>
-  pagedAtMs >= sinceMs - GAP_MS;
-
 /** Whether most requests keep failing, and the last page was about something else, at a time when they did not. */
-const hasOutgrownPage = (situation: Situation): boolean => {
-  const { summary, told, nowMs } = situation;
-  return (
-    summary.outage !== undefined &&
-    isPagedFor(situation, summary.outage.sinceMs) &&
-    nowMs - (told.pagedAtMs ?? 0) >= GAP_MS &&
-    !told.topics.includes(MOST_FAIL) &&
-    // A page about lost quorum has announced this already.
-    impactOf(summary, 'quorum') === undefined &&
-    doMostKeepFailing(summary.outage, nowMs)
-  );
-};
+const hasOutgrownPage = ({ summary, told: { pagedAtMs = 0, topics }, nowMs }: Situation): boolean =>
+  summary.outage !== undefined &&
+  pagedAtMs >= summary.outage.sinceMs &&
+  nowMs - pagedAtMs >= GAP_MS &&
+  !topics.includes(MOST_FAIL) &&
+  // A page about lost quorum has announced this already.
+  impactOf(summary, 'quorum') === undefined &&
+  doMostKeepFailing(summary.outage, nowMs);
 
 const requestsSectionOf = (situation: Situation): Section => {
   if (situation.summary.areTargetsUnreached) return 'targets-unreachable';

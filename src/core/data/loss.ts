@@ -41,11 +41,7 @@ export const probableLossOf = (account: DataAccount): LostShare | null => {
     .toSorted(byDeparture);
   if (hasCountedCopy(gone, account)) return null;
   const share = shareOf(gone, account);
-  // The backups cover the first departures, however abrupt those were. Each backup needs a member of its own.
-  const covered = Math.min(account.backups.count, share.of - 1);
-  const isAbrupt = gone.some(
-    (each, at) => at >= covered && (each.isAbrupt || each.goneAtMs === gone[at - 1]?.goneAtMs),
-  );
+  const isAbrupt = gone.some((each, at) => each.isAbrupt || each.goneAtMs === gone[at - 1]?.goneAtMs);
   return share.percent > 0 && (isAbrupt || (share.percent === 100 && !share.isUpperBound)) ? share : null;
 };
 

@@ -5,7 +5,7 @@ import { ordinaryStory, type Settings } from '../search/stories.ts';
 import type { Played } from '../world/drive.ts';
 import { at, type Trouble } from '../world/faults.ts';
 import { DEFAULT_CHECK, PRODUCTION, SET_UP } from '../world/fleet.ts';
-import { deployment, FAULTS, inZone, load, paused, processFault, threadFault } from './faults.ts';
+import { deployment, FAULTS, inZone, load, paused, processFault, serviceFault, threadFault } from './faults.ts';
 import { actionsOf, endingOf, play } from './play.ts';
 
 const { hang, crash } = FAULTS;
@@ -235,4 +235,24 @@ it('a check that only the probers cannot reach restarts nobody while no listener
     { at: at(30), what: 'application', seenBy: 'probers', nodes: [1], lastsMs: 150_000 },
   ]);
   expect(endsOf(played)).toEqual([]);
+});
+
+it.each<readonly [string, Settings, Trouble, Trouble]>([
+  ['do not report on backups', { reportsBackups: false, resyncMs: 90_000 }, hang(2, 40), FAULTS['ec2-ends'](3, 100)],
+  ['are probed rarely', { ticksRarely: true, resyncMs: 45_000 }, crash(2, 50), serviceFault('stop', 40_000)(3, 80)],
+])('an orderly departure after a failure pages its loss if the members %s', async (_, fleet, ...faults) => {
+  const { script } = ordinaryStory('', { nodes: 4, policy: { restart: true }, ...fleet }, faults);
+  const { played } = await judge({ ...script, hasTwin: false, untilMs: at(300) });
+  expect(lossPagesOf(played)).not.toEqual([]);
+});
+
+it.each<readonly [string, readonly Trouble[]]>([
+  ['unreadable members', [{ at: at(46), what: 'membersUnreadable', side: 'blue', lastsMs: 600_000 }]],
+  ['lost sessions', [crash(2, 60), crash(3, 60)]],
+])('a total outage pages, although it begins soon after a page for %s', async (_, faults) => {
+  const outage: Trouble = { at: at(100), what: 'application', seenBy: 'everyone', lastsMs: 600_000 };
+  const { script } = ordinaryStory('', { nodes: 5, resyncMs: 120_000, restartsAlways: true }, [...faults, outage]);
+  const { played } = await judge({ ...script, hasTwin: false, untilMs: at(180) });
+  const pages = played.messages.filter(({ kind }) => kind === 'page');
+  expect(pages.map(({ atMs }) => atMs > outage.at)).toEqual([false, true]);
 });
