@@ -209,9 +209,9 @@ const outageAfter = (situation: Diagnosed, outage: HostOutage, node: Diagnosis):
   const isUnderOperatorControl = isPaused(observation) || facts.chosenState !== null;
   // An operator may reboot a member that has been unhealthy for minutes. The grace period then restarts when its port
   // stops being open. A process that has outlived a whole grace period is no part of a crash loop.
-  const hasRun =
-    hostOf(state, node.instanceId)?.outage?.mayRestart === false ||
-    nowMs - outage.changedAtMs >= memberGraceOf(situation.policy, activeGroupState(state), node.instanceId);
+  const known = hostOf(state, node.instanceId)?.outage;
+  const graceMs = memberGraceOf(situation.policy, activeGroupState(state), node.instanceId);
+  const hasRun = known !== undefined && (!known.mayRestart || nowMs - known.changedAtMs >= graceMs);
   const hasJustGone = hasRun && outage.port === 'open' && port !== 'open';
   const isHostStart = outage.port === 'unreachable' && port === 'closed' && outage.hasHostStarted !== true;
   // The reboot has erased the evidence. A service that was down long before, and whose host was not asked, may be stopped.

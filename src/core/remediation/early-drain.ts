@@ -65,7 +65,8 @@ export const isDegradedAlone = (tick: PlanContext, node: Member): boolean => {
       (each) => !keepsFailing(policy, activeGroupState(state).nodes[instanceId] ?? {}, each, observation.nowMs),
     );
   // Members with a cut link between them pass their probes, but may split once this one has left.
-  const arePeersCut = activeGroupState(state).cuts.some(({ via, to }) => ![via, to].includes(node.instanceId));
+  const isPeer = (instanceId: string): boolean => peers.some(isSame({ instanceId }));
+  const arePeersCut = activeGroupState(state).cuts.some(({ via, to }) => isPeer(via) && isPeer(to));
   return peers.length > 0 && !arePeersCut && peers.every(isSound) && areOthersHealthy({ ...tick, nodes: peers }, node);
 };
 
