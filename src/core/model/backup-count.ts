@@ -6,7 +6,6 @@ import { mapsLackingCopies } from './copies.ts';
 import { InstanceId } from './observed/identity.ts';
 import { activeGroupState, type State } from './state.ts';
 import { type DataOf, Integer, Ms } from './stored/fields.ts';
-import type { GroupState } from './stored/group.ts';
 
 /** Hazelcast's default: one synchronous backup. */
 export const DEFAULT_BACKUPS = 1;
@@ -23,13 +22,19 @@ export const backupCountOf = (state: State, nowMs: number): BackupCount => {
   const known = knownBackupCountOf(state, nowMs);
   return known === null || (known.count > 0 && isOverstated(state, nowMs))
     ? { count: DEFAULT_BACKUPS, isAssumed: true }
-    : { count: Math.min(known.count, backupsAllowedByZones(activeGroupState(state))), isAssumed: false };
+    : { count: Math.min(known.count, backupsAllowedByZones(state)), isAssumed: false };
 };
 
-const backupsAllowedByZones = (group: GroupState): number =>
-  isPlacedByZone(group)
-    ? copiesInZones(new Set(Object.values(group.nodes).flatMap(({ zone }) => zone ?? [])).size) - 1
-    : Infinity;
+/** Only members with data count. The instances of a lost zone can stay in the group long after their backups have moved. */
+const backupsAllowedByZones = (state: State): number => {
+  const group = activeGroupState(state);
+  if (!isPlacedByZone(group)) return Infinity;
+  const holders = state.summary?.holders?.filter((each) => !each.isBackedUp && each.emptySinceMs === undefined);
+  const members =
+    holders?.flatMap(({ instanceId }) => group.nodes[instanceId] ?? []) ??
+    Object.values(group.nodes).filter(({ listedSinceMs }) => listedSinceMs !== null);
+  return copiesInZones(new Set(members.flatMap(({ zone }) => zone ?? [])).size) - 1;
+};
 
 /** Whether the entry counts show fewer backups than the members are configured with. */
 const isOverstated = (state: State, nowMs: number): boolean => {
