@@ -73,7 +73,7 @@ const holdOf = (
   // not expected.
   const expected = desired - discarded.length - instances.filter(isReplacingRootVolume).length;
   const isNeeded = isHolding(known)
-    ? waiting.length > 0 || joined.length < expected
+    ? waiting.length > 0 || joined.length < expected || isMigrating(tick)
     : waiting.some((each) => mayTakeNextSoon(refresh, each, observation.nowMs));
   // Suspending the refresh is pointless if no instance is left to protect. It is also not begun if the cluster cannot
   // be read, because no new member would ever be seen to join.
@@ -91,6 +91,14 @@ const holdOf = (
     failed: failed.length > 0 || !isHolding(known) ? failed : known.failed,
   };
 };
+
+/** The longest wait for a new member's data. Backups that stay out of sync have a page of their own. */
+const MIGRATION_MAX_MS = 300_000;
+
+/** Whether the members report that a new one has yet to get its data. */
+const isMigrating = ({ state: { summary }, observation }: PlanContext): boolean =>
+  summary?.isOutOfSync === true &&
+  (summary.holders ?? []).some(({ emptySinceMs = -Infinity }) => observation.nowMs - emptySinceMs < MIGRATION_MAX_MS);
 
 /** A new member must serve for this long, because a resumed refresh takes the next instance at once. */
 const STEADY_MS = 30_000;
