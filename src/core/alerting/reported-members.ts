@@ -42,8 +42,15 @@ const BY_SIGN: Readonly<Record<string, string>> = {
 
 type Named = readonly [instanceId: InstanceId, because: string];
 
+/** Not every member of the summary fails: it also has those that are starting or leaving. */
+export const failingMembersOf = ({ summary, group }: Situation): readonly InstanceId[] =>
+  (summary.members ?? [])
+    .map(({ instanceId }) => instanceId)
+    .filter((id) => group.nodes[id]?.failingSinceMs != null && group.nodes[id].condition !== 'Starting');
+
 /** @param problems all of the fleet's problems, because a message may lead with one that is no news */
-const namedIn = ({ summary, group, nowMs }: Situation, problems: readonly Problem[]): readonly Named[] => {
+const namedIn = (situation: Situation, problems: readonly Problem[]): readonly Named[] => {
+  const { summary, group, nowMs } = situation;
   const { degraded = [], degrading = [], members = [], symptoms = [], outage } = summary;
   const signs = outage?.seenAtMs === nowMs ? (outage.signs ?? []) : [];
   // An operation in progress has its entries in the action log. In shadow mode there is none.
@@ -64,13 +71,11 @@ const namedIn = ({ summary, group, nowMs }: Situation, problems: readonly Proble
     ].filter((each) => each !== undefined);
     return because.slice(0, TEXT_MAX);
   };
-  const isFailing = (id: InstanceId): boolean =>
-    group.nodes[id]?.failingSinceMs != null && group.nodes[id].condition !== 'Starting';
   const instanceIds = [
     ...[...degraded, ...degrading].map(({ instanceId }) => instanceId),
     ...sections.flatMap(({ victims = [] }) => victims),
     ...signs.flatMap((each) => each.instanceIds),
-    ...members.map(({ instanceId }) => instanceId).filter(isFailing),
+    ...failingMembersOf(situation),
   ];
   return [...new Set(instanceIds)].map((id) => [id, reasonOf(id)]);
 };

@@ -6,6 +6,7 @@ import { impactOf } from '../../core/alerting/impact.ts';
 import { isFlapping } from '../../core/alerting/outage.ts';
 import type { Situation } from '../../core/alerting/problem.ts';
 import { isCapacityShort, lastingBlocksOf } from '../../core/alerting/problems.ts';
+import { failingMembersOf } from '../../core/alerting/reported-members.ts';
 import { isAtOwner, NO_TARGET_HEALTH } from '../../core/alerting/signs.ts';
 import { ALERT_TIMES } from '../../core/alerting/times.ts';
 import { lossWithOnly } from '../../core/data/loss.ts';
@@ -370,8 +371,7 @@ export const OUTAGES = {
     isManual: true,
   }),
   'blocked-actions': (situation, { victims = [], level }) => {
-    const failing =
-      victims.length > 0 ? victims : (situation.summary.members ?? []).map(({ instanceId }) => instanceId);
+    const failing = victims.length > 0 ? victims : failingMembersOf(situation);
     const block = mainBlock(lastingBlocksOf(situation), situation.state);
     const cause =
       situation.pause === null

@@ -4,7 +4,7 @@ import { judge, lossPagesOf } from '../search/findings.ts';
 import { ordinaryStory, type Settings } from '../search/stories.ts';
 import type { Played } from '../world/drive.ts';
 import { at, type Trouble } from '../world/faults.ts';
-import { DEFAULT_CHECK, PRODUCTION, SET_UP } from '../world/fleet.ts';
+import { DEFAULT_CHECK, FASTEST_CHECK, PRODUCTION, SET_UP } from '../world/fleet.ts';
 import { deployment, FAULTS, inZone, load, paused, processFault, serviceFault, threadFault } from './faults.ts';
 import { actionsOf, endingOf, play } from './play.ts';
 
@@ -255,4 +255,27 @@ it.each<readonly [string, readonly Trouble[]]>([
   const { played } = await judge({ ...script, hasTwin: false, untilMs: at(180) });
   const pages = played.messages.filter(({ kind }) => kind === 'page');
   expect(pages.map(({ atMs }) => atMs > outage.at)).toEqual([false, true]);
+});
+
+it('the vanished hosts of a zone do not count as a place for backups', async () => {
+  const fleet = { nodes: 6, backupCount: 2, heartbeatMs: 10_000, resyncMs: 45_000, restartsAlways: true };
+  const { script } = ordinaryStory('', fleet, [
+    deployment('deregistering', { drainMs: 120_000, downMs: 20_000, bootMs: 70_000, isByHalves: true }),
+    FAULTS['host-gone'](2, 18),
+    FAULTS['host-gone'](5, 18),
+  ]);
+  const { played } = await judge({ ...script, hasTwin: false, untilMs: at(240) });
+  expect(lossPagesOf(played)).not.toEqual([]);
+});
+
+it('a held refresh waits until the new member has its data', async () => {
+  const refresh: Trouble = { at: at(), what: 'refresh', everyMs: 180_000 };
+  const fleet = { nodes: 4, bootMs: 520_000, graceMs: 900_000, resyncMs: 45_000, healthCheck: FASTEST_CHECK };
+  expect(pagesOf(await play(10, { ...INIT, ...fleet, drainMs: 30_000 }, [refresh]))).toBe('');
+});
+
+it('a page about a pause names no member that is only leaving', async () => {
+  const scaleIn: Trouble = { at: at(17), what: 'scaleOut', size: 5 };
+  const played = await play(1, { ...INIT, nodes: 6 }, [paused(0, 90), FAULTS['host-gone'](1, 17), scaleIn]);
+  expect(played.messages.map(({ subject }) => subject)).toContain('api needs you: action on i-1 blocked by a pause');
 });
