@@ -153,6 +153,12 @@ describe('with prefer: data', () => {
     expect([endsOf(played), played.truth.aws.replacements]).toEqual([[], []]);
   });
 
+  it('a member that fails just after another is kept, although backups were never confirmed', async () => {
+    const fleet = { ...DATA, nodes: 5, reportsBackups: false, resyncMs: 45_000, profile: 'fast' } as const;
+    const played = await play(6, fleet, [crash(3), processFault({ kind: 'zombie', goodIn10: 0 })(4, 11)]);
+    expect([endsOf(played), played.truth.aws.replacements]).toEqual([[], []]);
+  });
+
   it('a single hung member is evicted', async () => {
     expect(endsOf(await play(1, DATA, [hang(2)]))).toEqual(['kill i-2']);
   });
