@@ -106,10 +106,8 @@ const filled = (holder: Holder): Holder => {
 };
 
 /** A member outside the group is not probed, so it is recorded only once the cluster has stopped listing it. */
-const departedOutsiders = (
-  { before, state, cluster, observation }: AccountContext,
-  known: readonly Holder[],
-): readonly Holder[] => {
+const departedOutsiders = (tick: AccountContext, known: readonly Holder[]): readonly Holder[] => {
+  const { before, state, cluster, observation } = tick;
   const group = activeGroupState(state);
   // A new member can be listed before the inventory shows its instance, and a terminated one for longer than it does.
   const present = [...outsidersOf(group), ...Object.values(group.nodes).map(({ address }) => address)];
@@ -122,7 +120,11 @@ const departedOutsiders = (
         cluster.core.length > 0 && !present.includes(address) && !known.some(isSame({ instanceId: address })),
     )
     .slice(terminated.length)
-    .map((instanceId) => departed(before, { instanceId, uuid: '' }, known, observation.nowMs));
+    .map((instanceId) => ({ instanceId, uuid: '' }))
+    .map((outsider) => ({
+      ...departed(before, outsider, known, observation.nowMs),
+      ...(!hadTimeForBackups(tick, outsider, known) && { isAbrupt: true }),
+    }));
 };
 
 /** The processes that the cluster lists. */
