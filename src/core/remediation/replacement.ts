@@ -301,7 +301,8 @@ const returnToService = (tick: PlanContext, retirement: GracefulReplacement, ins
     return planAction(tick, state, retirement, { kind: 'replace', target, shrink: false });
   }
   // The spare has joined after all: it came late, or the call to exit Standby was rejected.
-  if (!retirement.isAsked && hasSpareJoined(tick, retirement)) return beginBackupSync(tick, retirement);
+  const isWanted = instance.kept === undefined && !retirement.isAsked;
+  if (isWanted && hasSpareJoined(tick, retirement)) return beginBackupSync(tick, retirement);
   if (!isDrained(instance) || !observation.inventory.ok) return idlePlan(tick, state);
   const { desired } = retirement.isAsked ? retirement : observation.inventory.value;
   return planAction(tick, state, { ...retirement, desired, isAsked: true }, { kind: 'exitStandby', target });

@@ -5,7 +5,17 @@ import { ordinaryStory, type Settings } from '../search/stories.ts';
 import type { Played } from '../world/drive.ts';
 import { at, type Trouble } from '../world/faults.ts';
 import { DEFAULT_CHECK, FASTEST_CHECK, PRODUCTION, SET_UP } from '../world/fleet.ts';
-import { deployment, FAULTS, inZone, load, paused, processFault, serviceFault, threadFault } from './faults.ts';
+import {
+  command,
+  deployment,
+  FAULTS,
+  inZone,
+  load,
+  paused,
+  processFault,
+  serviceFault,
+  threadFault,
+} from './faults.ts';
 import { actionsOf, endingOf, play } from './play.ts';
 
 const { hang, crash } = FAULTS;
@@ -284,4 +294,15 @@ it('a page about a pause names no member that is only leaving', async () => {
   const scaleIn: Trouble = { at: at(17), what: 'scaleOut', size: 5 };
   const played = await play(1, { ...INIT, nodes: 6 }, [paused(0, 90), FAULTS['host-gone'](1, 17), scaleIn]);
   expect(played.messages.map(({ subject }) => subject)).toContain('api needs you: action on i-1 blocked by a pause');
+});
+
+it('a member outside the group that stops together with another one counts for the loss', async () => {
+  const both: Trouble = { at: at(), what: 'service', nodes: [0, 3], how: 'restart', downMs: 40_000, bootMs: 30_000 };
+  expect(lossPagesOf(await play(3, { ...INIT, outsider: 'peer' }, [both]))).not.toEqual([]);
+});
+
+it('`keep` calls a replacement off although its spare has joined', async () => {
+  const kept: Trouble = { at: at(60), what: 'kept', nodes: [1], lastsMs: 600_000 };
+  const played = await play(4, { ...INIT, bootMs: 20_000, resyncMs: 90_000 }, [command('replace')(0, 2), kept]);
+  expect(actionsOf(played, 'exitStandby', 'stop')).toEqual(['exitStandby i-2']);
 });
