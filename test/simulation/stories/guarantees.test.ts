@@ -274,7 +274,7 @@ it.each<readonly [string, readonly Trouble[]]>([
 });
 
 it('the vanished hosts of a zone do not count as a place for backups', async () => {
-  const fleet = { nodes: 6, backupCount: 2, heartbeatMs: 10_000, resyncMs: 45_000, restartsAlways: true };
+  const fleet = { nodes: 6, backupCount: 2, heartbeatMs: 10_000, resyncMs: 45_000, restartsAlways: true } as const;
   const { script } = ordinaryStory('', fleet, [
     deployment('deregistering', { drainMs: 120_000, downMs: 20_000, bootMs: 70_000, isByHalves: true }),
     FAULTS['host-gone'](2, 18),
