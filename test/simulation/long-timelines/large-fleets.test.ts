@@ -1,4 +1,5 @@
 /** Several faults at once in large fleets. `play` also applies the users' judge and the rules against harm. */
+
 import { describe, expect, it } from 'vitest';
 import type { Action } from '../../../src/core/model/actions.ts';
 import { MEMBERS_MAX } from '../../../src/core/model/size-limits.ts';
@@ -6,6 +7,7 @@ import { instanceOf } from '../../support/core/observations.ts';
 import { afterAction, event, FAULTS, failingAction, inZone, processFault } from '../stories/faults.ts';
 import { actionsOf, play, secondOf } from '../stories/play.ts';
 import { story } from '../stories/story.ts';
+import { PARTITIONS } from '../world/data.ts';
 import { drive, type Played, type Script } from '../world/drive.ts';
 import { at } from '../world/faults.ts';
 import { PRODUCTION } from '../world/fleet.ts';
@@ -284,9 +286,9 @@ describe('at any size', () => {
 
 // docs/deploy.md, "Size limits", states these steps.
 it.each([
-  [17, 50, 300],
-  [3, 20, 60],
-])('a scale-in by %i of %i members in %i s is handed over, and one more pages', async (step, nodes, drainS) => {
+  [17, 50, 300, 0],
+  [3, 20, 60, 1],
+])('a scale-in by %i of %i members in %i s is handed over, and one more pages', async (step, nodes, drainS, lost) => {
   const scaleInBy = async (count: number) => {
     const happen = ({ truth }: Stage) => truth.groups.blue.scale(0, nodes - count, truth.nowMs);
     const fleet = { ...FLEET, nodes, drainMs: drainS * 1_000 };
@@ -296,7 +298,9 @@ it.each([
 
   expect(largest.users.lostShare).toBe(0);
   expect(largest.messages).toMatchObject([{ kind: 'reminder', subject: `api: Quorate has taken ${step - 1} actions` }]);
-  // The last members leave together, but the counts show that their data had a copy.
+  // The last members leave together. Among 50 they happen to share no partition, which the counts show.
   const larger = await scaleInBy(step + 1);
-  expect([larger.users.lostShare, pages(larger)]).toEqual([0, [expect.stringContaining('AWS is taking')]]);
+  const loss = lost === 0 ? [] : [expect.stringContaining('sessions were lost')];
+  expect(Math.round(larger.users.lostShare * PARTITIONS)).toBe(lost);
+  expect(pages(larger)).toEqual([expect.stringContaining('AWS is taking'), ...loss]);
 });
