@@ -82,11 +82,11 @@ export const SEARCH_MUTATIONS: readonly SearchMutation[] = [
   },
   {
     name: 'unreadable-failover',
-    fault: 'members that only the probers cannot read are failed over',
+    fault: 'members that only the probers cannot read are failed over or rebuilt, without their sessions',
     file: 'src/core/failover/begin.ts',
     from: 'if (activeGroupState(state).isUnreadable === true) return',
     to: 'if (false) return',
-    caughtBy: 'worse: loses more sessions',
+    caughtBy: 'last-copy',
   },
   {
     name: 'false-page',
