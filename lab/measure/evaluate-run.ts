@@ -167,6 +167,7 @@ const surprises = async (
       ...cast,
       stage,
       logs: options.logs,
+      profile: options.profile,
       launched,
       sentences,
       faultAtMs,

@@ -30,6 +30,7 @@ export interface Played extends Cast {
   readonly stage: Stage;
   /** The run's log folder. */
   readonly logs: string;
+  readonly profile: ScenarioResult['profile'];
   /** Instances launched since the fault, by id. */
   readonly launched: readonly string[];
   /** The controller's summary of each tick since the fault. */

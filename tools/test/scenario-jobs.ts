@@ -31,7 +31,7 @@ const READS_DOCS = 'stopped-by-hand';
 
 /** Why a scenario cannot run beside other labs. One that fails only beside them belongs here too. */
 const ALONE: Readonly<Record<string, readonly string[]>> = {
-  'runs a real collection': ['real-gc', 'medium-gc', 'long-gc', 'repeated-pauses', 'data-grows'],
+  'runs a real collection': ['real-gc', 'rare-gc', 'medium-gc', 'long-gc', 'repeated-pauses', 'data-grows'],
   'starves its members': ['all-starved'],
   'runs Spring Boot': SCENARIOS.filter(({ app }) => app === 'spring').map(({ name }) => name),
   'has failed beside other labs': ['the-incident-host', 'courier-killed', 'poison-call', 'rehearsal'],

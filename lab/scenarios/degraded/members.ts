@@ -18,11 +18,17 @@ const DEGRADED_MEMBER = {
 const PAUSE_MS = 6_000;
 const PERIOD_MS = 15_000;
 
+/** The first pause must be left alone, and the third must not begin. */
+const killedInSecondPause = ({ stage, victim, faultAtMs }: Played): readonly string[] => {
+  const outMs = (stage.truth.firstGoneAtMs(victim.address) ?? Infinity) - faultAtMs;
+  return outMs > PERIOD_MS && outMs < 2 * PERIOD_MS ? [] : [`${victim.instanceId} was not killed in its second pause`];
+};
+
 const pausesEnded = (played: Played): readonly string[] => {
   const { stage, victim } = played;
   printTimes(played, 'out in 75 s');
   return [
-    ...stoppedGracefully(stage, victim.instanceId),
+    ...(played.profile === 'fast' ? killedInSecondPause(played) : stoppedGracefully(stage, victim.instanceId)),
     ...mailed(stage, new RegExp(victim.instanceId)),
     ...usersServed(played),
   ];
@@ -35,7 +41,8 @@ const repeatedPauses: Scenario = {
   title: 'A member collects garbage for 6 s of every 15',
   story:
     'One JVM runs a full collection of about 6 s every 15 s, for as long as it lives. No pause reaches the tolerance, but requests ' +
-    'fail in each. Quorate must drain the member, stop it, and start it again on its host.',
+    'fail in each. Quorate must drain the member, stop it, and start it again on its host. With the profile fast, it must kill the ' +
+    'member in its second pause.',
   restarts: true,
   strike: async ({ faults }, { victim }) => await faults.collectRepeatedly(victim.instanceId, PERIOD_MS),
   expect: pausesEnded,

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NAMESPACES } from '../../run/interfaces.ts';
 import { soon } from '../evidence.ts';
+import { liveDataFor } from '../real-gc.ts';
 import { at, type Cast, type Scenario } from '../scenario.ts';
 import { endedProcesses, launchCount, usersServed } from './outcomes.ts';
 
@@ -35,6 +36,29 @@ const rarePauses: Scenario = {
       soon(async () => {
         await sleep(afterMs);
         await faults.starve(victim.instanceId, RARE_PAUSE);
+      });
+    }
+    return await Promise.resolve(Date.now());
+  },
+};
+
+const COLLECTION_MS = 6_000;
+
+const rareCollections: Scenario = {
+  ...toleratedFor(RARE_EVERY_MS + COLLECTION_MS),
+  ...liveDataFor(COLLECTION_MS),
+  name: 'rare-gc',
+  title: 'A member collects garbage for 6 s, and again after five minutes',
+  story:
+    'One JVM runs two real full collections of about 6 s, five minutes apart. The profile fast kills only in a second pause within ' +
+    'a minute, so Quorate may only deregister the member during each.',
+  isRecommended: true,
+  mayDrain: true,
+  strike: async ({ faults }, { victim }) => {
+    for (const afterMs of [0, RARE_EVERY_MS]) {
+      soon(async () => {
+        await sleep(afterMs);
+        console.log(`The collection took ${await faults.collectGarbage(victim.instanceId)} ms.`);
       });
     }
     return await Promise.resolve(Date.now());
@@ -90,4 +114,4 @@ const lossyProber: Scenario = {
   mustNotFail: true,
 };
 
-export const TOLERATED: readonly Scenario[] = [rarePauses, briefPauses, lightPacketLoss, lossyProber];
+export const TOLERATED: readonly Scenario[] = [rarePauses, rareCollections, briefPauses, lightPacketLoss, lossyProber];

@@ -132,7 +132,11 @@ const ofOperation = (
     case 'failover':
       return ofFailover(state, record);
     case 'witnessedKill':
-      return { fence: record.fence, orderId: null, because: 'does not answer' };
+      return {
+        fence: record.fence,
+        orderId: null,
+        because: record.isSecondPause ? 'keeps pausing' : 'does not answer',
+      };
     case 'handover':
     case 'refreshHold':
       return { fence: 'fence' in act ? act.fence : 0, orderId: null, because: 'AWS is taking its instance away' };

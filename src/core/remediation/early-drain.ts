@@ -21,6 +21,7 @@ import { SYMPTOMS, stallsPeers } from '../model/symptoms.ts';
 import { blocksDeregistration } from '../safety/rules.ts';
 import { isAwaitedLastCopy } from '../safety/silent-member.ts';
 import { isLeftToBalancer } from './application/checks.ts';
+import { isFullyStalled, mayShortenWaits } from './short-waits.ts';
 
 const PROBERS = 2;
 
@@ -74,11 +75,14 @@ const isSoleSuspect = (tick: PlanContext, node: Member, deregisterAfterMs: numbe
   const { policy, state, observation } = tick;
   const { startedAtMs } = observation;
   const { instanceId, suspicion, facts } = node;
-  // A stalled member (`stuck`) is not drained. Requests for its data hang whichever member receives them, so draining
-  // it would not help.
-  if (suspicion === null || suspicion.evidence === 'stuck' || isLeftToBalancer(tick, node)) return false;
-  if (mayOnlyBeUnreadable(activeGroupState(state), facts)) return false;
-  const { streaks = {}, hasWorked = false } = activeGroupState(state).nodes[instanceId] ?? {};
+  if (suspicion === null || isLeftToBalancer(tick, node)) return false;
+  const group = activeGroupState(state);
+  if (mayOnlyBeUnreadable(group, facts)) return false;
+  const { streaks = {}, hasWorked = false } = group.nodes[instanceId] ?? {};
+  // Requests for a stalled member's data hang whichever member receives them. So it is drained only if its kill is so
+  // near that the load balancer would otherwise send requests to a closed port.
+  const isKillNear = isFullyStalled({ streaks }) && mayShortenWaits(policy, group);
+  if (suspicion.evidence === 'stuck' && !isKillNear) return false;
   const failing = Object.values(streaks).filter(
     ({ sinceMs, quietSinceMs }) => quietSinceMs === null && startedAtMs - sinceMs >= deregisterAfterMs,
   );
@@ -91,7 +95,7 @@ const isSoleSuspect = (tick: PlanContext, node: Member, deregisterAfterMs: numbe
   const isConfirmed =
     facts.isCutOff ||
     isDropped ||
-    (failing.every(({ reached }) => reached) && !isCoolingDown && facts.probes.peers !== 'reached');
+    (failing.every(({ reached }) => reached) && !isCoolingDown && (isKillNear || facts.probes.peers !== 'reached'));
   return hasWorked && failing.length >= PROBERS && isConfirmed && areOthersHealthy(tick, node);
 };
 

@@ -6,10 +6,13 @@
  *   after 10 s       The timed kill. If the host has declined, it is asked again just before the whole tolerance ends.
  *                    It then spares only a process that is being dumped.
  *
+ * In a member's second long pause within a minute (second-pause.ts), the kill after 3 s spares no busy process either.
+ *
  * A member has at most one such kill outstanding, and gets no other kill meanwhile. If the host does not kill it, the
  * usual eviction applies. majority-restart.ts sends timed kills to several members at once.
  *
  * For a host that no prober can connect to, the peers are the witness, and the usual eviction begins after 3 s.
+ * That of a stalled member begins early too (short-waits.ts).
  */
 
 import { areBackupsInSync } from '../diagnosis/backups.ts';
@@ -33,15 +36,18 @@ import type { Policy } from '../policy.ts';
 import { blocksFor } from '../safety/permit.ts';
 import { withKillOf } from '../safety/rate-limit.ts';
 import { hasSurvivingCopy } from '../safety/surviving-copy.ts';
+import { withTriedRemedy } from '../safety/tried-remedies.ts';
 import { areOthersHealthy } from './early-drain.ts';
 import { beginEvictionAfterKill } from './eviction.ts';
 import { commandResult } from './host-commands.ts';
 import { newRestart } from './restart-begin.ts';
+import { isInSecondPause } from './second-pause.ts';
+import { isFullyStalled, mayShortenWaits, stallToleranceMs } from './short-waits.ts';
 
 /**
- * Returns the policy for this tick, with the shorter tolerance if exactly one member is failing and neither the probers
- * nor its peers can reach it. The tolerance is fleet-wide, but it affects only that member, because no other is
- * failing.
+ * Returns the policy for this tick, with a shorter tolerance if exactly one member is failing, and it is fully stalled or
+ * neither the probers nor its peers can reach it. The tolerance is fleet-wide, but it affects only that member, because
+ * no other is failing.
  */
 export const withWitnessedTolerance = (policy: Policy, state: State): Policy => {
   const { witnessedToleranceMs } = policy;
@@ -53,6 +59,8 @@ export const withWitnessedTolerance = (policy: Policy, state: State): Policy => 
   );
   if (suspect === undefined || more.length > 0 || !areBackupsInSync(side)) return policy;
   const [instanceId, { streaks }] = suspect;
+  if (isFullyStalled({ streaks }) && mayShortenWaits(policy, side))
+    return { ...policy, faultToleranceMs: stallToleranceMs(policy) };
   const unreached = Object.values(streaks).filter(({ reached, quietSinceMs }) => !reached && quietSinceMs === null);
   const peers = side.cuts.filter(({ to }) => to === instanceId);
   return unreached.length >= 2 && peers.length >= Math.min(2, members.length - 1)
@@ -97,6 +105,8 @@ export const planWitnessedKill = (tick: PlanContext): PlanAndState | null => {
 interface Timing {
   readonly atMs: number;
   readonly isTimed: boolean;
+  /** The start of the member's second long pause. */
+  readonly pauseSinceMs?: number;
 }
 
 /** When the host is to decide; `null`: no kill is due in this tick. */
@@ -105,7 +115,13 @@ const timingOf = (tick: PlanContext, node: Member): Timing | null => {
   const { suspicion } = node;
   if (suspicion === null) return null;
   const { sinceMs, ripeAtMs } = suspicion;
-  if (sinceMs >= observation.startedAtMs) return { atMs: sinceMs + (policy.witnessedToleranceMs ?? 0), isTimed: false };
+  const { startedAtMs } = observation;
+  const shortMs = policy.witnessedToleranceMs ?? 0;
+  // A suspicion outlasts a short recovery, so a pause may begin later than it.
+  const isNewPause = activeGroupState(tick.state).nodes[node.instanceId]?.silentSinceMs === startedAtMs;
+  if (isNewPause && startedAtMs + shortMs < ripeAtMs && isInSecondPause(tick, node))
+    return { atMs: startedAtMs + shortMs, isTimed: true, pauseSinceMs: startedAtMs };
+  if (sinceMs >= startedAtMs) return { atMs: sinceMs + shortMs, isTimed: false };
   const leftMs = ripeAtMs - observation.nowMs;
   return leftMs > 0 && leftMs <= LEAD_MS && !hasHadTimedKill(tick, node) ? { atMs: ripeAtMs, isTimed: true } : null;
 };
@@ -132,15 +148,16 @@ const mayKillAlone = (tick: PlanContext, node: Member): boolean => {
 export const conditionalKill = (
   { state, observation: { nowMs } }: PlanContext,
   node: Member,
-  { atMs, isTimed }: Timing,
+  { atMs, isTimed, pauseSinceMs }: Timing,
 ): { readonly record: WitnessedKill; readonly act: Action } => {
   const target = targetOf(node);
-  const failingSinceMs = node.suspicion?.sinceMs ?? nowMs;
+  const failingSinceMs = pauseSinceMs ?? node.suspicion?.sinceMs ?? nowMs;
   // A timed kill that is sent late still needs its time to reach the host.
   const order = { fence: state.fence + 1, notAfterMs: (isTimed ? Math.max(atMs, nowMs + LEAD_MS) : atMs) + EXPIRY_MS };
   const condition = { ifSilentAtMs: atMs, sentAtMs: nowMs, ...(isTimed && { evenIfBusy: true as const }) };
+  const kind = { ...(isTimed && { isTimed }), ...(pauseSinceMs !== undefined && { isSecondPause: true as const }) };
   return {
-    record: { ...target, ...order, failingSinceMs, commandId: null, ...(isTimed && { isTimed }) },
+    record: { ...target, ...order, failingSinceMs, commandId: null, ...kind },
     act: { kind: 'kill', target, ...order, startedBeforeMs: failingSinceMs, ...condition },
   };
 };
@@ -195,7 +212,9 @@ const afterAnswer = (given: PlanContext, known: WitnessedKill): State => {
   const next = isOfMajority
     ? withRestart(state, { ...newRestart(tick, node, about), isOfMajority })
     : beginEvictionAfterKill(tick, node, { ...known, detail: result.detail }).state;
-  return withKillOf(policy, next, known, observation.nowMs);
+  return known.isSecondPause === true
+    ? withTriedRemedy({ ...tick, state: next }, { instanceId: known.instanceId, symptom: 'silence', kind: 'restart' })
+    : withKillOf(policy, next, known, observation.nowMs);
 };
 
 export const withWitnessedOutcome = (state: State, outcome: ActionOutcome): State =>

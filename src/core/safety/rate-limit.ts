@@ -109,7 +109,8 @@ export const withKill = (policy: Policy, state: State, eviction: Eviction, nowMs
   if (remedyBehind(state, eviction) !== undefined) return state;
   // An old kill was recorded earlier and may have expired from the history, so it must not be added again.
   if (rung === undefined || nowMs - rung.startedAtMs >= historyMsOf(policy)) return state;
-  if (state.kills.some((each) => each.instanceId === instanceId && each.atMs >= startedAtMs)) return state;
+  const recorded = [...state.kills, ...(state.triedRemedies ?? [])];
+  if (recorded.some((each) => each.instanceId === instanceId && each.atMs >= startedAtMs)) return state;
   return withKillOf(policy, state, eviction, nowMs);
 };
 

@@ -41,6 +41,7 @@ export const activityOf = (situation: Situation, idle?: string): Activity =>
   failingOver(situation) ??
   removing(situation) ??
   blocked(situation) ??
+  awaitingHost(situation) ??
   awaitingBudget(situation) ??
   tolerating(situation) ??
   finishing(situation) ??
@@ -157,6 +158,11 @@ const blocked = ({ state, summary, nowMs }: Situation): Activity | null => {
       : 'waiting';
   return { kind: 'blocked', text: `${verb}: ${causeOf(block, nowMs)}`, ...figureOf(block) };
 };
+
+const awaitingHost = ({ state: { witnessedKill } }: Situation): Activity | null =>
+  witnessedKill?.isSecondPause === true && witnessedKill.commandId !== null
+    ? waiting(`has told the host to kill ${witnessedKill.instanceId} if this pause is long too, and then restarts it`)
+    : null;
 
 const REPRIEVES: Readonly<Record<string, string>> = {
   leaving: 'waiting for @ to leave the group',

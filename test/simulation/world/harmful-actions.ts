@@ -211,11 +211,15 @@ const impatience = (truth: Truth, node: Node): Violation | null => {
 const EAGER_PARTIAL_STALL_MS = 15_000;
 const PARTIAL_STALL_MS = 30_000;
 const TOO_SLOW_FOR_MS = 60_000;
+const KILL_LEAD_MS = 2_000;
 
 const toleranceFor = (strain: Strain, { policy, fleet }: Truth): number => {
   // A member that misses the probe deadline counts as unresponsive, so the silence tolerance applies.
   if ((strain.replyMs ?? 0) > policy.probeDeadlineMs) return policy.silenceToleranceMs;
   if (!isStall(strain)) return TOO_SLOW_FOR_MS;
+  // The profile `fast` sends the kill ahead.
+  if (!strain.isPartial && policy.witnessedToleranceMs !== undefined)
+    return Math.max(policy.witnessedToleranceMs, policy.faultToleranceMs - KILL_LEAD_MS);
   const partialMs = fleet.profile === 'eager' ? EAGER_PARTIAL_STALL_MS : PARTIAL_STALL_MS;
   return Math.max(strain.isPartial ? partialMs : 0, policy.faultToleranceMs);
 };

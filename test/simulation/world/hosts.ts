@@ -66,10 +66,11 @@ const configOf = (node: Node, size: Size, { hidesBackupCount, configAnswer }: Fl
 const SPARED = 27;
 
 /** The host spares a process that has answered since the command arrived. Without `evenIfBusy` it also spares a pause, which models a garbage collection. */
-const isSpared = ({ node, act, arrivesAtMs }: Command): boolean =>
+const isSpared = ({ node, act, arrivesAtMs, dueAtMs }: Command): boolean =>
   act.kind === 'kill' &&
   act.ifSilentAtMs !== undefined &&
   (node.process !== 'hung' ||
+    node.pauseUntilMs <= dueAtMs ||
     node.spells.some(([, endMs]) => endMs > arrivesAtMs) ||
     (node.pauseUntilMs !== NEVER && act.evenIfBusy !== true));
 

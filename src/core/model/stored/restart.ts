@@ -37,7 +37,13 @@ export const Restart = v.looseObject({
   isOfMajority: OptionalTrue,
   /** For a degraded member: its `Symptom`, the `RemedyKind`, and the reason for display. */
   remedy: v.exactOptional(
-    v.looseObject({ symptom: v.string(), kind: v.string(), because: v.exactOptional(v.string()) }),
+    v.looseObject({
+      symptom: v.string(),
+      kind: v.string(),
+      because: v.exactOptional(v.string()),
+      /** The application answers nothing, so its stop is not awaited once the member has left the cluster. */
+      isSilent: OptionalTrue,
+    }),
   ),
   /** For a failing application: how many starts have failed, and when the next one is due. */
   retry: v.exactOptional(v.looseObject({ count: Integer, atMs: Ms })),
@@ -59,6 +65,8 @@ export const WitnessedKill = v.looseObject({
   commandId: v.nullable(v.string()),
   /** The host decides when the whole tolerance ends, and kills a busy process too. Absent: it decides after the short one. */
   isTimed: OptionalTrue,
+  /** With `isTimed`: the host decides after the short tolerance, because the member has had a long pause before. */
+  isSecondPause: OptionalTrue,
 });
 export type WitnessedKill = DataOf<typeof WitnessedKill>;
 

@@ -19,19 +19,21 @@ import { blocksFor } from '../../safety/permit.ts';
 import { blocksTooManyRemedies, withTriedRemedy } from '../../safety/tried-remedies.ts';
 import { blocksGracefulReplacement, newReplacement } from '../replacement.ts';
 import { isHostFit, newRestart, wasRestarted } from '../restart-begin.ts';
+import { mayShortenWaits, SHORT_DRAIN_MS } from '../short-waits.ts';
 import {
   doMostFail,
   doOthersFail,
   failingMembers,
   failureOf,
   followsHelpedStep,
+  isBroken,
   mayBalancerNotice,
   RETRIES_MAX,
   retryWaitMs,
   stillAnswers,
   timeOf,
 } from './checks.ts';
-import { areMostBroken, areUsersHurt, hurtWaitEndMs, isExplainedByLoad } from './urgency.ts';
+import { areMostBroken, areUsersHurt, hurtWaitEndMs, isExplainedByLoad, isPeerStrained } from './urgency.ts';
 
 export type Step = 'restart' | 'spare';
 
@@ -98,6 +100,15 @@ export const sharedWaitEndMs = (tick: Assessment, node: Member): number => {
   return doMostFail(tick) && !isOver ? (brokenSinceMs ?? sinceMs) + timeOf(tick, 'hurt') : 0;
 };
 
+/** Whether the check gets no answer at all, and nothing suggests load or a cause that others share. */
+const isSilentAlone = (tick: Assessment, node: Member): boolean =>
+  mayShortenWaits(tick.policy, activeGroupState(tick.state)) &&
+  isBroken(tick, node) &&
+  !answersWithError(node.facts) &&
+  tick.state.applicationRemedies?.load === undefined &&
+  !isPeerStrained(tick, node) &&
+  !doOthersFail(tick, node);
+
 /** When the drain is over, and whether it lasts long because the error may be deliberate. */
 export const drainEndOf = (
   tick: Assessment,
@@ -116,8 +127,14 @@ export const drainEndOf = (
   // A queue that still moves needs time to empty after its last request has arrived.
   const drainMs = policy.drainMs * (answersLate(node.facts) ? 2 : 1);
   const unroutedMs = sinceMs + (isUnchecked ? 0 : timeOf(tick, 'balancer'));
-  const atMs =
-    idleSinceMs === Infinity ? Math.max(sinceMs + drainMs, unroutedMs) : Math.max(sinceMs, idleSinceMs + drainMs);
+  // A silent application has no open request that would finish. Unless its target was out before this drain, its time
+  // without traffic begins only when the load balancer obeys.
+  const obeyedAtMs = idleSinceMs < sinceMs ? idleSinceMs : idleSinceMs + SHORT_DRAIN_MS;
+  const drainedAtMs = Math.min(
+    idleSinceMs + drainMs,
+    isSilentAlone(tick, node) ? obeyedAtMs + SHORT_DRAIN_MS : Infinity,
+  );
+  const atMs = idleSinceMs === Infinity ? Math.max(sinceMs + drainMs, unroutedMs) : Math.max(sinceMs, drainedAtMs);
   // Under load a member keeps its traffic on purpose, because a server whose page is closed may still be working.
   const isLoaded = state.applicationRemedies?.load !== undefined;
   const isHarmless = idleSinceMs !== Infinity || node.facts.serving.traffic === 'unread' || isLoaded;
@@ -209,7 +226,12 @@ export const withStepBegun = (
     const restart = newRestart(tick, node, { fence, cause: 'degraded', phase: 'stop', orderId: null });
     return withRestart(state, {
       ...restart,
-      remedy: { kind, symptom: 'application', because: APPLICATION_FAILS },
+      remedy: {
+        kind,
+        symptom: 'application',
+        because: APPLICATION_FAILS,
+        ...(isSilentAlone(tick, node) && { isSilent: true }),
+      },
     });
   }
   const unhelped = node.facts.isListed
