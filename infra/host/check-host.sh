@@ -4,7 +4,7 @@
 #
 # It prints the host's time as now=MS, then one line for each precondition: NAME=ok, NAME=unknown or NAME=reason.
 # `owner` names the member's owner, and `restart` reports whether that owner could restart it. For a unit, `boot` reports
-# whether a boot starts it, and `tracked` whether systemd notices a crash of the member.
+# whether a boot starts it, and `tracked` whether systemd notices a crash of the member. watchdogs.sh prints the last lines.
 
 # SSM agents before 3.3.2746 substitute parameters into the text instead of the environment.
 if [ -z "${SSM_Hosts+x}" ]; then export SSM_Hosts="{{Hosts}}"; fi
@@ -119,3 +119,4 @@ if [ "$owner" = unit ]; then
   echo "boot=$(boot_setting)"
   if [ "$(unit_property SubState)" = exited ] && ! is_container_detached; then echo tracked=no; else echo tracked=yes; fi
 fi
+tell_watchdogs

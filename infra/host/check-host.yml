@@ -36,4 +36,5 @@ mainSteps:
         - ${file(infra/host/owner-process.sh)}
         - ${file(infra/host/can-fence.sh)}
         - ${file(infra/host/boot-setting.sh)}
+        - ${file(infra/host/watchdogs.sh)}
         - ${file(infra/host/check-host.sh)}

@@ -118,6 +118,7 @@ require_sight
 locate_port
 require_member
 tell_owner
+tell_watchdogs
 jvm=
 for pid in $pids; do
   if is_jvm "$pid"; then jvm=$pid; fi

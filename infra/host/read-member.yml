@@ -37,6 +37,7 @@ mainSteps:
         - ${file(infra/host/counters.sh)}
         - ${file(infra/host/can-fence.sh)}
         - ${file(infra/host/boot-setting.sh)}
+        - ${file(infra/host/watchdogs.sh)}
         - ${file(infra/host/client-protocol.sh)}
         - ${file(infra/host/member-config.sh)}
         - ${file(infra/host/read-member.sh)}

@@ -183,6 +183,8 @@ describe.skipIf(missingDebootstrap().length > 0)('the boot script on a clean Deb
       'restart=yes',
       'boot=enabled',
       'tracked=yes',
+      'monit=no',
+      'WatchdogSec=no',
     ]);
     expect(settings.stdout.split('\n')).toEqual(
       expect.arrayContaining([

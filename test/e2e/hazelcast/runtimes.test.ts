@@ -81,12 +81,12 @@ const restart = async (given: DocumentParameters = {}): Promise<boolean> =>
 const state = async (given: DocumentParameters = {}): Promise<string> =>
   (await send('ask-host', given)).replace(/^0 | \w+=\w+/g, '');
 
-/** The check-host output that doctor reads, without the preconditions that are met. */
+/** The check-host output that doctor reads, without the preconditions that are met and the absent watchdogs. */
 const doctor = async (given: DocumentParameters = {}): Promise<readonly string[]> =>
   (await runDocument('check-host', { Port: '5701', ...given })).stdout
     .trim()
     .split('\n')
-    .filter((line) => !/^now=|=ok$/.test(line));
+    .filter((line) => !/^now=|=ok$|^(monit|WatchdogSec)=no$/.test(line));
 
 const discover = async (port = ''): Promise<string> => await sh(discoveryScript([], { endpoints: [], path: '' }, port));
 
