@@ -7,7 +7,8 @@ import { shell } from '../core/shell.ts';
 import { readHostText } from './audit/host-text.ts';
 import type { HostReply } from './aws/host-check.ts';
 import { REDEPLOY } from './fixes.ts';
-import { type Check, failed, notChecked, warning } from './report.ts';
+import { type Check, failed, notChecked, outOfReach, warning } from './report.ts';
+import { areWatchdogsRead, WATCHDOGS_UNREAD_REASON, watchdogsOn } from './watchdogs.ts';
 
 /**
  * How far a host's clock may be off before it is reported as wrong. Synchronized clocks differ by only milliseconds.
@@ -61,7 +62,7 @@ export const evaluateHost = (fleet: Fleet, reply: HostReply): HostResult => {
   const hostNowMs = Number(settings['now']);
   return {
     problems: [...timingProblems(fleet, reply, hostNowMs), ...problems, ...restartProblems(fleet, settings)],
-    warnings: unitWarnings(fleet, settings),
+    warnings: [...unitWarnings(fleet, settings), ...watchdogWarnings(settings)],
     delayMs: hostNowMs - sentAtMs,
     owner: describeOwner(fleet, settings),
   };
@@ -115,6 +116,14 @@ const unitWarnings = (
     },
   ].filter((check) => check !== false);
 };
+
+/** An unread watchdog does not change the verdict either, because a watchdog that was found would not. */
+const watchdogWarnings = (settings: Readonly<Record<string, string>>): readonly Check[] => [
+  ...watchdogsOn(settings).map(({ id, found, risk, remedy }) => ({ ...warning(id, `${found}. ${risk}`), fix: remedy })),
+  ...(areWatchdogsRead(settings)
+    ? []
+    : [outOfReach('watchdog', `could not rule out a local watchdog: ${WATCHDOGS_UNREAD_REASON}`)]),
+];
 
 const describeOwner = ({ member }: Fleet, { owner = '', restart }: Readonly<Record<string, string>>): string | null => {
   const names = new Map([

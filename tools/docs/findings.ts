@@ -4,6 +4,7 @@ import { MISSING_COPIES } from '../../src/doctor/audit/missing-copies.ts';
 import { LOW_RATE_LIMIT } from '../../src/doctor/audit/rate-limit.ts';
 import { STEPS } from '../../src/doctor/audit/set-up.ts';
 import { SHORT_TOLERANCE } from '../../src/doctor/audit/tolerance.ts';
+import { WATCHDOGS } from '../../src/doctor/watchdogs.ts';
 import { code, page, table } from './markdown.ts';
 
 /** A source is a URL, or a page of the manual that a heading or a row's name may follow. */
@@ -35,6 +36,12 @@ export const findingsReference = (): string =>
         [code(SHORT_TOLERANCE), linkTo('docs/rules.md, "Eviction"')],
         [code(LOW_RATE_LIMIT), linkTo('docs/rules.md, "Safety rules"')],
       ],
+    ),
+    '## Warnings',
+    'A [local watchdog](concepts.md#why-not-a-watchdog) can kill all members at once. Doctor warns of it too. A warning changes no exit code, and is in the JSON field `warnings`. Other watchdogs are not detected.',
+    table(
+      ['Id', 'Found', 'Fix'],
+      WATCHDOGS.map(({ id, found, remedy }) => [code(id), found, remedy]),
     ),
     '## The steps to the recommended set-up',
     'Take a step only once the audit recommends it. For a fleet, `--verbose` shows what each one needs next.',

@@ -8,13 +8,14 @@ import { span } from '../../text/span.ts';
 import { type AuditView, counted, HEADS, nounsOf, sentence, tableOf } from '../inspect/audit-view.ts';
 
 export const viewOf = (report: FirstLook): AuditView => {
-  const { group, verdict, outlook, changes, differences, unread } = report;
+  const { group, verdict, outlook, changes, warnings, differences, unread } = report;
   return {
     name: group,
     verdict,
     scope: [subjectOf(report), outlook === null ? noClusterText(report) : readingText(report)].filter(Boolean),
     table: outlook && tableOf(outlook, HEADS),
     changes: changes.map((change) => ({ ...change, isAdvice: isStep(change) })),
+    warnings,
     differences,
     unread: unread.filter(({ what }) => what !== UNREAD_HOSTS),
   };

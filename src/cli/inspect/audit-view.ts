@@ -13,6 +13,7 @@ import {
 } from '../../doctor/audit/outlook.ts';
 import type { Unread } from '../../doctor/audit/part.ts';
 import { describeTradeOffs, ROLLING_RESTART, TWO_ROLLING_RESTARTS } from '../../doctor/audit/trade-offs.ts';
+import { type AuditWarning, describeWarning } from '../../doctor/audit/warnings.ts';
 import { FAULTS, type MemberOutcome } from '../../doctor/audit/worst-cases.ts';
 import { span } from '../../text/span.ts';
 import type { ReportVerdict } from '../../views/verdict.ts';
@@ -26,6 +27,7 @@ export interface AuditView {
   readonly table: Table | null;
   /** The most helpful first. */
   readonly changes: readonly Change[];
+  readonly warnings: readonly AuditWarning[];
   readonly differences: readonly HostDifference[];
   readonly unread: readonly Unread[];
 }
@@ -37,7 +39,12 @@ export const counted = (count: number, noun: string): string => `${count} ${noun
 export const sentence = (text: string): string =>
   `${text.charAt(0).toUpperCase()}${text.slice(1)}`.replace(/\.?$/, '.');
 
-export const verdictOf = ({ verdict, changes, unread }: AuditView): string => {
+export const verdictOf = (view: AuditView): string =>
+  view.warnings.length === 0
+    ? findingsText(view)
+    : `${findingsText(view)}; ${counted(view.warnings.length, 'warning')}`;
+
+const findingsText = ({ verdict, changes, unread }: AuditView): string => {
   const findings = changes.filter(({ isAdvice }) => !isAdvice);
   const high = findings.filter(({ severity }) => severity === 'high').length;
   if (verdict === 'unhealthy') return `${counted(findings.length, 'finding')}${high === 0 ? '' : ` (${high} high)`}`;
@@ -143,6 +150,7 @@ export const tableOf = <C extends string>(
   const cells = sections.flatMap(({ rows }) => rows).flatMap((row) => row.cells);
   const unknown = [
     ...outages.flatMap(({ fault, today }) => (today === UNKNOWN ? [fault] : [])),
+    ...(isHangKnown && hungMember.today === UNKNOWN ? ['what becomes of a hung member'] : []),
     ...(losses.some(({ today }) => today === UNKNOWN) ? ['lost sessions'] : []),
   ];
   const legend = [
@@ -177,9 +185,14 @@ export const restartNote = (changes: readonly Change[]): readonly string[] =>
     ? ['After you restart a member, wait until Hazelcast reports the cluster as safe.']
     : [];
 
-export const notesOf = ({ differences, unread }: AuditView): readonly (readonly [string, readonly string[]])[] => {
+export const notesOf = ({
+  warnings,
+  differences,
+  unread,
+}: AuditView): readonly (readonly [string, readonly string[]])[] => {
   const textsOf = (some: readonly Unread[]): readonly string[] => some.map(({ what, why }) => `${what}: ${why}`);
   return Object.entries({
+    Warning: warnings.map(describeWarning),
     'Hosts differ': differences.map(describeDifference),
     Assumed: textsOf(unread.filter(({ isAssumed }) => isAssumed)),
     'Not checked': textsOf(unread.filter(({ isAssumed }) => !isAssumed)),

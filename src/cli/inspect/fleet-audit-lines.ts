@@ -8,8 +8,8 @@ import { auditLines, type Screen } from './audit-lines.ts';
 import { ACTING_HEADS, type AuditView, HEADS, tableOf } from './audit-view.ts';
 
 export const fleetAuditLines = (report: AuditReport, screen: Screen): readonly string[] => {
-  const { fleet: name, verdict, outlook, acting, findings, recommendations, differences, unread } = report;
-  const view: AuditView = { name, verdict, scope: [], table: null, changes: [], differences, unread };
+  const { fleet: name, verdict, outlook, acting, findings, recommendations, warnings, differences, unread } = report;
+  const view: AuditView = { name, verdict, scope: [], table: null, changes: [], warnings, differences, unread };
   // Without the group, the figures and the few findings that remain would rest on guesses.
   if (!report.isGroupRead) return auditLines(view, screen);
   // A fix that is part of another comes last.

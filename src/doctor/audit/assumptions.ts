@@ -1,6 +1,7 @@
 /** The settings that a host has shown, but from a source that cannot confirm them. */
 import { areGroupsKnown } from '../../core/model/backup-config.ts';
 import { DEFAULT_BACKUPS } from '../../core/model/backup-count.ts';
+import { areWatchdogsRead, WATCHDOGS_UNREAD_REASON } from '../watchdogs.ts';
 import { UNKNOWN } from './bounds.ts';
 import type { AuditFacts, HostFacts } from './facts.ts';
 import { HEARTBEAT, hasTimeToStop, isRead, propertyOf, SHUTDOWN_POLICY, stopsGracefully } from './host-settings.ts';
@@ -78,6 +79,12 @@ const ASSUMPTIONS: readonly Assumption[] = [
     why: 'the audit does not read who is in which group, and each group holds at most one copy',
     settings: ['backups', 'isZoneAware'],
     isMadeOn: ({ settings: { zones = 'no' } }) => zones !== '?' && !areGroupsKnown(zones),
+  },
+  {
+    what: 'no unchecked watchdog can kill the members',
+    why: WATCHDOGS_UNREAD_REASON,
+    settings: ['hasWatchdog'],
+    isMadeOn: ({ settings }) => !areWatchdogsRead(settings),
   },
 ];
 

@@ -12,6 +12,7 @@ import { rateLimitAdvice } from './rate-limit.ts';
 import { type SetUp, setUpOf } from './set-up.ts';
 import { settingsOf } from './settings.ts';
 import { toleranceFindings } from './tolerance.ts';
+import { type AuditWarning, warningsOf } from './warnings.ts';
 import { canQuorateAct } from './worst-cases.ts';
 
 export interface AuditReport extends AuditEvaluation, SetUp {
@@ -21,6 +22,7 @@ export interface AuditReport extends AuditEvaluation, SetUp {
   readonly outlook: Outlook;
   /** The same faults without Quorate, as they are, and after the changes. Only while Quorate can act. */
   readonly acting?: Outlook<ActingColumn>;
+  readonly warnings: readonly AuditWarning[];
   readonly differences: readonly HostDifference[];
   readonly unread: readonly Unread[];
   /**
@@ -54,6 +56,7 @@ export const auditOf = (facts: AuditFacts): AuditReport => {
     ...(canQuorateAct(settings.recovery) && {
       acting: actingOutlookOf(settings, (each) => withSteps(withRemedies(found, each))),
     }),
+    warnings: facts.hosts.ok ? warningsOf(facts.hosts.value) : [],
     differences: facts.hosts.ok ? differencesOf(facts.hosts.value) : [],
     unread,
     isGroupRead,

@@ -39,6 +39,7 @@ const WORST_SETTINGS: Partial<RecoverySettings> = {
   hasTimeToStop: false,
   isRestartable: false,
   restartsOnExit: false,
+  hasWatchdog: true,
   // The limits of Elastic Load Balancing.
   check: { intervalS: 300, timeoutS: 120, failures: 10, successes: 10 },
   deregistrationS: 3_600,

@@ -10,6 +10,7 @@ import type { AuditSources } from './facts.ts';
 import { readFacts } from './read.ts';
 import { titleOf } from './titles.ts';
 import { describeTradeOffs } from './trade-offs.ts';
+import { describeWarning } from './warnings.ts';
 
 /** Names of the findings that were already notified. */
 const NotifiedFindings = v.array(v.string());
@@ -31,7 +32,13 @@ export const auditDaily = async (
   if (reason !== null) return `${name}: skipped, because ${reason}`;
   const { notes } = sources.store;
   const known = await readNotifiedFindings(sources);
-  const all = [...report.findings, ...report.recommendations];
+  const all = [
+    ...report.warnings.map((each) => ({ name: each.name, line: describeWarning(each) })),
+    ...[...report.findings, ...report.recommendations].map((each) => ({
+      name: each.name,
+      line: describeFinding(each),
+    })),
+  ];
   const fresh = all.filter((finding) => !known.includes(finding.name));
   if (fresh.length > 0) await advise(adviceOf(report, fresh));
   // Keep earlier findings if some reads failed, because they may still apply.
@@ -46,11 +53,11 @@ const readNotifiedFindings = async ({ store, fleet }: AuditSources): Promise<rea
   return known.success ? known.output : [];
 };
 
-const adviceOf = ({ fleet }: AuditReport, fresh: readonly AuditFinding[]): Advice => {
+const adviceOf = ({ fleet }: AuditReport, fresh: readonly { readonly line: string }[]): Advice => {
   const settings = fresh.length === 1 ? 'a setting costs' : `${fresh.length} settings cost`;
   return {
     subject: `${fleet}: ${settings} seconds or sessions`,
-    lines: fresh.map(describeFinding),
+    lines: fresh.map(({ line }) => line),
     command: 'audit',
   };
 };

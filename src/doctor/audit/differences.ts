@@ -21,6 +21,7 @@ const TITLES: Readonly<Record<string, string>> = {
   boot: "the unit's boot setting",
   owner: 'what runs the member',
   refuses: 'the ability to fence',
+  monit: 'a running monit',
   second: 'a second member in the JVM',
   ...ELEMENTS,
   configuration: 'the source of the configuration',

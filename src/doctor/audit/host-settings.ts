@@ -2,6 +2,7 @@
 import type { Fleet } from '../../config/fleet.ts';
 import { DEFAULT_BACKUPS } from '../../core/model/backup-count.ts';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
+import { watchdogsOn } from '../watchdogs.ts';
 import { UNKNOWN } from './bounds.ts';
 import type { HostFacts, MapFacts } from './facts.ts';
 import { confirmedIf, fleetFlag, fleetQuantity, type HostValue, isUnconfirmed } from './fleet-setting.ts';
@@ -61,6 +62,7 @@ export const hostSettings = (hosts: readonly HostFacts[], fleet: Fleet, access: 
     ),
     flag('hasUnit', unitless, `${fleet.member.service} ${problem} on ${namesOf(unitless)}`),
     startSettings(seen),
+    watchdogSettings(hosts),
     jvmSettings(seen),
     protection(seen),
     heartbeat(seen, fleet),
@@ -109,6 +111,12 @@ const startSettings = (hosts: readonly HostFacts[]): SettingsPart =>
       (ids) => `the member's unit is not enabled on ${ids}`,
     ),
   );
+
+/** A host that was read but has not answered for its watchdogs is assumed to have none: see assumptions.ts. */
+const watchdogSettings = (hosts: readonly HostFacts[]): SettingsPart => {
+  const hasWatchdog = hosts.some(({ settings }) => watchdogsOn(settings).length > 0);
+  return hasWatchdog || hosts.some(isRead) ? { ...NOTHING, recovery: { hasWatchdog } } : NOTHING;
+};
 
 /**
  * Describes what is wrong with the systemd unit that `member.service` names, or returns `null`. A unit that is inactive

@@ -60,6 +60,11 @@ const allLossesOf = (recovery: RecoverySettings): ReturnType<typeof lossesOf> =>
   ...lossesOf(recovery),
 ];
 
+const hungMemberOutcome = (recovery: RecoverySettings): MemberOutcome | typeof UNKNOWN => {
+  const outcome = memberOutcome(recovery, 'hangs');
+  return outcome === 'left' && recovery.hasWatchdog ? UNKNOWN : outcome;
+};
+
 type Change = (recovery: RecoverySettings) => RecoverySettings;
 type Input = Pick<AuditedSettings, 'recovery' | 'worst' | 'assumed'>;
 
@@ -106,6 +111,6 @@ const tableOf = <C extends string>(input: Input, changes: Readonly<Record<C, Cha
       when,
       ...columnsOf((each) => allLossesOf(each)[index]?.share ?? 0),
     })),
-    hungMember: columnsOf((each) => memberOutcome(each, 'hangs')),
+    hungMember: columnsOf(hungMemberOutcome),
   };
 };

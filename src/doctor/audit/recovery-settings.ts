@@ -105,6 +105,8 @@ export interface RecoverySettings {
   readonly restartsOnExit: boolean;
   /** A boot of the host starts the member. */
   readonly startsAtBoot: boolean;
+  /** A local watchdog may end a hung member. Whether and when it would is not read, so no time counts on it. */
+  readonly hasWatchdog: boolean;
 
   // Settings of the load balancer.
   readonly check: TargetHealthCheck;
@@ -188,6 +190,7 @@ export const ASSUMED_SETTINGS: RecoverySettings = {
   isRestartable: true,
   restartsOnExit: true,
   startsAtBoot: true,
+  hasWatchdog: false,
   check: { intervalS: 10, timeoutS: 5, failures: 3, successes: 2 },
   checkDependsOnCluster: false,
   isCheckLocal: true,

@@ -118,6 +118,7 @@ const HOST_SETTINGS: AuditedSettings['assumed'] = [
   'limitsMetaspace',
   'exitsOnOutOfMemory',
   'showsProcess',
+  'hasWatchdog',
 ];
 
 const clientAccessOf = ({ controller, isClientAccessUnknown }: AuditFacts): ClientAccess => {

@@ -7,6 +7,7 @@ import type { AuditFinding } from '../audit/evaluate.ts';
 import { type Outlook, outlookOf } from '../audit/outlook.ts';
 import type { Unread } from '../audit/part.ts';
 import { settingsOf } from '../audit/settings.ts';
+import { type AuditWarning, warningsOf } from '../audit/warnings.ts';
 import { changesOf, isStep } from './changes.ts';
 import { factsOf, type GroupReading, lineOf } from './facts.ts';
 import { type Fit, fitOf } from './fit.ts';
@@ -27,6 +28,7 @@ export interface FirstLook {
   readonly outlook: Outlook | null;
   readonly fit: Fit | null;
   readonly changes: readonly AuditFinding[];
+  readonly warnings: readonly AuditWarning[];
   readonly differences: readonly HostDifference[];
   readonly unread: readonly Unread[];
 }
@@ -48,6 +50,7 @@ export const firstLookOf = (read: GroupReading): FirstLook => {
       outlook: null,
       fit: null,
       changes: [],
+      warnings: [],
       differences: [],
       unread: [],
       reading,
@@ -64,6 +67,7 @@ export const firstLookOf = (read: GroupReading): FirstLook => {
     outlook,
     fit: fitOf(facts, settings),
     changes,
+    warnings: warningsOf(reading.hosts),
     differences: differencesOf(reading.hosts),
     unread: settings.unread,
     reading,

@@ -56,6 +56,12 @@ describe('the daily audit', () => {
     expect(await audit()).toEqual([]);
   });
 
+  it('warns once of a watchdog', async () => {
+    answer({ ListCommandInvocations: outputOf(HOST.replace('monit=no', 'monit=yes')) });
+    expect(await audit()).toMatchObject([{ lines: [expect.stringMatching(/^monit is running on .* Fix: /)] }]);
+    expect(await audit()).toEqual([]);
+  });
+
   it('notifies once of each finding, with its cost and remedy', async () => {
     answer({ ListCommandInvocations: slowHeartbeat });
     expect(await audit()).toEqual([

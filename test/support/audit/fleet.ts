@@ -10,6 +10,8 @@ export const GOOD_HOST = `refuses=yes
 owner=unit
 Restart=always
 boot=enabled
+monit=no
+WatchdogSec=no
 TimeoutStopUSec=1min 30s
 memory=8000000k
 java=17.0.15

@@ -121,7 +121,7 @@ it.each([
   const reply = { instanceId: INSTANCE, status: '', sentAtMs: SENT_MS, repliedAtMs: SENT_MS };
   const { warnings } = evaluateHost(
     { ...fleet, member: { ...fleet.member, service: 'shop.service' } },
-    { ...reply, output: `now=${SENT_MS}\nowner=unit\n${hostOutput}` },
+    { ...reply, output: `now=${SENT_MS}\nowner=unit\nmonit=no\nWatchdogSec=no\n${hostOutput}` },
   );
 
   expect(warnings).toMatchObject(expected);
