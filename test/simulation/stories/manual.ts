@@ -20,6 +20,7 @@ export const MANUAL_STORIES: readonly Story[] = [
   story('gc12', 4, FLEET, [pause(12)]),
   story('gc15', 4, FLEET, [pause(15)]),
   story('fast', 4, { ...FLEET, profile: 'fast', backupCount: 2 }, [hang(2)]),
+  story('fast-pauses', 4, { ...FLEET, profile: 'fast', backupCount: 2, calmMs: 120_000 }, [waves(2)]),
   story('crash', 4, FLEET, [crash(2)]),
   story('reboot', 4, FLEET, [reboot(2)]),
   story('gone', 6, FLEET, [FAULTS['host-gone'](2)]),
