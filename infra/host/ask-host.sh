@@ -15,6 +15,9 @@
 # restarts=N says how often the owner has restarted the member by itself since the last requested start. A pending restart is
 # included. The word is omitted if the owner has no exact count.
 #
+# After an automatic restart, and with `failed`, `signal=N ended=T` or `status=N ended=T` says how and when the unit's main process
+# last ended, if the journal has that. T is in milliseconds since the epoch.
+#
 # With Cluster, the answer is `config backups=N groups=TYPE`, `config second`, `config lite` or `config unread` (member-config.sh).
 # The first ends in `async` if a map has asynchronous backups, or else in `nostats` if a map has its statistics off.
 
@@ -24,6 +27,18 @@ if [ -z "${SSM_Service+x}" ]; then export SSM_Service="{{Service}}"; fi
 if [ -z "${SSM_Port+x}" ]; then export SSM_Port="{{Port}}"; fi
 if [ -z "${SSM_Reached+x}" ]; then export SSM_Reached="{{Reached}}"; fi
 if [ -z "${SSM_Cluster+x}" ]; then export SSM_Cluster="{{Cluster}}"; fi
+
+# A restart resets the unit's ExecMain properties, so only the journal remembers the exit. The id is that of "Unit process exited".
+last_exit() {
+  [ "$owner" = unit ] && ! is_container_detached || return 0
+  timeout -s KILL 1 journalctl -qb -n 1 -o export _PID=1 "UNIT=$(unit_property Id)" COMMAND=ExecStart \
+    MESSAGE_ID=98e322203f7a4ed290d09fe03c09fe15 9>&- | awk -F= '
+    /^__REALTIME_TIMESTAMP=[0-9]+$/ { at = substr($2, 1, length($2) - 3) }
+    /^EXIT_CODE=(killed|dumped)$/ { how = "signal" }
+    /^EXIT_CODE=exited$/ { how = "status" }
+    /^EXIT_STATUS=[0-9]+$/ { code = $2 }
+    END { if (at != "" && how != "" && code != "") printf " %s=%s ended=%s", how, code, at }'
+} 2>/dev/null
 
 require_numbers Port
 require_unit
@@ -38,9 +53,15 @@ fi
 [ -n "$owner" ] || finish 0 unknown
 record_owner
 state=$(member_state)
-case $state in running* | starting) ;; *) finish 0 "$state" ;; esac
+case $state in running* | starting) ;; failed) finish 0 "failed$(last_exit)" ;; *) finish 0 "$state" ;; esac
 restarts=$(owner restarts)
-if is_number "$restarts"; then restarts=" restarts=$restarts"; else restarts=; fi
+if ! is_number "$restarts"; then
+  restarts=
+elif [ "$restarts" = 0 ]; then
+  restarts=' restarts=0'
+else
+  restarts="$(last_exit) restarts=$restarts"
+fi
 [ "$state" != starting ] || finish 0 "starting$restarts"
 
 # A JVM that has no port yet, or no longer, may be the child of a wrapper script.

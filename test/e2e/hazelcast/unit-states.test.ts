@@ -56,7 +56,8 @@ const run = async (document: DocumentName, commit = CURRENT) => {
   return { exitCode, lines: stdout.trim().split('\n') };
 };
 
-const ask = async (): Promise<string> => ((await run('ask-host')).lines.at(-1) ?? '').replace(/ age=\d+/, '');
+const ask = async (): Promise<string> =>
+  ((await run('ask-host')).lines.at(-1) ?? '').replaceAll(/ (age|signal|status|ended)=\d+/g, '');
 
 const untilAnswer = async (expected: string): Promise<void> => await expect.poll(ask, POLL).toBe(expected);
 

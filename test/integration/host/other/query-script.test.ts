@@ -77,6 +77,21 @@ describe('the host query', () => {
   });
 
   it.each([
+    ['SubState=running NRestarts=1', 'killed 9', 'running signal=9 ended=1700000000123 restarts=1'],
+    ['SubState=running NRestarts=1', 'dumped 6', 'running signal=6 ended=1700000000123 restarts=1'],
+    ['SubState=running NRestarts=1', 'exited 3', 'running status=3 ended=1700000000123 restarts=1'],
+    ['SubState=running NRestarts=1', 'killed 9;x', 'running restarts=1'],
+    ['SubState=running NRestarts=0', 'killed 9', 'running restarts=0'],
+    ['ActiveState=failed Result=watchdog', 'dumped 6', 'failed signal=6 ended=1700000000123'],
+  ])('says how the last process ended unless its successor was requested: %s, %s', async (unit, ending, expected) => {
+    const [code, status] = ending.split(' ');
+    await systemctl(`printf '%s\\n' ${unit} ActiveState=active`);
+    const entry = `__REALTIME_TIMESTAMP=1700000000123456\nEXIT_CODE=${code}\nEXIT_STATUS=${status}\n`;
+    await writeFile(join(host.root, 'bin/journalctl'), `#!/bin/bash\necho '${entry}'\n`, { mode: 0o755 });
+    expect(await host.run()).toMatchObject({ exitCode: 0, lastLine: expected, stderr: '' });
+  });
+
+  it.each([
     ['is complete', 'exit 0', 'inactive unstarted'],
     ['fails', 'exit 1', 'inactive'],
     ['does not respond', 'exec sleep 60', 'inactive'],
