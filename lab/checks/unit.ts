@@ -69,7 +69,7 @@ const tryDocuments = async (hypervisor: LabHypervisor, instanceId: string): Prom
       SSM_NotAfter: `${Date.now() + 60_000}`,
     };
     const { stdout } = await hypervisor.run(instanceId, script, parameters, signal);
-    answers.push((line.exec(stdout)?.[0] ?? '').replace(/ age=\d+/, ''));
+    answers.push((line.exec(stdout)?.[0] ?? '').replaceAll(/ (age|ended)=\d+/g, ''));
   };
   await hypervisor.powerOn(spec);
   await after(':');

@@ -151,7 +151,7 @@ describe.skipIf(missing.length > 0)('lab', () => {
       ),
       documents: [
         'starting restarts=0',
-        'running restarts=1',
+        'running signal=9 restarts=1',
         'running restarts=0',
         'boot=disabled',
         'inactive unstarted',
