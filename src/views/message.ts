@@ -10,6 +10,7 @@ import { situationOf } from '../core/alerting/problem.ts';
 import { problemsOf } from '../core/alerting/problems.ts';
 import { ALERT_TIMES } from '../core/alerting/times.ts';
 import type { State } from '../core/model/state.ts';
+import type { OutsideExit } from '../core/model/stored/history.ts';
 import { keptSuspended } from '../core/remediation/reversible/protection.ts';
 import { seconds } from '../core/seconds.ts';
 import { quorateCommand } from '../core/shell.ts';
@@ -19,6 +20,7 @@ import { type Subject, subjectFromData } from '../text/subjects.ts';
 import { accountOf } from './briefing/actions.ts';
 import { type Briefing, briefingOf, type DescribedProblem, describeProblem } from './briefing/briefing.ts';
 import { closingOf } from './briefing/closing.ts';
+import { exitLines } from './briefing/exits.ts';
 import type { Step } from './briefing/row.ts';
 import { commandOf } from './briefing/steps.ts';
 
@@ -30,7 +32,7 @@ export interface RenderedMessage {
   /** The URL of the runbook's section for this message. Absent without `deploy.runbookUrl`. */
   readonly link?: string;
   /** The fields of which the text is made. */
-  readonly briefing?: Briefing & { readonly done?: ListedActions };
+  readonly briefing?: Briefing & { readonly done?: ListedActions; readonly exits?: readonly OutsideExit[] };
 }
 
 const SUBJECT_MAX = 99;
@@ -51,6 +53,8 @@ export const writeMessage = (
     state.incident !== undefined && isRehearsal(state.incident, state.summary?.suspects) ? ' (rehearsal)' : '';
   const subjectOf = (title: Subject): Subject =>
     `${fleet}${SUBJECT_SUFFIXES[moment]}: ${title}${state.summary?.mode === 'shadow' ? ' (shadow mode)' : label}`;
+  const incident = moment === 'advice' ? undefined : state.incident;
+  const exits = incident?.exits && { exits: incident.exits };
   if (moment === 'over') {
     const { title, lines, report, briefing } = closingOf(message);
     const more = [
@@ -61,7 +65,7 @@ export const writeMessage = (
     ];
     return {
       ...renderMessage(subjectOf(title), [...lines, ...more]),
-      briefing: { ...briefing, ...(done && { done }) },
+      briefing: { ...briefing, ...(done && { done }), ...exits },
     };
   }
   if (done !== undefined || restart !== undefined) {
@@ -83,13 +87,18 @@ export const writeMessage = (
   const link = `${runbookUrl ?? RUNBOOK}#${problem?.section}`;
   const lines = [
     ...proseOf(briefing, also).map((line) => printable(line, LINE_MAX)),
+    ...exitLines(incident),
     ...(message.topic === 'suspended' ? [] : suspensionLines(state)),
     ...stepLines(step, flags),
     ...(refresh === undefined ? [] : [`Refresh: ${refresh.text}.`, commandOf(refresh, flags)]),
     `Next: ${describeNextMessage(message)}.`,
     ...(step === null ? moreLines('status', flags) : [`Runbook: ${link}`]),
   ];
-  return { ...renderMessage(subject, lines), briefing, ...(runbookUrl !== undefined && { link }) };
+  return {
+    ...renderMessage(subject, lines),
+    briefing: { ...briefing, ...exits },
+    ...(runbookUrl !== undefined && { link }),
+  };
 };
 
 /**

@@ -4,6 +4,7 @@ import { firstActionOn } from '../../core/alerting/action-log.ts';
 import { type ActionEntry, isRequest } from '../../core/model/stored/action-log.ts';
 import type { Affected, Incident } from '../../core/model/stored/history.ts';
 import { conditionOf, hasNoFault, provenRequesterOf } from '../../text/affected-members.ts';
+import { describeExit, describeFurtherExits, exitDuring } from '../../text/outside-exits.ts';
 import { span } from '../../text/span.ts';
 import type { HistoryRow } from './history-table.ts';
 
@@ -17,11 +18,13 @@ export const memberRows = (incident: Incident, actions: readonly ActionEntry[]):
   const notes = [
     ...(isLogged ? [] : unlisted.map(describeStoredMember)),
     ...(others.length === 0 ? [] : [`also affected: ${others.join(', ')}`]),
+    ...describeFurtherExits(incident),
   ];
   return [
     ...(notes.length === 0 ? [] : [{ atMs: sinceMs, notes, isContinued: true }]),
-    ...(isLogged ? unlisted.map((each) => rowWithoutAction(each, sinceMs)) : []),
+    ...(isLogged ? unlisted.map((each) => rowWithoutAction(each, incident)) : []),
     ...members.flatMap((each) => faultBeforeAction(each, actions, sinceMs)),
+    ...(incident.exits ?? []).map((each) => ({ atMs: each.atMs, notes: [`The ${describeExit(each)}`] })),
     ...(incident.reported ?? []).map(({ atMs, instanceIds, because }) => ({
       atMs,
       notes: [`Reported ${instanceIds.join(', ')}: ${because}`],
@@ -51,16 +54,17 @@ const dueOf = ({ dueAtMs, sinceMs }: Affected): readonly string[] =>
   dueAtMs === undefined ? [] : [`in act mode it would have been evicted after ${span(dueAtMs - sinceMs)}`];
 
 /** The log shows that Quorate did nothing to this member, so `fate` says only how it was last seen. */
-const rowWithoutAction = (member: Affected, incidentSinceMs: number): HistoryRow => {
+const rowWithoutAction = (member: Affected, incident: Incident): HistoryRow => {
   const { instanceId, because, sinceMs, fate } = member;
+  const how = exitDuring(incident, member) === undefined ? 'by itself' : 'with a new process';
   const seen: Readonly<Record<string, readonly [result: string, note: string]>> = {
-    recovered: ['recovered', `recovered by itself ${afterOf(member)}`],
+    recovered: ['recovered', `recovered ${how} ${afterOf(member)}`],
     taken: ['removed', `removed externally ${afterOf(member)}: Auto Scaling, a person or a program`],
     evicted: ['left', `no longer a member of the active group ${afterOf(member)}`],
   };
   const [result, ...notes] = seen[fate] ?? ['unhealthy'];
   return {
-    atMs: Math.max(sinceMs, incidentSinceMs),
+    atMs: Math.max(sinceMs, incident.sinceMs),
     cells: [instanceId, because, 'none', '-', result],
     notes: [...notes, ...dueOf(member)],
   };

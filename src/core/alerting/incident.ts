@@ -19,6 +19,7 @@ import { planNext } from '../plan.ts';
 import { askedByOf, firstActionOn } from './action-log.ts';
 import type { DataOutcome, Estimate } from './data-loss.ts';
 import { confirmedImpacts } from './impact.ts';
+import { withOutsideExits } from './outside-exits.ts';
 import { isRemediating, stuckRestartsOf, unplannedRemediationsOf } from './planned-restart.ts';
 import { withoutRecorded } from './reported-members.ts';
 import { ALERT_TIMES } from './times.ts';
@@ -106,7 +107,7 @@ export const incidentAfter = (
     ...(hasServedApart && { hasServedApart }),
     ...(failure !== null && { failoverFailure: failure.slice(0, TEXT_MAX) }),
   };
-  return withData(tick, withoutRecorded(incident), data);
+  return withData(tick, withOutsideExits(withoutRecorded(incident), tick.state, policy, nowMs), data);
 };
 
 /**

@@ -80,8 +80,8 @@ const withAnswer = (host: HostRecord, results: readonly CommandResult[], nowMs: 
   const answered = { ...host, commandId: null, isExhausted: detail === 'exhausted' };
   // An inconclusive answer does not replace the previous report.
   if (answer === null) return answered;
-  const { restartCount, ...report } = answer;
-  const counted = { ...answered, ...(restartCount !== undefined && { restartCount }) };
+  const { restartCount, lastExit, ...report } = answer;
+  const counted = { ...answered, ...(restartCount !== undefined && { restartCount }), ...(lastExit && { lastExit }) };
   return withReport(counted, { ...report, askedAtMs: host.askedAtMs }, nowMs);
 };
 

@@ -1,9 +1,10 @@
 /** The probable cause of each affected member's failure. A cause is named only with a measurement behind it; otherwise it is unknown. */
 
-import type { Affected } from '../../core/model/stored/history.ts';
+import type { Affected, OutsideExit } from '../../core/model/stored/history.ts';
 import { describeDegradation } from '../../core/model/symptoms.ts';
 import { seconds } from '../../core/seconds.ts';
 import { conditionOf, hasNoFault } from '../../text/affected-members.ts';
+import { describeEnding, exitDuring } from '../../text/outside-exits.ts';
 import type { HostEvidence, MemoryPoolUsage } from '../recording/evidence.ts';
 import type { Cause, Failure, MemoryUse, Timeline, TimelineMember } from './model.ts';
 import { count, plural, poolUse } from './units.ts';
@@ -17,6 +18,7 @@ interface MemberFailureFacts {
   /** Why there is no host evidence. */
   readonly missing: string;
   readonly wasKilled: boolean;
+  readonly exit: OutsideExit | undefined;
 }
 
 /**
@@ -55,13 +57,17 @@ export const causesOf = (timeline: Timeline, failures: readonly Failure[]): read
       (each) => each.instanceId === instanceId && each.atMs >= affected.sinceMs - SENT_EARLY_MS,
     );
     const wasKilled = timeline.events.some((event) => event.name === 'kill' && event.instanceId === instanceId);
-    const fallback = wasKilled ? 'it is not in the recording' : 'the recording shows no kill';
+    const exit = exitDuring(timeline.incident, affected);
+    const fallback = wasKilled
+      ? 'it is not in the recording'
+      : `the recording shows no kill${exit ? ' by Quorate' : ''}`;
     const facts: MemberFailureFacts = {
       affected,
       member: timeline.members.find((each) => each.instanceId === instanceId),
       host: records.find(({ evidence }) => evidence !== null)?.evidence ?? null,
       missing: records.at(-1)?.missing ?? fallback,
       wasKilled,
+      exit,
     };
     return { instanceId, finding: findingOf(facts) };
   });
@@ -250,7 +256,7 @@ const fullByMetrics = (facts: MemberFailureFacts): CauseFinding | null => {
 };
 
 const unknown = (facts: MemberFailureFacts): CauseFinding => {
-  const { affected, host, missing } = facts;
+  const { affected, host, missing, exit } = facts;
   const { metaspace = null, heap = null } = lastReading(facts) ?? {};
   const pools = [
     ...(metaspace === null ? [] : [`Metaspace ${metaspace} %`]),
@@ -258,6 +264,7 @@ const unknown = (facts: MemberFailureFacts): CauseFinding => {
   ];
   const evidence = [
     `${conditionOf(affected)}: ${affected.because}`,
+    ...(exit === undefined ? [] : [`The process ended${describeEnding(exit)}. The host's logs may say why`]),
     host === null
       ? `No host evidence: ${missing}`
       : 'The host evidence shows neither exhausted memory nor stuck threads',

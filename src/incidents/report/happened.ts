@@ -4,6 +4,7 @@ import { type ActionEntry, isRequest } from '../../core/model/stored/action-log.
 import type { Incident } from '../../core/model/stored/history.ts';
 import { describeReason, isOnMember } from '../../text/actions.ts';
 import { failoverOutcomeOf } from '../../text/failover-outcome.ts';
+import { describeExit, describeFurtherExits } from '../../text/outside-exits.ts';
 import { isRuleBlock } from './events.ts';
 import { memberSentence, timeOf } from './failure-texts.ts';
 import { clusterFailureOf, membersOf } from './failures.ts';
@@ -37,11 +38,15 @@ export const happenedIn = (timeline: Timeline, incident: Incident, failures: rea
         [atMs, `At ${timeOf(atMs, sinceMs)}, Quorate reported ${instanceIds.join(', ')}: ${because}.`] as const,
     ),
   ];
+  const exits = (incident.exits ?? []).map(
+    (each) => [each.atMs, `At ${timeOf(each.atMs, sinceMs)}, the ${describeExit(each)}.`] as const,
+  );
   const unlisted = (incident.otherMembers ?? []).filter((id) => !membersOf(failures).includes(id));
   const isUnexplained = ofMembers.length === 0 && failover === undefined && failure === undefined;
   const impacts = impactsOf(incident);
   return [
-    ...timed.toSorted(([a], [b]) => a - b).map(([, text]) => text),
+    ...[...timed, ...exits].toSorted(([a], [b]) => a - b).map(([, text]) => text),
+    ...describeFurtherExits(incident),
     ...(unlisted.length === 0 ? [] : [`Also affected: ${unlisted.join(', ')}.`]),
     ...plannedSentences(timeline),
     ...(failure === undefined ? [] : [clusterSentence]),

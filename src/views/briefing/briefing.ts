@@ -24,7 +24,7 @@ import { type FleetStatus, isStale, tickAgeOf } from '../status.ts';
 import { type Activity, activityOf } from './activity.ts';
 import { check, type Step } from './row.ts';
 import { SECTIONS } from './sections.ts';
-import { stepOf } from './steps.ts';
+import { stepAfterLoss, stepOf } from './steps.ts';
 
 export interface Briefing {
   /** `null`: nothing is wrong, or nothing that has lasted. */
@@ -60,7 +60,7 @@ export const briefingOf = (state: State, pause: Pause | null, about?: Problem): 
   const gone = (situation.summary.holders ?? []).filter(isGone).length;
   const because = `${gone} members have left, and backups are not confirmed since`;
   const unchecked = gone > 1 ? ({ state: 'unchecked', because } as const) : null;
-  const step = stepOf(situation, problem, wording, activity);
+  const step = stepOf(situation, problem, wording, activity) ?? stepAfterLoss(state);
   return {
     problem: problem === undefined ? null : describeProblem(situation, problem),
     users: withOverload(withRepeatedSilences(usersClaimOf(situation.summary), situation), situation),

@@ -14,9 +14,11 @@ import type { Subject } from '../../text/subjects.ts';
 import { actionLines } from './actions.ts';
 import { type Briefing, briefingOf } from './briefing.ts';
 import { RETIRE } from './change-rows.ts';
+import { exitLines } from './exits.ts';
 import { READ_NAMES } from './member-rows.ts';
 import { diagnosesOf } from './reasons.ts';
 import { check, type Step } from './row.ts';
+import { stepAfterLoss } from './steps.ts';
 
 interface Closing {
   readonly title: Subject;
@@ -51,6 +53,7 @@ export const closingOf = ({ state, pause, sinceMs, done }: Message): Closing => 
     ...(isVerified ? [] : [`Not verified: the application check does not pass on ${listMembers(unverified ?? [])}.`]),
     `Sessions: ${data === null ? 'an empty group holds none' : describeDataClaim(data)}${isUnconfirmed ? '; the members have not confirmed that backups are in sync' : ''}.`,
     ...(failure === undefined ? [] : [`Failover: failed and was rolled back: ${failure}.`]),
+    ...exitLines(state.incident),
     ...actionLines(done),
     ...memberLines(situation, episode.sinceMs, done),
     ...(group.unreadSinceMs?.['targets'] === undefined ? [] : [`Not checked: ${READ_NAMES.targets}.`]),
@@ -62,7 +65,13 @@ export const closingOf = ({ state, pause, sinceMs, done }: Message): Closing => 
     title: `${isVerified ? 'recovered' : 'members are healthy; recovery not verified'}${costs.length === 0 ? '' : `, but ${costs.join(' and ')}`}`,
     lines,
     report: shell`report ${isoSecond(state.incident?.sinceMs ?? sinceMs)}`,
-    briefing: { ...briefingOf(state, pause), problem: null, users, data, step: stepOf(state, isVerified) },
+    briefing: {
+      ...briefingOf(state, pause),
+      problem: null,
+      users,
+      data,
+      step: stepOf(state, isVerified) ?? stepAfterLoss(state),
+    },
   };
 };
 

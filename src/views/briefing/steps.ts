@@ -6,6 +6,7 @@ import { stuckRestartsOf } from '../../core/alerting/planned-restart.ts';
 import type { Problem, Situation } from '../../core/alerting/problem.ts';
 import { repeatedSilencesOf } from '../../core/alerting/repeated-silences.ts';
 import { losesPackets } from '../../core/diagnosis/packet-loss.ts';
+import type { State } from '../../core/model/state.ts';
 import { quorateCommand } from '../../core/shell.ts';
 import type { Activity } from './activity.ts';
 import { check, type Step, type Wording } from './row.ts';
@@ -41,6 +42,16 @@ export const stepOf = (
     return step;
   const option = { text: 'only if you want to roll it back', command: 'abort --reason "..."' };
   return step && { ...step, option };
+};
+
+/** The step if no other is due. Lost sessions stay lost, but their cause can strike again. */
+export const stepAfterLoss = ({ incident }: State): Step | null => {
+  if (incident?.loss === undefined) return null;
+  if (incident.loss.extent === 'unknown') return { text: 'check whether users were logged out', command: 'history' };
+  const text = incident.exits?.some(({ mayBeRequested }) => mayBeRequested !== true)
+    ? "read the hosts' logs to find out what ended the processes, because that can lose sessions again"
+    : 'find out why this incident lost sessions, because it can happen again';
+  return { text, command: 'history' };
 };
 
 const neededStepOf = (

@@ -126,6 +126,13 @@ export const paused = (fromS: number, forS: number): Trouble => ({
 /** Runs code of the story, for a change that no fault describes. */
 export const event = (atS: number, happen: (stage: Stage) => void): Trouble => ({ at: at(atS), what: 'event', happen });
 
+/** A local watchdog sends SIGKILL to the member, whatever its state, and systemd restarts it. */
+export const outsideKill: FaultInjector = (member, atS = 0) =>
+  event(atS, ({ truth }) => {
+    const node = truth.nodes[member - 1]!;
+    truth.groups[node.side].killFromOutside(node, truth.nowMs);
+  });
+
 /** An operator puts the member's instance in Standby, and Auto Scaling launches no replacement. */
 export const putInStandby: FaultInjector = (member, atS = 0) =>
   event(atS, ({ truth }) => {

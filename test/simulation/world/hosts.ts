@@ -45,14 +45,14 @@ const succeeded = (detail: string): CommandStatus => ({ status: 'succeeded', det
 
 /** What ask-host.sh prints. */
 const serviceOf = (node: Node, { countsRestarts = true, isUnitOneshot = false }: Size, nowMs: number): string => {
-  const restarts = countsRestarts ? ` restarts=${node.restartCount}` : '';
+  const restarts = countsRestarts ? `${node.lastExit} restarts=${node.restartCount}` : '';
   if (node.process === 'zombie' && node.isExhausted) return 'exhausted';
   if (nowMs >= node.spawnedAtMs) return `running age=${Math.floor((nowMs - node.spawnedAtMs) / 1_000)}${restarts}`;
   if (isUnitOneshot) return 'unknown';
   if (nowMs >= node.returnsFromMs) return `starting${restarts}`;
   if (isStopped(node, nowMs)) return node.unit === 'failed' ? 'inactive unsure' : 'inactive';
   if (node.isMasked) return 'inactive own';
-  if (node.unit === 'failed') return 'failed';
+  if (node.unit === 'failed') return `failed${node.lastExit}`;
   if (node.ranUntilMs < node.hostUpAtMs) return 'inactive unstarted';
   return node.hasExited ? 'inactive exited' : 'inactive';
 };

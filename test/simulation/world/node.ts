@@ -69,6 +69,8 @@ export interface Node {
   hasExited: boolean;
   /** How often systemd has restarted the service since the last requested start. */
   restartCount: number;
+  /** The journal's entry for the last process that crashed or was killed from outside, in the words of ask-host.sh. */
+  lastExit: string;
   /** When the host is reachable again after a reboot. */
   hostUpAtMs: number;
   /** What systemd reports while no JVM runs and no start is under way. */
@@ -138,6 +140,7 @@ export const launched = (launch: Launch, bootMs: number): Node => {
     ranUntilMs: -NEVER,
     hasExited: false,
     restartCount: 0,
+    lastExit: '',
     hostUpAtMs: launch.launchedAtMs + LAUNCH_MS,
     unit: 'failed',
     returnsFromMs: NEVER,

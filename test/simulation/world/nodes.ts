@@ -307,6 +307,7 @@ export class Nodes {
     node.severedUntilMs = -NEVER;
     node.unit = unit;
     node.hasExited = false;
+    node.lastExit = '';
     if (nowMs >= node.spawnedAtMs) node.ranUntilMs = nowMs;
     node.stoppedAtMs = NEVER;
     node.returnsFromMs = NEVER;
@@ -344,6 +345,14 @@ export class Nodes {
   #crash(node: Node, unit: Node['unit'], nowMs: number): void {
     if (this.size.restartsAlways) this.#respawn(node, nowMs);
     else this.#die(node, unit, nowMs);
+    node.lastExit = unit === 'failed' ? ` status=1 ended=${Math.round(nowMs)}` : '';
+  }
+
+  /** Something on the host sends SIGKILL to the process, healthy or not, and systemd starts the next one. */
+  killFromOutside(node: Node, nowMs: number): void {
+    if (node.process === 'dead' || !isHostUp(node, nowMs)) return;
+    this.#respawn(node, nowMs);
+    node.lastExit = ` signal=9 ended=${Math.round(nowMs)}`;
   }
 
   /** The process ends, and systemd starts the next one. */

@@ -158,6 +158,7 @@ const worstState = (): State => {
       cluster: 'Down',
       because: textOf(200, 'incident'),
       feltMs: 1,
+      exits: many(8, (n) => ({ instanceId: idOf(n), atMs: T0 + n, signal: 9 })),
       members: many(8, (n) => ({
         instanceId: `i-${textOf(40, `member ${n}`)}`,
         condition: 'Zombie',

@@ -10,6 +10,7 @@ import { Degrading, LostHandshakes } from './degraded.ts';
 import { WatchedRefresh } from './departures.ts';
 import { type DataOf, OptionalTrue } from './fields.ts';
 import { CountedMap } from './group.ts';
+import { ProcessEnd } from './host-record.ts';
 
 const Ms = v.number();
 const MsOrNull = v.nullable(Ms);
@@ -371,6 +372,15 @@ export type Affected = DataOf<typeof Affected>;
 /** The members that a message has named for one reason (alerting/reported-members.ts). */
 const Reported = v.looseObject({ atMs: Ms, because: v.string(), instanceIds: v.array(InstanceId) });
 
+/** The end of a process that Quorate did not end (alerting/outside-exits.ts). */
+const OutsideExit = v.looseObject({
+  instanceId: InstanceId,
+  ...ProcessEnd.entries,
+  /** The host has not said whether somebody requested it. */
+  mayBeRequested: OptionalTrue,
+});
+export type OutsideExit = DataOf<typeof OutsideExit>;
+
 /** A part of an incident: from the first sign of trouble, or of a new outage, until the fleet has recovered. */
 const Episode = v.looseObject({
   sinceMs: Ms,
@@ -401,6 +411,9 @@ export const Incident = v.looseObject({
   otherMembers: v.exactOptional(v.array(InstanceId)),
   /** The members that a message named while neither list had them. */
   reported: v.exactOptional(v.array(Reported)),
+  /** The first few processes that Quorate did not end, oldest first, and whether there were more. */
+  exits: v.exactOptional(v.array(OutsideExit)),
+  hasMoreExits: OptionalTrue,
   /** The action log has covered the incident from its start. Absent: only `fate` may show what was done. */
   isLogged: OptionalTrue,
   failover: v.exactOptional(

@@ -54,6 +54,14 @@ const HostOutage = v.looseObject({
 });
 export type HostOutage = DataOf<typeof HostOutage>;
 
+/** How a process ended, from its host's journal: by a `signal`, or with an exit `status`. `atMs` is by the host's clock. */
+export const ProcessEnd = v.looseObject({
+  atMs: Ms,
+  signal: v.exactOptional(v.number()),
+  status: v.exactOptional(v.number()),
+});
+export type ProcessEnd = DataOf<typeof ProcessEnd>;
+
 /** One host's pending query, its last report, and the outage of its member (diagnosis/host-reports.ts). */
 export const HostRecord = v.looseObject({
   instanceId: InstanceId,
@@ -67,6 +75,8 @@ export const HostRecord = v.looseObject({
   outage: v.exactOptional(HostOutage),
   /** How often the member's owner had restarted it by itself at the last answer (diagnosis/exits.ts). */
   restartCount: v.exactOptional(v.number()),
+  /** The last exit after which the unit restarted by itself, or failed. No decision reads it (alerting/outside-exits.ts). */
+  lastExit: v.exactOptional(ProcessEnd),
   /**
    * The deadline of the last kill command. It is remembered because the member may recover first, and still be killed
    * when the host runs the command.
