@@ -104,6 +104,17 @@ describe('lost sessions', () => {
     const messages = [message(110, 'page', LOST), message(130, 'closing', { data: { state: 'kept' } })];
     expect(judged({ lossesAtMs, messages })).toEqual(['loss-denied 130']);
   });
+
+  it('leave no message without a step, up to the closing one', () => {
+    const idle = { step: null };
+    const messages = [
+      message(110, 'page', LOST),
+      message(130, 'closing', idle),
+      message(500, 'notice', idle),
+      message(530, 'closing', idle),
+    ];
+    expect(judged({ lossesAtMs, messages })).toEqual(['loss-without-step 130']);
+  });
 });
 
 describe('after 30 s of failures', () => {
