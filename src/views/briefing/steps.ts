@@ -44,10 +44,12 @@ export const stepOf = (
   return step && { ...step, option };
 };
 
+const CHECK_LOSS: Step = { text: 'check whether users were logged out', command: 'history' };
+
 /** The step if no other is due. Lost sessions stay lost, but their cause can strike again. */
-export const stepAfterLoss = ({ incident }: State): Step | null => {
-  if (incident?.loss === undefined) return null;
-  if (incident.loss.extent === 'unknown') return { text: 'check whether users were logged out', command: 'history' };
+export const stepAfterLoss = ({ incident, summary }: State): Step | null => {
+  if (incident?.loss === undefined) return summary?.lossCheck === undefined ? null : CHECK_LOSS;
+  if (incident.loss.extent === 'unknown') return CHECK_LOSS;
   const text = incident.exits?.some(({ mayBeRequested }) => mayBeRequested !== true)
     ? "read the hosts' logs to find out what ended the processes, because that can lose sessions again"
     : 'find out why this incident lost sessions, because it can happen again';
