@@ -11,13 +11,20 @@ const IN_FLIGHT_MS = 2_000;
  * and its forced logout, or to the logout if no member left. The logout alone can be minutes late, and a message that
  * denies the loss in between is already wrong.
  * @param departuresAtMs when members left the cluster
+ * @param blackoutsAtMs when the last running member ended. No session outlives that, whatever the lists show later.
  * @returns each moment once, in order
  */
-export const lossMoments = (sessions: readonly Session[], departuresAtMs: readonly number[]): readonly number[] => {
+export const lossMoments = (
+  sessions: readonly Session[],
+  departuresAtMs: readonly number[],
+  blackoutsAtMs: readonly number[] = [],
+): readonly number[] => {
   const moments = sessions.flatMap(({ lastOkMs, end }) => {
     if (end?.how !== 'forced') return [];
-    const causes = departuresAtMs.filter((atMs) => atMs >= lastOkMs - IN_FLIGHT_MS && atMs <= end.atMs);
-    return [causes.length === 0 ? end.atMs : Math.max(...causes)];
+    const isPossibleCause = (atMs: number): boolean => atMs >= lastOkMs - IN_FLIGHT_MS && atMs <= end.atMs;
+    const causes = departuresAtMs.filter(isPossibleCause);
+    const estimateMs = causes.length === 0 ? end.atMs : Math.max(...causes);
+    return [Math.min(estimateMs, ...blackoutsAtMs.filter(isPossibleCause))];
   });
   return [...new Set(moments)].toSorted((a, b) => a - b);
 };

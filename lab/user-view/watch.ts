@@ -55,7 +55,7 @@ export const watchUserView = (
   });
   return async (outcome, census) => {
     const statuses = await stopSampling();
-    const lossesAtMs = lossMoments(census.sessions, departuresOf(stage, run, outcome));
+    const lossesAtMs = lossMoments(census.sessions, departuresOf(stage, run, outcome), stage.truth.blackoutsAtMs());
     // After a traffic switch the incident stays open while the old group drains, by default for 300 s.
     const isDraining = stage.routing.now() !== GROUP && run.scenario.drainS === undefined;
     if (lossesAtMs.length > 0 && !isDraining) await untilClosed(stage, CLOSED_WITHIN_MS);

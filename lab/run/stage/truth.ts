@@ -6,6 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as v from 'valibot';
 import { PLAN } from '../interfaces.ts';
+import { createBlackouts } from './blackouts.ts';
 import type { Departures, Lists } from './departures.ts';
 import { createDepartures } from './departures.ts';
 import { addressesIn } from './member-list.ts';
@@ -32,6 +33,8 @@ export interface Truth {
   firstGoneAtMs(address: string): number | null;
   /** Returns when the address last refused a connection, which shows that no member was running there. */
   refusedAtMs(address: string): number | null;
+  /** The moments from which no member was running on any host. No member list can show these departures. */
+  blackoutsAtMs(): readonly number[];
   /** Returns a view of the same polls that knows only the departures from now on. */
   fromNow(): Truth;
   stop(): Promise<void>;
@@ -53,6 +56,7 @@ export const watchTruth = (hosts: () => readonly PolledHost[], port: number = PL
   let groups: ReadonlyMap<string, string | null> = new Map();
   const trackers: Departures[] = [];
   const refusals = new Map<string, number>();
+  const blackouts = createBlackouts();
   const stopping = new AbortController();
   const loop = async (): Promise<void> => {
     while (!stopping.signal.aborted) {
@@ -60,6 +64,7 @@ export const watchTruth = (hosts: () => readonly PolledHost[], port: number = PL
       const answers = await Promise.all(asked.map(({ address }) => answerOf(address, port)));
       lists = new Map(answers.map(({ address, list }) => [address, list]));
       for (const { address } of answers.filter(({ isRefused }) => isRefused)) refusals.set(address, Date.now());
+      blackouts.note(answers, Date.now());
       groups = new Map(asked.map(({ address, group }) => [address, group]));
       for (const departures of trackers) departures.note(lists, groups);
       await sleep(POLL_EVERY_MS, undefined, { signal: stopping.signal }).catch(() => {});
@@ -81,6 +86,7 @@ export const watchTruth = (hosts: () => readonly PolledHost[], port: number = PL
       goneAtMs: (address) => departures.of(address),
       firstGoneAtMs: (address) => departures.firstOf(address),
       refusedAtMs: (address) => refusals.get(address) ?? null,
+      blackoutsAtMs: blackouts.all,
       fromNow,
       stop: async () => {
         stopping.abort();

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it, vi } from 'vitest';
+import { createBlackouts } from '../../run/stage/blackouts.ts';
 import type { Call, Session, SessionEnd } from '../../traffic/clients/call.ts';
 import { lossMoments } from '../../user-view/losses.ts';
 import { isLongOutage, sampleStatuses } from '../../user-view/statuses.ts';
@@ -32,6 +33,26 @@ describe('the moment of a loss', () => {
 
   it('is the logout when no member left since the session was last used', () => {
     expect(lossMoments([ended(50_000, 51_000)], [11_000])).toEqual([51_000]);
+  });
+
+  it('is the end of the last process, although no member was left to list a departure', () => {
+    const blackouts = createBlackouts();
+    // Each digit is a host: 1 runs a member, which may be silent, and 0 refuses the connection.
+    const polls = { 0: '000', 1000: '111', 20000: '001', 21000: '000', 22000: '000', 40000: '100', 45000: '111' };
+    for (const [atMs, hosts] of Object.entries(polls)) {
+      blackouts.note(
+        hosts.split('').map((host) => ({ isRefused: host === '0' })),
+        Number(atMs),
+      );
+    }
+    expect(blackouts.all()).toEqual([21_000]);
+    expect(lossMoments([ended(10_000, 50_000)], [], blackouts.all())).toEqual([21_000]);
+    // The first member that returns misses the others, but they left long before.
+    expect(lossMoments([ended(10_000, 50_000)], [40_000], blackouts.all())).toEqual([21_000]);
+  });
+
+  it('is not a total loss that came before the last use, or after the logout', () => {
+    expect(lossMoments([ended(50_000, 60_000)], [55_000], [21_000, 70_000])).toEqual([55_000]);
   });
 
   it('does not exist for users who logged out themselves', () => {
