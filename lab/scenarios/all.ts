@@ -6,7 +6,7 @@ import type { Tuning } from '../hosts/tuning.ts';
 import type { PackageSpec } from '../setup/packages.ts';
 import { BALANCERS } from './balancers.ts';
 import { BLIPS } from './blips.ts';
-import { BOUNDED_HARM, OVERLOADS, POISON_RESTARTS } from './bounded-harm.ts';
+import { BOUNDED_HARM, databaseStallsRestart, OVERLOADS, POISON_RESTARTS } from './bounded-harm.ts';
 import { crashLoop } from './crash-loop.ts';
 import { CUT_OFF } from './cut-off.ts';
 import { FAILING_APPLICATIONS } from './degraded/applications.ts';
@@ -72,7 +72,7 @@ export const THEMES: readonly Theme[] = [
   { title: 'Silent members hold the last copy', scenarios: LAST_COPY },
   {
     title: 'Replacing members would lose data',
-    scenarios: [...replacing(BOUNDED_HARM), ...POISON_RESTARTS, ...OVERLOADS],
+    scenarios: [...replacing(BOUNDED_HARM), ...POISON_RESTARTS, databaseStallsRestart, ...OVERLOADS],
   },
   { title: 'Impact that no eviction ends', scenarios: replacing(IMPACT) },
   { title: 'Healthy members get no traffic', scenarios: NO_TRAFFIC_SCENARIOS },

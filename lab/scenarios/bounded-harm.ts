@@ -143,6 +143,14 @@ const databaseStalls: Scenario = {
   ],
 };
 
+/** It runs with `policy.restart`, and so with the profile `fast` in the recommended set-up. */
+export const databaseStallsRestart: Scenario = {
+  ...databaseStalls,
+  name: 'database-stalls-restart',
+  title: 'The database stalls every member, and Quorate may restart members',
+  story: `${databaseStalls.story} The fleet has policy.restart, but no member may be restarted.`,
+};
+
 /** The starvation outlasts the two minutes after which Quorate tries a restart for failing applications. */
 const STARVATION = { runsMs: 600, periodMs: 6_000, periods: 24 };
 

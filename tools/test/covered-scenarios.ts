@@ -21,6 +21,7 @@ export const COVERED: Readonly<Record<string, readonly Cover[]>> = {
     'scenario.poison-call-master',
     'scenario.poison-call',
   ],
+  'database-stalls-restart': ['scenario.recommended.database-stalls-restart', 'scenario.database-stalls'],
   'spot-two': [
     'scenario.large.spot-two',
     'scenario.spot-without-capacity',

@@ -85,6 +85,7 @@ export const SCENARIO_JOBS: readonly Job[] = [
   ...SCENARIOS.map(({ name }) => name)
     .filter(hasOwnJob)
     .map((name) => jobOf(IN_RELEASE.includes(name) ? 'release' : 'full', name)),
+  jobOf('full', 'database-stalls-restart', RECOMMENDED),
   ...LARGE_SCENARIOS.map((name) => jobOf('full', name, LARGE)),
   ...(appOf('cas').scenarios ?? []).map((name) => jobOf('full', name, CAS)),
   {
