@@ -61,9 +61,11 @@ export const playFault = async (stage: Stage, run: Run): Promise<Outcome> => {
   const struck = await strike(stage, run);
   void letPass(stage, run, struck);
   const size = scenario.sizeAfter ?? scenario.size ?? DEFAULT_SIZE;
-  const isQuiet = (): boolean => !isQuorate || (isContent(stage, ticks.at(-1)) && (scenario.isOver?.(stage) ?? true));
+  const isIdle = (): boolean => !isQuorate || isContent(stage, ticks.at(-1));
+  const isQuiet = (): boolean => isIdle() && (!isQuorate || (scenario.isOver?.(stage) ?? true));
+  // The calm counts from the recovery. What the scenario still waits for, such as a closing message, can come during it.
   const isCalm = watchCalm(
-    () => isSettled(stage, scenario, struck.cast, size) && isQuiet(),
+    () => isSettled(stage, scenario, struck.cast, size) && isIdle(),
     calls,
     options.settleMs ?? Infinity,
   );
@@ -79,7 +81,8 @@ export const playFault = async (stage: Stage, run: Run): Promise<Outcome> => {
     calls,
     newcomers,
     isQuiet,
-    isSettled: (nowMs) => isCalm(nowMs) || hasFailed?.(stage, struck.cast, nowMs - struck.faultAtMs) === true,
+    isSettled: (nowMs) =>
+      (isCalm(nowMs) && isQuiet()) || hasFailed?.(stage, struck.cast, nowMs - struck.faultAtMs) === true,
   });
   if (options.toTheEnd !== undefined) {
     await untilClosed(stage, REMEDIATION_CAP_MS);
