@@ -155,7 +155,8 @@ const main = async (argv: readonly string[]): Promise<number> => {
     for (const run of plan) console.log(keyOf(run));
     return 0;
   }
-  if (!canRehearse(plan.some(({ scenario }) => findScenario(scenario)?.losesPackets))) return 2;
+  const iptables = plan.some(({ scenario }) => findScenario(scenario)?.losesPackets);
+  if (!canRehearse({ iptables, watchdog: plan.some(({ settings }) => settings === 'watchdog') })) return 2;
   const report = await measureAll(options, before);
   if (options.publish || isTableComplete(report)) await publish(CHECKOUT, report);
   else console.log(pageOf(report));

@@ -87,8 +87,8 @@ const main = async (): Promise<number> => {
     const refusal = whyNot(name);
     if (refusal !== null) console.error(refusal);
   }
-  const needsIptables = playable.some((name) => findScenario(name)?.losesPackets === true);
-  if (playable.length === 0 || !canRehearse(needsIptables)) return 2;
+  const iptables = playable.some((name) => findScenario(name)?.losesPackets === true);
+  if (playable.length === 0 || !canRehearse({ iptables, watchdog: options.watchdog !== undefined })) return 2;
   const endings = await playAll(playable, options);
   const surplus = options.scenario === 'all' ? unusedPermissions(resultsOf(endings)) : [];
   if (endings.length > 1) console.log(`\n${tallyOf(endings).join('\n')}`);

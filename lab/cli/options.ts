@@ -3,6 +3,7 @@ import { Command, InvalidArgumentError, Option } from 'commander';
 import { APP_NAMES, type AppName, appOf, SESSION_FORMATS, type SessionFormat } from '../apps/apps.ts';
 import { HOST_KINDS, type HostKind } from '../hosts/kinds.ts';
 import { RECOMMENDED, TUNING } from '../hosts/tuning.ts';
+import { WATCHDOG_NAMES, type WatchdogName } from '../hosts/watchdog.ts';
 import { PROFILES } from '../measure/result.ts';
 import { type Conditions, extraBootMsOf, PRODUCTION, QUICK } from '../run/conditions.ts';
 import { CONTROLLERS, type Controller } from '../run/controllers.ts';
@@ -51,6 +52,7 @@ export interface LabOptions extends ConditionOptions {
   readonly tuned?: boolean;
   readonly recommended?: boolean;
   readonly icmp?: boolean;
+  readonly watchdog?: WatchdogName;
   readonly watch?: number;
   readonly settle?: number;
   readonly seed: number;
@@ -126,6 +128,12 @@ const hostOption = (): Option =>
     'what runs the member: a systemd unit (default), a container with a restart policy on a moved port, or a script',
   ).choices(HOST_KINDS);
 
+const watchdogOption = (): Option =>
+  new Option(
+    '--watchdog <checks>',
+    'monit on each host kills a JVM after 10 s without an answer; quick is liveness with 3 s',
+  ).choices(WATCHDOG_NAMES);
+
 const msOr = (seconds: number | undefined, usualMs: number): number =>
   seconds === undefined ? usualMs : Math.round(seconds * 1_000);
 
@@ -181,6 +189,7 @@ export const readLabOptions = (argv: readonly string[]): LabOptions => {
     )
     .option('--recommended', 'the set-up of docs/tuning.md; --profile, --tuned, --heartbeat and --elb override it')
     .option('--icmp', "enable Hazelcast's ICMP failure detector")
+    .addOption(watchdogOption())
     .option('--no-restart', 'Quorate replaces a failed member instead of restarting it on its host')
     .option('--watch <s>', 'end the run this long after the fault, to compare controllers', count)
     .option('--settle <s>', 'with --watch: end sooner, this long after recovery', count)
@@ -240,6 +249,7 @@ export const runOptionsOf = (
   ...(options.tuned && { isTuned: true }),
   ...(options.recommended && { isRecommended: true }),
   ...(options.icmp && { hasIcmp: true }),
+  ...(options.watchdog && { watchdog: options.watchdog }),
   ...(options.restart === false && { restart: false }),
   ...(options.watch !== undefined && { watchMs: options.watch * 1_000 }),
   ...(options.settle !== undefined && { settleMs: options.settle * 1_000 }),

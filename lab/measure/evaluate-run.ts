@@ -8,6 +8,7 @@ import { containerProblems } from '../run/stage/containers.ts';
 import { actionsOf, wasStarted } from '../run/stage/controller-actions.ts';
 import { removalsOf, witnessedKills } from '../run/stage/removals.ts';
 import type { Stage } from '../run/stage/stage.ts';
+import { watchdogKills } from '../run/stage/watchdogs.ts';
 import { isGoing } from '../run/watch-recovery.ts';
 import type { Call, Census } from '../traffic/clients/call.ts';
 import { isCrossedTicket } from './crossed-tickets.ts';
@@ -49,6 +50,8 @@ export const judge = async (
     ...(outcome.stepProblems ?? []),
     ...(options.controller === 'on' ? await surprises(stage, run, outcome) : []),
   ];
+  const ids = instances.map(({ id }) => id);
+  const killedByWatchdog = options.watchdog === undefined ? [] : await watchdogKills(ids, options.logs);
   const measured = measure({
     setting: settingOf(run, {
       bootMs: newcomer === null ? null : newcomer.workedAtMs - newcomer.sinceMs,
@@ -73,10 +76,10 @@ export const judge = async (
           isLeftToAws: options.controller !== 'on',
           isRetired: (id) => isTerminatedByLab(stage, id),
         },
-      ),
+      ).concat(killedByWatchdog),
       patienceMs: tolerancesOf(options.profile, scenario.evidence).patienceMs,
       railsBroken: railsBroken(acts, {
-        own: instances.map(({ id }) => id),
+        own: ids,
         outAtMs: (instanceId) => {
           const address = instances.find(({ id }) => id === instanceId)?.address;
           return address === undefined ? null : truthOf(stage).goneAtMs(address);
@@ -187,6 +190,7 @@ const settingOf = ({ scenario, options }: Run, seen: Pick<Setting, 'bootMs' | 'r
   ...(options.isTuned && { tuned: true }),
   ...(options.isRecommended && { recommended: true }),
   ...(options.hasIcmp && { icmp: true }),
+  ...(options.watchdog && { watchdog: options.watchdog }),
   ...(options.host && { host: options.host }),
   ...(options.conditions && { conditions: options.conditions }),
   ssmDelayMs: options.ssmDelayMs,

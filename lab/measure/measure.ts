@@ -20,6 +20,7 @@ export type Setting = Pick<
   | 'recommended'
   | 'restart'
   | 'icmp'
+  | 'watchdog'
   | 'host'
   | 'conditions'
   | 'ssmDelayMs'
@@ -58,8 +59,8 @@ export interface Truth extends SessionTruth {
    */
   readonly faults: Readonly<Record<string, number>>;
   /**
-   * Members removed from the majority's lists, members killed, and instances terminated, by the controller or by AWS.
-   * Excludes the effects of the fault itself.
+   * Members removed from the majority's lists, members killed, and instances terminated, by the controller, a watchdog
+   * or AWS. Excludes the effects of the fault itself.
    */
   readonly removals: readonly {
     readonly what: 'evicted' | 'killed';

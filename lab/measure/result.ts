@@ -2,6 +2,7 @@
 import { writeFile } from 'node:fs/promises';
 import * as v from 'valibot';
 import { HOST_KINDS } from '../hosts/kinds.ts';
+import { WATCHDOG_NAMES } from '../hosts/watchdog.ts';
 import { CONTROLLERS } from '../run/controllers.ts';
 import type { Rule } from '../user-judge/view.ts';
 
@@ -28,6 +29,8 @@ const resultSchema = v.strictObject({
   restart: v.exactOptional(v.literal(true)),
   /** The run had `--icmp`. */
   icmp: v.exactOptional(v.literal(true)),
+  /** The run had `--watchdog`. */
+  watchdog: v.exactOptional(v.picklist(WATCHDOG_NAMES)),
   /** The run had `--host`. */
   host: v.exactOptional(v.picklist(HOST_KINDS)),
   /** The delays of `--production` and its options (conditions.ts). Absent: the run had none. */
@@ -108,7 +111,10 @@ const resultSchema = v.strictObject({
   acts: v.array(v.strictObject({ tMs: ms, kind: v.string(), target: v.string(), outcome: v.string() })),
   wronglyEvicted: count,
   wronglyKilled: count,
-  /** The members that Quorate killed or Auto Scaling terminated, with and without a fault. Results before 0.5.0 have none. */
+  /**
+   * The members that Quorate or a watchdog killed or Auto Scaling terminated, with and without a fault. Results before
+   * 0.5.0 have none.
+   */
   killed: v.exactOptional(v.strictObject({ faulty: count, healthy: count })),
   /** The ids of the safety rules that were violated. */
   railsBroken: v.array(v.string()),

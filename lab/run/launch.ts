@@ -9,7 +9,7 @@ import { type ScenarioResult, validate } from '../measure/result.ts';
 import { enter } from '../namespaces/enter.ts';
 import { RECORDING, writeReport } from '../report/recording.ts';
 import { PATHS } from '../setup/paths.ts';
-import { describeMissing, missingIptables, missingTools, setUp } from '../setup/tools.ts';
+import { describeMissing, missingIptables, missingTools, missingWatchdog, setUp } from '../setup/tools.ts';
 import { extraCapMsOf } from './conditions.ts';
 import type { PlayOptions } from './run.ts';
 
@@ -30,12 +30,22 @@ export interface RunJob {
 
 export type RunOptions = Omit<PlayOptions, 'logs'>;
 
+/** The tools that only some runs need. */
+export interface Needs {
+  readonly iptables?: boolean;
+  readonly watchdog?: boolean;
+}
+
 /**
  * Lists the lab's missing prerequisites on standard error. In CI, it first tries to install them.
  * @returns whether the lab can run on this machine
  */
-export const canRehearse = (needsIptables = false): boolean => {
-  const missing = setUp(() => [...missingTools(), ...(needsIptables ? missingIptables() : [])]);
+export const canRehearse = ({ iptables, watchdog }: Needs = {}): boolean => {
+  const missing = setUp(() => [
+    ...missingTools(),
+    ...(iptables ? missingIptables() : []),
+    ...(watchdog ? missingWatchdog() : []),
+  ]);
   if (missing.length > 0) console.error(describeMissing(missing));
   return missing.length === 0;
 };

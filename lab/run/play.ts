@@ -24,6 +24,7 @@ import { intactBulk, loadBulk } from './stage/bulk-sessions.ts';
 import { startController } from './stage/controller.ts';
 import { playersOf } from './stage/players.ts';
 import { letGracePass, openStage, type Stage, type StageOptions, untilFormed } from './stage/stage.ts';
+import { startWatchdogs } from './stage/watchdogs.ts';
 
 const LOGIN_PATIENCE_MS = 120_000;
 const CENSUS_PATIENCE_MS = 10_000;
@@ -66,6 +67,7 @@ export const play = async (given: Scenario, asked: PlayOptions, onBooted: () => 
       tally.add(calls);
     },
   });
+  let stopGuarding: (() => void) | undefined;
   try {
     await untilFormed(stage, size);
     onBooted();
@@ -77,6 +79,8 @@ export const play = async (given: Scenario, asked: PlayOptions, onBooted: () => 
       story.note(`${grouped(options.sessions)} sessions of 2 KB are loaded.`);
       await loadBulk(stage, options.sessions);
     }
+    // A watchdog that started sooner would add the pauses of the preparation to those of the fault.
+    stopGuarding = bringWatchdog(stage, run);
     await stage.clients.logIn(LOGIN_PATIENCE_MS);
     const stopListening = await bringController(stage, run);
     const { controller, build } = options;
@@ -97,6 +101,7 @@ export const play = async (given: Scenario, asked: PlayOptions, onBooted: () => 
     await saveRecording(stage.region.clients.s3, run, result);
     return result;
   } finally {
+    stopGuarding?.();
     await stage.close();
   }
 };
@@ -157,6 +162,14 @@ const bringController = async (stage: Stage, { options, story, ticks }: Run): Pr
   }
   if (build !== null) await stage.deploy(build);
   return async () => await Promise.resolve();
+};
+
+/** The watchdog reads the same health page as the load balancer. @returns the function of `startWatchdogs`, if any */
+const bringWatchdog = (stage: Stage, { scenario, options, story }: Run): (() => void) | undefined => {
+  if (options.watchdog === undefined) return undefined;
+  story.note(`On each host, monit kills a JVM that fails its checks (${options.watchdog}).`);
+  const health = scenario.healthCheck ?? appOf(options.app).health ?? { port: PLAN.applicationPort, path: '/health' };
+  return startWatchdogs(stage, options.watchdog, health);
 };
 
 const keepFailedRequests = ({ calls, options }: Run): Promise<void> =>

@@ -3,6 +3,7 @@ import type { AppName, SessionFormat } from '../apps/apps.ts';
 import type { Pace } from '../aws/pace.ts';
 import type { HostKind } from '../hosts/kinds.ts';
 import type { Tuning } from '../hosts/tuning.ts';
+import type { WatchdogName } from '../hosts/watchdog.ts';
 import type { SessionBits } from '../measure/bulk-sessions.ts';
 import type { ScenarioResult } from '../measure/result.ts';
 import type { Story } from '../report/story.ts';
@@ -27,6 +28,8 @@ export interface PlayOptions extends Tuning {
   readonly isRestOff?: boolean;
   /** Members have Hazelcast's ICMP failure detector. */
   readonly hasIcmp?: boolean;
+  /** monit runs these checks on every host, beside the controller. */
+  readonly watchdog?: WatchdogName;
   /** `false`: the package was built without `policy.restart`. */
   readonly restart?: boolean;
   /** Whether the printed timeline shows only the main events. */

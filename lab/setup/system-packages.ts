@@ -10,6 +10,8 @@ const PACKAGES = {
   iproute2: { apt: 'iproute2', dnf: 'iproute' },
   iptables: { apt: 'iptables', dnf: 'iptables-nft' },
   nftables: { apt: 'nftables', dnf: 'nftables' },
+  monit: { apt: 'monit', dnf: 'monit' },
+  curl: { apt: 'curl', dnf: 'curl' },
   chromium: { apt: 'chromium', dnf: 'chromium' },
   awsCli: { apt: 'awscli', dnf: 'awscli2', amazon: 'awscli-2' },
   debootstrap: { apt: 'debootstrap', dnf: 'debootstrap dpkg' },

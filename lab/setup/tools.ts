@@ -188,6 +188,12 @@ export const missingNftables = (): readonly MissingTool[] => missingPrograms('nf
 
 export const missingIptables = (): readonly MissingTool[] => missingPrograms('iptables', ['iptables'], 'iptables');
 
+/** What the hosts need for `--watchdog`. */
+export const missingWatchdog = (): readonly MissingTool[] => [
+  ...missingPrograms('monit, for the watchdog', ['monit'], 'monit'),
+  ...missingPrograms('curl, for the watchdog', ['curl'], 'curl'),
+];
+
 /** Hosts fence a peer by routes, nftables or iptables, so a test of all three methods needs both filters. */
 export const missingFilters = (): readonly MissingTool[] =>
   process.platform === 'linux' ? [...missingIptables(), ...missingNftables()] : [];

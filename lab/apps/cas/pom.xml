@@ -51,6 +51,7 @@
             <include>**/AdminPort.java</include>
             <include>**/Copies.java</include>
             <include>**/Http.java</include>
+            <include>**/OwnKeysPage.java</include>
             <include>**/Settings.java</include>
             <include>**/Turn.java</include>
           </includes>

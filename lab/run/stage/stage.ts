@@ -14,6 +14,7 @@ import { createHypervisor, type LabHypervisor } from '../../hosts/hypervisor.ts'
 import { type HostKind, memberPortOf } from '../../hosts/kinds.ts';
 import { createStartDelays } from '../../hosts/start-delays.ts';
 import { backupsOf, javaOptionsOf, RECOMMENDED, type Tuning, unitOf } from '../../hosts/tuning.ts';
+import type { WatchdogName } from '../../hosts/watchdog.ts';
 import { createNetwork } from '../../namespaces/network.ts';
 import { createPacketFilter } from '../../namespaces/packet-filter.ts';
 import { PATHS, TEMPLATE } from '../../setup/paths.ts';
@@ -48,6 +49,8 @@ export interface StageOptions extends Tuning {
   readonly isRestOff?: boolean;
   /** Members have Hazelcast's ICMP failure detector. */
   readonly hasIcmp?: boolean;
+  /** The hosts will get this watchdog, so the application serves its page. */
+  readonly watchdog?: WatchdogName;
   /** The application that embeds the member. The default is the plain API server. */
   readonly app?: AppName;
   /** How the host runs the application. The default is a systemd unit. */
@@ -212,6 +215,7 @@ const environmentOf = (options: StageOptions): Readonly<Record<string, string>> 
   ...(options.sessionFormat && { SESSION_FORMAT: options.sessionFormat }),
   ...(options.isRestOff && { REST_API: 'off' }),
   ...(options.hasIcmp && { ICMP: 'on' }),
+  ...(options.watchdog && { OWN_KEYS_PAGE: 'on' }),
   TUNING_OPTS: javaOptionsOf(options),
   BACKUP_COUNT: String(backupsOf(options)),
 });

@@ -26,6 +26,9 @@ final class AdminPort {
         Http.handler(
             exchange -> Http.reply(exchange, 200, list(hazelcast.getCluster().getMembers()))));
     server.start();
+    if ("on".equals(System.getenv("OWN_KEYS_PAGE"))) {
+      OwnKeysPage.listen(hazelcast);
+    }
   }
 
   /** Formats the list as the REST API did before 4.0. */
