@@ -63,6 +63,7 @@ const LAB_FLAGS: Readonly<Record<Settings, Partial<LabOptions>>> = {
   recommended: { recommended: true },
   // The ICMP failure detector stays off, because it splits the cluster in a short network fault (docs/tuning.md).
   tuned: { recommended: true, tuned: true, elb: true },
+  watchdog: { recommended: true, tuned: true, watchdog: 'both' },
   lagging: { recommended: true, deregistrationLag: SLOW_LAG_S },
 };
 
@@ -74,8 +75,9 @@ export const labOptionsOf = (run: PlannedRun): Omit<RunOptions, 'build'> => {
     const recommended = findScenario(scenario)?.isRecommended === true;
     return runOptionsOf(scenario, { ...baseOptions, elb, recommended }, 0);
   }
-  const { isLasting, javaOptions } = rowOf(scenario) ?? {};
-  const shared = { production: true, watch: baseOptions.cap, ...(!isLasting && { settle: SETTLE_S }) };
+  const { isLasting, endsWithProcess, javaOptions } = rowOf(scenario) ?? {};
+  const mayEndEarly = !isLasting || endsWithProcess;
+  const shared = { production: true, watch: baseOptions.cap, ...(mayEndEarly && { settle: SETTLE_S }) };
   return {
     ...runOptionsOf(scenario, { ...baseOptions, ...LAB_FLAGS[settings], ...shared }, 0),
     ...(settings !== 'defaults' && javaOptions && { moreJavaOptions: javaOptions }),

@@ -13,6 +13,7 @@ import { labOptionsOf } from '../../../tools/bench/runs.ts';
 import { describeRange } from '../../../tools/bench/table/cells.ts';
 import { chartOf } from '../../../tools/bench/table/chart.ts';
 import { hasIntendedPause, ROWS, rowOf } from '../../../tools/bench/table/layout.ts';
+import { summaryOf } from '../../../tools/bench/table/summary.ts';
 import { unmet } from '../../../tools/bench/verdict.ts';
 import { MACHINE, remediated, report } from './results.ts';
 
@@ -47,8 +48,8 @@ const linesOf = (page: string, fault: string) =>
     .map((line) => line.slice(2, -2).split(' | ').slice(1));
 
 describe('the plan of the table', () => {
-  it('has 99 runnable runs, all under production conditions', () => {
-    expect(new Set(PLAN.map(keyOf)).size).toBe(99);
+  it('has 125 runnable runs, all under production conditions', () => {
+    expect(new Set(PLAN.map(keyOf)).size).toBe(125);
     for (const run of PLAN) {
       expect(findScenario(run.scenario)).toBeDefined();
       expect(refusalOf(run.scenario, run.controller)).toBeNull();
@@ -175,7 +176,7 @@ describe('the table', () => {
       '150 (100-220)',
       'better',
     ]);
-    expect(page).toContain('rest on 4 of the 99 planned runs');
+    expect(page).toContain('rest on 4 of the 125 planned runs');
   });
 
   it.each([
@@ -374,6 +375,56 @@ describe('the table', () => {
     const published = await readReport(RUNS);
     expect(readFileSync(PAGE, 'utf8')).toBe(pageOf(published));
     expect(readFileSync(CHART, 'utf8')).toBe(chartOf(runsOf(published)));
+  });
+});
+
+describe('the watchdog', () => {
+  const STALL = 'database-stalls-restart';
+  const allLost = cell(STALL, 'watchdog', [{ failed: 2_000, loggedOut: 60 }], {
+    allServingAtMs: 63_000,
+    killed: { faulty: 0, healthy: 3 },
+  });
+  const waited = cell(STALL, 'recommended', failing(3_600), { killed: { faulty: 0, healthy: 0 } });
+
+  it('has three runs in each of six rows, as has Quorate', () => {
+    const scenarios = PLAN.filter(({ settings }) => settings === 'watchdog').map(({ scenario }) => scenario);
+    const runs = PLAN.filter(({ scenario, settings }) => scenarios.includes(scenario) && settings === 'recommended');
+    expect([new Set(scenarios).size, scenarios.length, runs.length]).toEqual([6, 18, 18]);
+  });
+
+  it('has the tuned settings, but no health check that would terminate a restarting member', () => {
+    const [tuned, watchdog] = ['tuned', 'watchdog'].map((name) =>
+      labOptionsOf(PLAN.find((run) => run.settings === name)!),
+    );
+    expect(watchdog).toEqual({ ...tuned, controller: 'off', hasElbChecks: false, watchdog: 'both' });
+  });
+
+  it.each(['repeated-pauses', 'pools-fill'])('ends a run of %s a calm minute after its recovery', (name) => {
+    const runs = PLAN.filter(({ scenario }) => scenario === name);
+    expect(new Set(runs.map((run) => labOptionsOf(run).settleMs))).toEqual(new Set([60_000]));
+  });
+
+  it('is compared by the same rule', () => {
+    expect(pageOf(reportOf(allLost, waited))).toContain(
+      '| Database stalls for 60 s | Watchdog | 1 | 2,000 | **60** | 3 | 43 |  |\n' +
+        '|  | Quorate | 1 | 3,600 | 0 | 0 | never | better, at the price of more failed requests |',
+    );
+  });
+
+  it('gives no verdict while a cell is missing', () => {
+    expect(pageOf(reportOf(waited))).toContain(
+      '| Database stalls for 60 s | Watchdog | 0 | not measured |  |  |  |  |\n|  | Quorate | 1 | 3,600 | 0 | 0 | never |  |',
+    );
+  });
+
+  it("is Quorate's rival in the README where it is the best one", () => {
+    const stuck = Object.entries({ defaults: 19_000, tuned: 20_000, watchdog: 300, recommended: 280 }).flatMap(
+      ([settings, failed]) => cell('stuck-member', settings, failing(failed)),
+    );
+    expect(summaryOf([...stuck, ...allLost, ...waited]).slice(2)).toEqual([
+      "| One member's threads are stuck | 19,000 | 300 (watchdog) | 280 | tie |",
+      '| A database stalls all members for 60 s | not measured | 2,000, and 60 users logged out (watchdog) | 3,600 | better |',
+    ]);
   });
 });
 

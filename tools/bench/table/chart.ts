@@ -123,6 +123,7 @@ const FOOTNOTES: readonly Strip[] = [
   'Repeated runs are shown as their mean. Still failing: requests still failed in the last minute of the run, so the count is a lower limit.',
   `Over ${WATCH_S} s: the run ended first. Does not apply: the fault is announced or builds up slowly, so no moment starts the clock.`,
   'Needless kill: Quorate or Auto Scaling ended a member that was healthy, or would have recovered.',
+  'A free local watchdog also ends a hang, stuck threads, repeated pauses and full request pools. The benchmark page compares Quorate with it.',
 ].map((note) => line(note, MUTED));
 
 const HEADINGS: readonly (readonly [Verdict, string])[] = [

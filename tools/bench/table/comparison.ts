@@ -1,7 +1,7 @@
-/** The rule that decides whether the recommended set-up beats tuning alone, as the page states it and as code. Pure. */
+/** The rule that decides whether the recommended set-up beats a rival, as the page states it and as code. Pure. */
 import type { PlayedRun } from '../report.ts';
 import { type Cell, cellOf, isStillFailing, type Range } from './cells.ts';
-import { ROWS, type Row, SET_UP, TUNED } from './layout.ts';
+import { type Column, ROWS, type Row, SET_UP, TUNED } from './layout.ts';
 
 /**
  * Timing alone can set two runs this many requests apart for each victim: a health check interval of 5 s, at 20 requests
@@ -53,26 +53,35 @@ export const verdictOf = (row: Row, own: Cell, other: Cell): Verdict => {
   return verdict === 'tie' && [own, other].some(isStillFailing) ? 'undecided' : verdict;
 };
 
-const killsMoreThanTuning = (runs: readonly PlayedRun[], row: Row): boolean => {
-  const [own, tuned] = [SET_UP, TUNED].map((column) => cellOf(runs, row, column)?.needlessKills?.mean);
-  return own !== undefined && tuned !== undefined && own > tuned;
+const killsMore = (runs: readonly PlayedRun[], row: Row, rival: Column): boolean => {
+  const [own, other] = [SET_UP, rival].map((column) => cellOf(runs, row, column)?.needlessKills?.mean);
+  return own !== undefined && other !== undefined && own > other;
 };
 
-const pricesOfWin = (runs: readonly PlayedRun[], row: Row, own: Cell, tuned: Cell): readonly string[] => [
-  ...(byRequests(row, own, tuned) === 'worse' ? ['more failed requests'] : []),
-  ...ROWS.filter((other) => row.resembles?.includes(other.scenario) && killsMoreThanTuning(runs, other)).map(
+const killsInSimilarFaults = (runs: readonly PlayedRun[], row: Row, rival: Column): readonly string[] =>
+  ROWS.filter((similar) => row.resembles?.includes(similar.scenario) && killsMore(runs, similar, rival)).map(
     ({ fault }) => `a needless kill in "${fault}"`,
-  ),
-];
+  );
 
-/** @returns `undefined` unless the row has been measured both with Quorate and with tuning alone */
-export const comparisonOf = (runs: readonly PlayedRun[], row: Row): Comparison | undefined => {
-  const [own, tuned] = [SET_UP, TUNED].map((column) => cellOf(runs, row, column));
-  if (own === undefined || tuned === undefined) return undefined;
-  const verdict = verdictOf(row, own, tuned);
+/** @returns `undefined` unless the row has been measured both with Quorate and with its rival */
+export const comparisonOf = (runs: readonly PlayedRun[], row: Row, rival: Column = TUNED): Comparison | undefined => {
+  const [own, other] = [SET_UP, rival].map((column) => cellOf(runs, row, column));
+  if (own === undefined || other === undefined) return undefined;
+  const verdict = verdictOf(row, own, other);
+  const pricesOfWin = [
+    ...(byRequests(row, own, other) === 'worse' ? ['more failed requests'] : []),
+    ...killsInSimilarFaults(runs, row, rival),
+  ];
   const prices = [
-    ...(killsMoreThanTuning(runs, row) ? ['a needless kill'] : []),
-    ...(verdict === 'better' ? pricesOfWin(runs, row, own, tuned) : []),
+    ...(killsMore(runs, row, rival) ? ['a needless kill'] : []),
+    ...(verdict === 'better' ? pricesOfWin : []),
   ];
   return { verdict, prices };
+};
+
+/** The text of a verdict in a table; empty without a comparison. */
+export const describeComparison = (compared: Comparison | undefined): string => {
+  if (compared === undefined) return '';
+  const verdict = compared.verdict === 'worse' ? '**worse**' : compared.verdict;
+  return compared.prices.length === 0 ? verdict : `${verdict}, at the price of ${compared.prices.join(' and ')}`;
 };

@@ -2,7 +2,7 @@
 import type { ScenarioResult } from '../../../lab/measure/result.ts';
 import type { PlayedRun } from '../report.ts';
 import { type Cell, cellOf, describeRange, isStillFailing } from './cells.ts';
-import { ROWS, type Row, SET_UP, TUNED } from './layout.ts';
+import { ALL_ROWS, type Row, SET_UP, TUNED } from './layout.ts';
 
 /** The mean of the failed requests, at most, as a share of that with tuning alone. */
 const GOAL_SHARES: Readonly<Record<string, number>> = {
@@ -41,7 +41,7 @@ const missesIn = ({ scenario }: Row, own: Cell, tuned: Cell | undefined): readon
 
 /** @returns a sentence for each measured row in which the recommended set-up misses a goal, or does harm */
 export const missesOf = (runs: readonly PlayedRun[]): readonly string[] =>
-  ROWS.flatMap((row) => {
+  ALL_ROWS.flatMap((row) => {
     const own = cellOf(runs, row, SET_UP);
     const misses = own === undefined ? [] : missesIn(row, own, cellOf(runs, row, TUNED));
     return misses.length === 0 ? [] : `${row.fault}: ${misses.join('; ')}`;

@@ -17,8 +17,10 @@ export interface Row {
   readonly setUpRuns?: number;
   /** The fault ends by itself, so killing its member is needless. */
   readonly isTransient?: true;
-  /** The fault lasts, and has calm periods. So no run ends early, and only `SETTLE_S` without a failure show its end. */
+  /** The fault lasts, and has calm periods. So only `SETTLE_S` without a failure show its end, and no run ends early. */
   readonly isLasting?: true;
+  /** A lasting fault that ends with its process, and has no calm period of `SETTLE_S` before. Its runs can end early. */
+  readonly endsWithProcess?: true;
   /** The lab records the time at which the fault is complete, although requests fail while it builds up. */
   readonly isTimedLate?: true;
   /** The scenarios of transient faults that begin with the same symptom. Acting sooner here risks a needless kill there. */
@@ -75,6 +77,7 @@ export const ROWS: readonly Row[] = [
   {
     fault: 'Stuck threads',
     scenario: 'stuck-member',
+    setUpRuns: 3,
     gist: 'A deadlock in one member',
     what: "All of one member's partition threads block. It still sends heartbeats.",
   },
@@ -145,6 +148,7 @@ export const ROWS: readonly Row[] = [
     gist: 'One JVM stops for 6 s of every 15',
     resembles: PAUSES,
     isLasting: true,
+    endsWithProcess: true,
     what: 'One JVM runs a real full garbage collection of about 6 s every 15 s.',
   },
   {
@@ -172,12 +176,37 @@ export const ROWS: readonly Row[] = [
     setUpRuns: 3,
     gist: 'Threads block, server by server',
     isLasting: true,
+    endsWithProcess: true,
     victims: 3,
     what: "Tomcat's 200 request threads block on one server after another, a minute apart. The application uses Spring Session, and its health check needs one of those threads.",
   },
 ];
 
-export const rowOf = (scenario: string): Row | undefined => ROWS.find((row) => row.scenario === scenario);
+/** Faults in which every member looks sick. Only the comparison with a watchdog has them. */
+const SHARED_ROWS: readonly Row[] = [
+  {
+    fault: 'All pause for 45 s',
+    scenario: 'all-pause',
+    gist: 'All three JVMs freeze, and return',
+    victims: 3,
+    isTransient: true,
+    isRepeated: true,
+    what: 'All three JVMs are suspended for 45 s. In this row, 30 users send 10 requests a second, and the members have one backup.',
+  },
+  {
+    fault: 'Database stalls for 60 s',
+    scenario: 'database-stalls-restart',
+    gist: 'A database blocks all members',
+    victims: 3,
+    isTransient: true,
+    isRepeated: true,
+    what: 'A database blocks all requests, the health page and, through a MapLoader, the partition threads of all members for 60 s. In the lab a new process escapes the stall, which favours a kill.',
+  },
+];
+
+export const ALL_ROWS: readonly Row[] = [...ROWS, ...SHARED_ROWS];
+
+export const rowOf = (scenario: string): Row | undefined => ALL_ROWS.find((row) => row.scenario === scenario);
 
 /** The columns of a row are comparable only if their pauses are within this fraction of the intended one. */
 export const PAUSE_DEVIATION_MAX = 0.25;
@@ -188,8 +217,8 @@ export const hasIntendedPause = (scenario: string, measuredMs: number | undefine
   return pauseMs === undefined || Math.abs((measuredMs ?? pauseMs) - pauseMs) <= PAUSE_DEVIATION_MAX * pauseMs;
 };
 
-/** `lagging` is `recommended` behind a load balancer that needs `SLOW_LAG_S` to deregister a target. */
-export const SETTINGS = ['defaults', 'tuned', 'recommended', 'lagging'] as const;
+/** `lagging` is `recommended` behind a load balancer that needs `SLOW_LAG_S` to deregister a target. `watchdog` is `tuned` with monit. */
+export const SETTINGS = ['defaults', 'tuned', 'recommended', 'lagging', 'watchdog'] as const;
 export type Settings = (typeof SETTINGS)[number];
 
 /** Three times the assumed lag, which has not been measured on AWS. */
@@ -200,8 +229,8 @@ export const DEFAULT_HEARTBEAT_S = 60;
 
 export interface Column {
   readonly head: string;
-  /** Without Quorate, Auto Scaling has health check type ELB. */
-  readonly controller: 'aws-only' | 'on';
+  /** With `aws-only`, Auto Scaling has health check type ELB. */
+  readonly controller: 'aws-only' | 'off' | 'on';
   readonly settings: Settings;
   readonly profile: 'balanced' | 'fast';
 }
@@ -225,6 +254,13 @@ export const STARTER_ROWS: readonly Row[] = ROWS.filter(({ scenario }) =>
 export const LAGGING: Column = { ...SET_UP, settings: 'lagging' };
 export const LAGGING_ROWS: readonly Row[] = ROWS.filter(({ scenario }) => scenario === 'hung-member');
 
+/** Health check type ELB would terminate the instance of a member that the watchdog is restarting. */
+export const WATCHDOG: Column = { head: 'Watchdog', controller: 'off', settings: 'watchdog', profile: 'balanced' };
+export const WATCHDOG_ROWS: readonly Row[] = [
+  ...ROWS.filter(({ scenario }) => ['hung-member', 'stuck-member', 'repeated-pauses', 'pools-fill'].includes(scenario)),
+  ...SHARED_ROWS,
+];
+
 /** One run of a table. */
 export interface TableRun extends Omit<Column, 'head'> {
   readonly scenario: string;
@@ -237,14 +273,17 @@ const runsOf = (rows: readonly Row[], columns: readonly Column[], seed: number):
     columns.map(({ controller, settings, profile }) => ({ scenario, controller, settings, profile, seed })),
   );
 
-const runCountOf = ({ isRepeated, setUpRuns }: Row, column: Column): number =>
-  (column === SET_UP ? setUpRuns : undefined) ?? (isRepeated ? REPEATED_RUNS : 1);
+const runCountOf = (row: Row, column: Column): number => {
+  if (column === WATCHDOG) return WATCHDOG_ROWS.includes(row) ? REPEATED_RUNS : 0;
+  if (column !== SET_UP && SHARED_ROWS.includes(row)) return 0;
+  return (column === SET_UP ? row.setUpRuns : undefined) ?? (row.isRepeated ? REPEATED_RUNS : 1);
+};
 
 const LATER_SEEDS: readonly number[] = PHASES.map((_, at) => at + 1).slice(1);
 
 const repetitionsOf = (columns: readonly Column[]): readonly TableRun[] =>
   LATER_SEEDS.flatMap((seed) =>
-    ROWS.flatMap((row) =>
+    ALL_ROWS.flatMap((row) =>
       runsOf(
         [row],
         columns.filter((column) => seed <= runCountOf(row, column)),
@@ -255,12 +294,14 @@ const repetitionsOf = (columns: readonly Column[]): readonly TableRun[] =>
 
 /**
  * The order makes the most of an interrupted benchmark: first every cell, and then the repetitions that decide whether
- * Quorate beats tuning.
+ * Quorate beats tuning and the watchdog.
  */
 export const TABLE_RUNS: readonly TableRun[] = [
   ...runsOf(ROWS, COLUMNS, 1),
   ...runsOf(STARTER_ROWS, [STARTER], 1),
   ...runsOf(LAGGING_ROWS, [LAGGING], 1),
-  ...repetitionsOf([TUNED, SET_UP]),
+  ...runsOf(SHARED_ROWS, [SET_UP], 1),
+  ...runsOf(WATCHDOG_ROWS, [WATCHDOG], 1),
+  ...repetitionsOf([TUNED, SET_UP, WATCHDOG]),
   ...repetitionsOf([DEFAULTS]),
 ];

@@ -5,7 +5,7 @@ import { table } from '../figures.ts';
 import { keyOf } from '../plan.ts';
 import { type PlayedRun, type Report, runsOf, type Session } from '../report.ts';
 import { type Cell, cellOf, describeRange, type Range, stillFailingSuffix } from './cells.ts';
-import { comparisonOf, VERDICT_RULE, verdictOf } from './comparison.ts';
+import { comparisonOf, describeComparison, VERDICT_RULE, verdictOf } from './comparison.ts';
 import {
   COLUMNS,
   type Column,
@@ -20,6 +20,7 @@ import {
   STARTER_ROWS,
   TABLE_RUNS,
 } from './layout.ts';
+import { watchdogSection } from './watchdog.ts';
 
 type Runs = readonly PlayedRun[];
 
@@ -59,18 +60,11 @@ const headsOf = (columns: readonly Column[]): string[] => ['Fault', ...columns.m
 const measured = (runs: Runs, rows: readonly Row[], columns: readonly Column[]): readonly Row[] =>
   rows.filter((row) => columns.some((column) => cellOf(runs, row, column)));
 
-const verdictIn = (runs: Runs, row: Row): string => {
-  const compared = comparisonOf(runs, row);
-  if (compared === undefined) return '';
-  const verdict = compared.verdict === 'worse' ? '**worse**' : compared.verdict;
-  return compared.prices.length === 0 ? verdict : `${verdict}, at the price of ${compared.prices.join(' and ')}`;
-};
-
 /** Check these sentences whenever a row is measured again. */
 const READING: readonly string[] = [
   '### What the benchmark shows',
   '',
-  "Against tuning, Quorate gains most on stuck threads, repeated pauses, full request pools, a hang and a slow leak. A [local watchdog](concepts.md#why-not-a-watchdog) can end the first four too, and is not among the columns. Most other faults are a tie, although restarted members return minutes sooner. Two of Quorate's wins have a price:",
+  "Tuning alone is slow to end stuck threads, repeated pauses, full request pools and a hang, or never does. A free watchdog ends them too, so only [the comparison with it](#against-a-local-watchdog) shows what Quorate adds there. Quorate also beats tuning on a slow leak. Most other faults are a tie, although restarted members return minutes sooner. Two of Quorate's wins have a price:",
   '',
   '- **A vanished host** fails fewer requests because the profile `fast` waits 3 s, and tuning 10 s. For the same reason, Quorate needlessly kills a member that is offline for 6 s.',
   '- **A cut link** loses no writes, but requests fail until the member has spent its [budget](rules.md#degraded-members) and is gone. Tuning drops it sooner, though only with [an option that we do not recommend](adr/0031-a-budget-of-failing-time.md#hazelcasts-own-remedy-for-a-cut-link). The dropped member keeps serving, so writes are lost.',
@@ -87,7 +81,10 @@ const comparison = (runs: Runs, rows: readonly Row[]): readonly string[] => [
   '',
   ...table(
     [...headsOf(COLUMNS), 'Against tuning'],
-    rows.map((row) => [...lineOf(runs, row, COLUMNS, (cell) => costOf(cell) + pausesOf(cell)), verdictIn(runs, row)]),
+    rows.map((row) => [
+      ...lineOf(runs, row, COLUMNS, (cell) => costOf(cell) + pausesOf(cell)),
+      describeComparison(comparisonOf(runs, row)),
+    ]),
   ),
   '',
   ...READING,
@@ -168,6 +165,8 @@ export const tableSection = (report: Report): readonly string[] => {
     '![Failed requests, lost data and the time until all members serve again, for each fault](images/benchmark.svg)',
     '',
     ...comparison(runs, measured(runs, ROWS, COLUMNS)),
+    '',
+    ...watchdogSection(runs),
     ...starter(runs),
     ...lagging(runs),
     '',

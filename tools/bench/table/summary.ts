@@ -1,9 +1,9 @@
-/** Renders the README's table: a few faults, each against the better of the two set-ups without Quorate. Pure. */
+/** Renders the README's table: a few faults, each against the best set-up that was measured without Quorate. Pure. */
 import { table, thousands } from '../figures.ts';
 import type { PlayedRun } from '../report.ts';
 import { type Cell, cellOf, stillFailingSuffix } from './cells.ts';
 import { verdictOf } from './comparison.ts';
-import { DEFAULTS, rowOf, SET_UP, TUNED } from './layout.ts';
+import { DEFAULTS, type Row, rowOf, SET_UP, TUNED, WATCHDOG } from './layout.ts';
 
 /** The faults by scenario. Keep a tie among them, and a fault that all members share. */
 const FAULTS = {
@@ -12,6 +12,7 @@ const FAULTS = {
   'host-vanishes': 'One host vanishes',
   'quorum-loss': 'Two of three JVMs hang',
   'all-links-blip': 'All members lose contact for 6 s',
+  'database-stalls-restart': 'A database stalls all members for 60 s',
 };
 
 const costOf = (cell: Cell): string => {
@@ -19,18 +20,29 @@ const costOf = (cell: Cell): string => {
   return thousands(Math.round(cell.failed.mean)) + loggedOut + stillFailingSuffix(cell);
 };
 
-/** @throws Error if one of the faults has not been measured */
+/** As in the verdict, lost data decides first. */
+const byCost = (one: Cell, other: Cell): number =>
+  one.losses.mean - other.losses.mean || one.failed.mean - other.failed.mean;
+
+/** @returns no line unless the fault has been measured both with Quorate and without */
+const linesOf = (runs: readonly PlayedRun[], row: Row, fault: string): readonly (readonly string[])[] => {
+  const [defaults, own] = [DEFAULTS, SET_UP].map((column) => cellOf(runs, row, column));
+  const [best] = [DEFAULTS, TUNED, WATCHDOG]
+    .flatMap((column) => {
+      const cell = cellOf(runs, row, column);
+      return cell ? [{ cell, name: column.settings }] : [];
+    })
+    .toSorted((one, other) => byCost(one.cell, other.cell));
+  if (own === undefined || best === undefined) return [];
+  const bestCost = `${costOf(best.cell)} (${best.name})`;
+  return [[fault, defaults ? costOf(defaults) : 'not measured', bestCost, costOf(own), verdictOf(row, own, best.cell)]];
+};
+
 export const summaryOf = (runs: readonly PlayedRun[]): readonly string[] =>
   table(
     ['Failed requests when', "Hazelcast's defaults", 'Best measured without Quorate', 'With Quorate', 'Verdict'],
-    Object.entries(FAULTS).map(([scenario, fault]) => {
+    Object.entries(FAULTS).flatMap(([scenario, fault]) => {
       const row = rowOf(scenario);
-      const [defaults, tuned, own] = [DEFAULTS, TUNED, SET_UP].map((column) => row && cellOf(runs, row, column));
-      if (!(row && defaults && tuned && own)) throw new Error(`${scenario} has not been measured`);
-      // As in the verdict, lost data decides first.
-      const isTuned = (tuned.losses.mean - defaults.losses.mean || tuned.failed.mean - defaults.failed.mean) < 0;
-      const best = isTuned ? tuned : defaults;
-      const bestCost = `${costOf(best)} (${isTuned ? 'tuned' : 'defaults'})`;
-      return [fault, costOf(defaults), bestCost, costOf(own), verdictOf(row, own, best)];
+      return row ? linesOf(runs, row, fault) : [];
     }),
   );
