@@ -68,7 +68,7 @@ export interface StepResult {
 export const step = (policy: Policy, stored: State, given: Observation): StepResult => {
   const { state: before, observation } = interpret(stored, given);
   const diagnosed = diagnose(
-    withWitnessedTolerance(policy, before),
+    withWitnessedTolerance(policy, before, observation),
     withDeadlineExtendedByGap(policy, before, observation),
     observation,
   );

@@ -147,7 +147,9 @@ const memberReport = (evaluation: FleetEvaluation, member: Diagnosis): MemberRep
       memberState && judgementFor(activeGroupState(evaluation.before).nodes[instanceId], answeredOf(memberState)),
     ),
     streaks:
-      memberState === undefined ? [] : streaksOf(withWitnessedTolerance(policy, evaluation.before), memberState, nowMs),
+      memberState === undefined
+        ? []
+        : streaksOf(withWitnessedTolerance(policy, evaluation.before, evaluation.observation), memberState, nowMs),
     lists: memberState?.view ?? null,
     listedBy: Object.entries(activeGroupState(decision.state).nodes)
       .filter(([id, { view }]) => id !== instanceId && view?.includes(address) === true)

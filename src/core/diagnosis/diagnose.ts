@@ -24,7 +24,7 @@ import { backupsAfter } from './backups.ts';
 import { bootsAfter, healthCheckGraceIn, inServiceAfter } from './boots.ts';
 import { withCheckFailure } from './check-failures.ts';
 import { clusterOf, memberSlotsAfter, quorumLossAfter, withOutsiders } from './cluster.ts';
-import { withFailingTime } from './failure-budget.ts';
+import { type ShortWaits, withFailingTime } from './failure-budget.ts';
 import {
   areMostRunningOutOfMemory,
   EMPTY_MEMORY_HISTORY,
@@ -49,16 +49,19 @@ import {
   requestFailuresAfter,
 } from './request-failures.ts';
 import { canaryRejectedSince, sameAddresses, unansweredIn, type Verdict, verdictOf, withSharedLists } from './round.ts';
+import { mayShortenWaits } from './short-waits.ts';
 import { slowCheckAfter } from './slow-checks.ts';
 import { runTimers, STOPPED_TIMERS, type Timers } from './timers.ts';
 import { unreadableAfter } from './unreadable.ts';
 
 /** Operations in progress, which explain some of what is observed. */
-type Operations = Pick<State, 'retirement' | 'evictions' | 'failover' | 'asked' | 'restarts' | 'handover'>;
+type Operations = Pick<State, 'retirement' | 'evictions' | 'failover' | 'asked' | 'restarts' | 'handover'> & ShortWaits;
 
 /** Diagnoses the active group. */
 export const diagnose = (policy: Policy, state: State, observation: Observation): Diagnosed => {
-  const { memory, ...diagnosis } = diagnoseGroup(policy, activeGroupState(state), state, observation);
+  const hasShortWaits = (id: InstanceId): boolean => mayShortenWaits({ policy, state, observation }, id);
+  const operations = { ...state, hasShortWaits };
+  const { memory, ...diagnosis } = diagnoseGroup(policy, activeGroupState(state), operations, observation);
   // Other steps keep fields of their own in the group's state. This one ends when the diagnosis leaves it out.
   const { isUnreadable: _, ...others } = activeGroupState(state);
   const sides = { ...state.sides, [state.active]: { ...others, ...memory } };

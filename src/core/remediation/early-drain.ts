@@ -7,6 +7,7 @@
 
 import { isUnsteady, keepsFailing } from '../diagnosis/degradation.ts';
 import { losesPackets } from '../diagnosis/packet-loss.ts';
+import { isFullyStalled, mayShortenWaits } from '../diagnosis/short-waits.ts';
 import { mayOnlyBeUnreadable } from '../diagnosis/unreadable.ts';
 import { standingOf } from '../facts/instance.ts';
 import { isHealthyTarget } from '../facts/targets.ts';
@@ -21,7 +22,6 @@ import { SYMPTOMS, stallsPeers } from '../model/symptoms.ts';
 import { blocksDeregistration } from '../safety/rules.ts';
 import { isAwaitedLastCopy } from '../safety/silent-member.ts';
 import { isLeftToBalancer } from './application/checks.ts';
-import { isFullyStalled, mayShortenWaits } from './short-waits.ts';
 
 const PROBERS = 2;
 
@@ -81,7 +81,7 @@ const isSoleSuspect = (tick: PlanContext, node: Member, deregisterAfterMs: numbe
   const { streaks = {}, hasWorked = false } = group.nodes[instanceId] ?? {};
   // Requests for a stalled member's data hang whichever member receives them. So it is drained only if its kill is so
   // near that the load balancer would otherwise send requests to a closed port.
-  const isKillNear = isFullyStalled({ streaks }) && mayShortenWaits(policy, group);
+  const isKillNear = isFullyStalled({ streaks }) && mayShortenWaits(tick, instanceId);
   if (suspicion.evidence === 'stuck' && !isKillNear) return false;
   const failing = Object.values(streaks).filter(
     ({ sinceMs, quietSinceMs }) => quietSinceMs === null && startedAtMs - sinceMs >= deregisterAfterMs,

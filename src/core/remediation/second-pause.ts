@@ -1,12 +1,11 @@
 /** Decides whether a member is killed in its second long pause, before its budget of failing time is spent. */
 
 import { STEADY_MS } from '../diagnosis/degradation.ts';
+import { mayShortenWaits } from '../diagnosis/short-waits.ts';
 import type { Member, PlanContext } from '../model/actions.ts';
 import { isSame } from '../model/observed/identity.ts';
 import { activeGroupState } from '../model/state.ts';
-import { isLoadedNow } from './application/urgency.ts';
 import { blocksRemedy, remedyFor } from './degraded-choice.ts';
-import { mayShortenWaits } from './short-waits.ts';
 
 /**
  * Whether the same process has had a long pause within the last minute, and no other member has. The kill takes the
@@ -16,7 +15,7 @@ export const isInSecondPause = (tick: PlanContext, node: Member): boolean => {
   const { policy, state, observation } = tick;
   const { nowMs } = observation;
   const group = activeGroupState(state);
-  if (!mayShortenWaits(policy, group) || isLoadedNow(tick)) return false;
+  if (!mayShortenWaits(tick, node.instanceId)) return false;
   // A silence is measured up to the first good round. It was last seen when the round before that timed out.
   const unseenMs = policy.suspectTickEveryMs - policy.probeDeadlineMs;
   const long = (state.silences?.recent ?? []).filter(

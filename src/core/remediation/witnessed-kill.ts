@@ -12,10 +12,11 @@
  * usual eviction applies. majority-restart.ts sends timed kills to several members at once.
  *
  * For a host that no prober can connect to, the peers are the witness, and the usual eviction begins after 3 s.
- * That of a stalled member begins early too (short-waits.ts).
+ * That of a stalled member begins early too (diagnosis/short-waits.ts).
  */
 
 import { areBackupsInSync } from '../diagnosis/backups.ts';
+import { isFullyStalled, mayShortenWaits, stallToleranceMs } from '../diagnosis/short-waits.ts';
 import { isBeingStopped } from '../facts/operation.ts';
 import {
   type Action,
@@ -26,6 +27,7 @@ import {
   type PlanAndState,
   type PlanContext,
 } from '../model/actions.ts';
+import type { Observation } from '../model/observation.ts';
 import { isSame, targetOf } from '../model/observed/identity.ts';
 import { withRestart } from '../model/restarts.ts';
 import { activeGroupState, hostOf, type State } from '../model/state.ts';
@@ -42,14 +44,13 @@ import { beginEvictionAfterKill } from './eviction.ts';
 import { commandResult } from './host-commands.ts';
 import { newRestart } from './restart-begin.ts';
 import { isInSecondPause } from './second-pause.ts';
-import { isFullyStalled, mayShortenWaits, stallToleranceMs } from './short-waits.ts';
 
 /**
  * Returns the policy for this tick, with a shorter tolerance if exactly one member is failing, and it is fully stalled or
  * neither the probers nor its peers can reach it. The tolerance is fleet-wide, but it affects only that member, because
  * no other is failing.
  */
-export const withWitnessedTolerance = (policy: Policy, state: State): Policy => {
+export const withWitnessedTolerance = (policy: Policy, state: State, observation: Observation): Policy => {
   const { witnessedToleranceMs } = policy;
   if (witnessedToleranceMs === undefined) return policy;
   const side = activeGroupState(state);
@@ -59,7 +60,7 @@ export const withWitnessedTolerance = (policy: Policy, state: State): Policy => 
   );
   if (suspect === undefined || more.length > 0 || !areBackupsInSync(side)) return policy;
   const [instanceId, { streaks }] = suspect;
-  if (isFullyStalled({ streaks }) && mayShortenWaits(policy, side))
+  if (isFullyStalled({ streaks }) && mayShortenWaits({ policy, state, observation }, instanceId))
     return { ...policy, faultToleranceMs: stallToleranceMs(policy) };
   const unreached = Object.values(streaks).filter(({ reached, quietSinceMs }) => !reached && quietSinceMs === null);
   const peers = side.cuts.filter(({ to }) => to === instanceId);

@@ -300,7 +300,8 @@ it.each([
   expect(largest.messages).toMatchObject([{ kind: 'reminder', subject: `api: Quorate has taken ${step - 1} actions` }]);
   // The last members leave together. Among 50 they happen to share no partition, which the counts show.
   const larger = await scaleInBy(step + 1);
-  const loss = lost === 0 ? [] : [expect.stringContaining('sessions were lost')];
+  const page = expect.stringContaining('sessions were lost');
+  const loss = lost === 0 ? [] : [page];
   expect(Math.round(larger.users.lostShare * PARTITIONS)).toBe(lost);
   expect(pages(larger)).toEqual([expect.stringContaining('AWS is taking'), ...loss]);
 });

@@ -3,13 +3,26 @@ import { describe, expect, it } from 'vitest';
 import type { Played, Script } from '../world/drive.ts';
 import type { Trouble } from '../world/faults.ts';
 import { SET_UP } from '../world/fleet.ts';
-import { applicationBreaks, FAULTS, poolFills, processFault, slowPage, threadFault } from './faults.ts';
+import {
+  applicationBreaks,
+  applicationErrors,
+  deployment,
+  FAULTS,
+  load,
+  poolFills,
+  processFault,
+  slowPage,
+  threadFault,
+} from './faults.ts';
 import { actionsOf, endingOf, play, secondOf } from './play.ts';
 
 const { waves, stall, hang } = FAULTS;
 const pause = (seconds: number) => processFault({ kind: 'pause', lastsMs: seconds * 1_000 });
 const RECOVERED = { active: 'blue', serving: 3, left: [] };
 const BALANCED = { profile: 'balanced', policy: { restart: true } } as const;
+
+const PEERS_FAIL = [applicationErrors(1, 100), applicationErrors(3, 100)];
+const briefStall = threadFault({ lastsMs: 4_500 });
 
 /** Fleets that keep the usual waits. */
 const IN_DOUBT: readonly (readonly [string, Partial<Script>])[] = [
@@ -28,7 +41,7 @@ describe('repeated pauses', () => {
     expect(actionsOf(played, 'stop', 'start', 'replace')).toEqual(['start i-2']);
     expect(secondOf(played, 'start')).toBeLessThan(25);
     expect([played.users.lostShare, endingOf(played)]).toEqual([0, RECOVERED]);
-    expect([played.state.kills, played.state.triedRemedies?.length]).toEqual([[], 1]);
+    expect([played.state?.kills, played.state?.triedRemedies?.length]).toEqual([[], 1]);
     expect(played.messages.map(({ text }) => text).join('\n')).toContain(
       'i-2: kill, start; by Quorate (keeps pausing)',
     );
@@ -45,6 +58,8 @@ describe('repeated pauses', () => {
     ['are on different members', [pause(6)(1), pause(6)(2, 25)]],
     ['have a peer that has paused too', [pause(6)(2), pause(6)(1, 20), pause(6)(2, 45)]],
     ['have a peer that pauses with the second', [pause(6)(2), pause(6)(1, 20), pause(6)(2, 20)]],
+    ['come during a deployment', [deployment('closingPage'), pause(6)(3, 5), pause(6)(3, 25)]],
+    ['hit the only member that serves', [...PEERS_FAIL, pause(6)(2, 5), pause(6)(2, 25)]],
   ])('restart nobody if they %s', async (_, troubles) => {
     expect(restartsOf(await playFast(troubles))).toEqual([]);
   });
@@ -77,11 +92,18 @@ describe('a full stall', () => {
 
   it.each<readonly [string, readonly Trouble[]]>([
     ['lasts under 3 s', [threadFault({ lastsMs: 2_900 })(2)]],
+    ['lasts 4.5 s in an overload', [load(1.3, 120), briefStall(2, 30)]],
+    ['lasts 4.5 s on the only member that serves', [...PEERS_FAIL, briefStall(2, 40)]],
     ['reaches one member after another', [FAULTS['shared-stall'](1)]],
     ['covers only some partitions for 20 s', [threadFault({ isPartial: true, lastsMs: 20_000 })(2)]],
   ])('restarts nobody if it %s', async (_, troubles) => {
     const played = await playFast(troubles);
     expect([actionsOf(played, 'kill', 'stop'), endingOf(played)]).toEqual([[], RECOVERED]);
+  });
+
+  it('that reaches the next member only after 4 s costs the first one, but no session', async () => {
+    const played = await playFast([threadFault({ on: 'all', staggerMs: 4_000, lastsMs: 60_000 })(1)]);
+    expect([actionsOf(played, 'kill').length, played.users.lostShare, endingOf(played)]).toEqual([1, 0, RECOVERED]);
   });
 
   it("follows an operator's longer tolerance", async () => {
@@ -98,8 +120,13 @@ describe('a silent application', () => {
     expect([played.users.lostShare, endingOf(played)]).toEqual([0, RECOVERED]);
   });
 
-  it('keeps its times with the profile balanced', async () => {
-    const played = await playFast([poolFills(2)], BALANCED);
+  it('is restarted as quickly on each of three members, a minute apart', async () => {
+    const played = await playFast([poolFills(1), poolFills(2, 60), poolFills(3, 120)], {}, 5);
+    expect(secondOf(played, 'kill i-3')).toBeLessThan(146);
+  });
+
+  it.each(IN_DOUBT)('keeps its times with %s', async (_, fleet) => {
+    const played = await playFast([poolFills(2)], fleet);
     expect(secondOf(played, 'stop')).toBeGreaterThan(30);
     expect(secondOf(played, 'kill')! - secondOf(played, 'stop')!).toBeGreaterThan(12);
   });

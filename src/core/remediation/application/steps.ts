@@ -1,6 +1,7 @@
 /** The steps that disturb a member whose application fails: which one is next, when it is due, what blocks it, and its start. */
 
 import { areBackupsInSync, backupsOf } from '../../diagnosis/backups.ts';
+import { mayShortenWaits, SHORT_DRAIN_MS } from '../../diagnosis/short-waits.ts';
 import { answersLate, answersWithError } from '../../facts/serving.ts';
 import { isHealthyTarget, lacksTargetHealth } from '../../facts/targets.ts';
 import { type Assessment, blockedBy, type Member, type PlanContext, type SafetyBlock } from '../../model/actions.ts';
@@ -19,7 +20,6 @@ import { blocksFor } from '../../safety/permit.ts';
 import { blocksTooManyRemedies, withTriedRemedy } from '../../safety/tried-remedies.ts';
 import { blocksGracefulReplacement, newReplacement } from '../replacement.ts';
 import { isHostFit, newRestart, wasRestarted } from '../restart-begin.ts';
-import { mayShortenWaits, SHORT_DRAIN_MS } from '../short-waits.ts';
 import {
   doMostFail,
   doOthersFail,
@@ -33,7 +33,7 @@ import {
   stillAnswers,
   timeOf,
 } from './checks.ts';
-import { areMostBroken, areUsersHurt, hurtWaitEndMs, isExplainedByLoad, isPeerStrained } from './urgency.ts';
+import { areMostBroken, areUsersHurt, hurtWaitEndMs, isExplainedByLoad } from './urgency.ts';
 
 export type Step = 'restart' | 'spare';
 
@@ -102,12 +102,7 @@ export const sharedWaitEndMs = (tick: Assessment, node: Member): number => {
 
 /** Whether the check gets no answer at all, and nothing suggests load or a cause that others share. */
 const isSilentAlone = (tick: Assessment, node: Member): boolean =>
-  mayShortenWaits(tick.policy, activeGroupState(tick.state)) &&
-  isBroken(tick, node) &&
-  !answersWithError(node.facts) &&
-  tick.state.applicationRemedies?.load === undefined &&
-  !isPeerStrained(tick, node) &&
-  !doOthersFail(tick, node);
+  isBroken(tick, node) && !answersWithError(node.facts) && mayShortenWaits(tick, node.instanceId);
 
 /** When the drain is over, and whether it lasts long because the error may be deliberate. */
 export const drainEndOf = (

@@ -102,7 +102,9 @@ it.each<[string, number, Change]>([
   ['the probers can connect to it', 10_000, probers(true)],
 ])('in the profile fast, when %s, a failing member has a tolerance of %i ms', (_, toleranceMs, change) => {
   const situation = all(fast, probers(false), change)(NEARLY_DUE);
-  expect(withWitnessedTolerance(situation.policy, situation.state).silenceToleranceMs).toBe(toleranceMs);
+  expect(withWitnessedTolerance(situation.policy, situation.state, situation.observation).silenceToleranceMs).toBe(
+    toleranceMs,
+  );
 });
 
 it.each<[string, boolean, Change]>([
