@@ -19,13 +19,14 @@ const TOLERANCES_MS: Readonly<
 /**
  * Returns two tolerances for a scenario's symptom. Remediation time is measured against `goalMs`, and no member may be
  * removed before `patienceMs`.
+ * - `stall`: the profile `fast` sends the kill ahead, but not before its tolerance for silence.
  * - `either`: the symptom can be silence or an error response, so `patienceMs` is the shorter of the two tolerances.
  * - `exhaustion`: a JVM that is out of memory may be evicted as soon as its host reports that.
  * - `notice`: a report from AWS has the goal of an error response, and may be acted on at once.
  */
 export const tolerancesOf = (
   profile: ScenarioResult['profile'],
-  evidence: 'silence' | 'fault' | 'partialStall' | 'either' | 'exhaustion' | 'notice',
+  evidence: 'silence' | 'fault' | 'stall' | 'partialStall' | 'either' | 'exhaustion' | 'notice',
 ): { readonly goalMs: number; readonly patienceMs: number } => {
   const { silence, fault, partialStall } = TOLERANCES_MS[profile];
   switch (evidence) {
@@ -33,6 +34,8 @@ export const tolerancesOf = (
       return { goalMs: silence, patienceMs: silence };
     case 'fault':
       return { goalMs: fault, patienceMs: fault };
+    case 'stall':
+      return { goalMs: fault, patienceMs: profile === 'fast' ? silence : fault };
     case 'partialStall':
       return { goalMs: partialStall, patienceMs: partialStall };
     case 'either':

@@ -51,6 +51,8 @@ export type Evidence =
   | 'silence'
   /** An error response, or a failed canary. */
   | 'fault'
+  /** All of the member's partitions are stalled. */
+  | 'stall'
   /** Some of the member's partitions are stalled while others respond. */
   | 'partialStall'
   /** A probe may get either no response or an error. */

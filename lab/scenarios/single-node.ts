@@ -165,7 +165,7 @@ export const stuckMember: Scenario = {
   story:
     'A deadlock blocks all partition threads of one member. It still passes health checks and sends heartbeats, so it stays in the ' +
     'cluster. Requests that need its data hang on every server. Only the canary, a read of a key that the member owns, can identify it.',
-  evidence: 'fault',
+  evidence: 'stall',
   goalMs: KILL_GOAL_MS,
   removesItself: false,
   strikes: 'member',

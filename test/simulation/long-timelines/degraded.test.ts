@@ -46,7 +46,7 @@ const WHOLE = { active: 'blue', serving: 3, left: [] };
 
 describe('one degraded member', () => {
   it.each<[string, Partial<Script>, Trouble, string]>([
-    ['pauses', SET_UP, waves(2), 'stop i-2, start i-2'],
+    ['pauses', BALANCED, waves(2), 'stop i-2, start i-2'],
     ['pauses, with ELB health checks', ELB, waves(1), 'stop i-1, start i-1'],
     ['pauses, without policy.restart', PRODUCTION, waves(2), 'stop i-2, replace i-2'],
     ['is slow', SET_UP, slow(2), 'stop i-2, start i-2'],
@@ -202,7 +202,7 @@ describe('one degraded member', () => {
 describe('nobody is restarted for', () => {
   it.each<[string, number, readonly Trouble[]]>([
     ['a pause of 8 s every five minutes', 21, [processFault({ kind: 'waves', pauseMs: 8_000, everyMs: 300_000 })(2)]],
-    ['two pauses of 8 s in a row', 2, [FAULTS.gc(2), FAULTS.gc(2, 15)]],
+    ['two pauses of 8 s, over a minute apart', 3, [FAULTS.gc(2), FAULTS.gc(2, 70)]],
     ['frequent pauses under 1 s', 5, [processFault({ kind: 'waves', pauseMs: 950, everyMs: 2_300 })(2)]],
     ['a link that is cut for 12 s', 2, [{ at: at(), what: 'link', nodes: [1, 2], lastsMs: 12_000 }]],
     ['3 % packet loss', 10, [packetLoss(2, 0.03)]],
@@ -215,6 +215,10 @@ describe('nobody is restarted for', () => {
   ])('%s', async (_, minutes, faults) => {
     const played = await watch(minutes, SET_UP, ...faults);
     expect(remediesOf(played)).toBe('');
+  });
+
+  it('two pauses of 8 s in a row, with the profile balanced', async () => {
+    expect(remediesOf(await watch(2, BALANCED, FAULTS.gc(2), FAULTS.gc(2, 15)))).toBe('');
   });
 });
 

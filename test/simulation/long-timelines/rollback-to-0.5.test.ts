@@ -83,14 +83,17 @@ describe.skipIf(!hasFirstVersion)('version 0.5.0', () => {
     expect([rolledBack.wrongs, endingOf(rolledBack).left, rolledBack.state?.aside]).toEqual([[], [], []]);
   });
 
+  /** Pauses that spend the budget, but are too short for the kill in a second one. */
+  const shortPauses = processFault({ kind: 'waves', pauseMs: 2_900, everyMs: 8_000 })(2);
   const inPhase = (phase: string) => (state: State) => state.restarts?.[0]?.phase === phase;
   it.each<readonly [string, readonly Trouble[], (state: State) => boolean]>([
     ...['stop', 'start', 'join'].flatMap((phase) => [
       [`a restart in its phase ${phase}`, [poolFills(2)], inPhase(phase)] as const,
       [`a trial in its phase ${phase}`, [databaseFailover()], inPhase(phase)] as const,
     ]),
-    ['the drain of a pausing member', [FAULTS.waves(2)], inPhase('drain')],
-    ['the stop of a pausing member', [FAULTS.waves(2)], inPhase('stop')],
+    ['the drain of a pausing member', [shortPauses], inPhase('drain')],
+    ['the stop of a pausing member', [shortPauses], inPhase('stop')],
+    ['the kill in a second pause', [FAULTS.waves(2)], ({ witnessedKill }) => witnessedKill?.isSecondPause === true],
     ['a kill after a stop', [poolFills(2)], ({ evictions }) => evictions.length > 0],
     ['a replacement after a stop', [cutLink(2, 3)], ({ evictions }) => evictions.length > 0],
   ])('finishes %s', async (_, faults, isDue) => {

@@ -87,6 +87,14 @@ const mayDrain = (truth: Truth, node: Node): boolean =>
           truth.nowMs - truth.degradation.servedAtMs(peer) < UNSEEN_MS,
       ));
 
+/** Until its first reply, a member whose reads all outlast two rounds looks stalled, and the profile `fast` drains it. */
+const looksStalled = ({ policy }: Truth, { strains }: Node): boolean =>
+  policy.witnessedToleranceMs !== undefined &&
+  strains.some(
+    ({ on, isPartial, delayMs }) =>
+      on !== 'all' && !isPartial && delayMs > policy.suspectTickEveryMs + policy.probeDeadlineMs,
+  );
+
 const harmToMember = (truth: Truth, act: Action, target: Node, record: State | null): Violation | null => {
   const isAside = record?.aside.some(({ instanceId }) => instanceId === target.instanceId);
   // A deregistration is excused if the member or its zone has only just recovered, because the next round registers the
@@ -94,7 +102,12 @@ const harmToMember = (truth: Truth, act: Action, target: Node, record: State | n
   const isBack = servesFor(truth, target) < UNSEEN_MS || truth.lasted('cut', truth.nowMs - MERGE_MS - UNSEEN_MS);
   // A target that is already deregistered loses nothing by a second request.
   const isHarmless = isBack || target.badSinceMs !== null || target.deregisteredAtMs !== NEVER;
-  if (isAside === true && act.kind === 'deregister' && (isHarmless || mayDrain(truth, target))) return null;
+  if (
+    isAside === true &&
+    act.kind === 'deregister' &&
+    (isHarmless || mayDrain(truth, target) || looksStalled(truth, target))
+  )
+    return null;
   if (isAside === true && act.kind === 'register') return null;
   // For a restart or a conditional kill (which the host verifies), only the pause rule is checked here. guarantee.ts
   // checks what these actions destroy.
