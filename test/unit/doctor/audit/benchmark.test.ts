@@ -56,9 +56,8 @@ const EARLY_ENDS = new Map([
 ]);
 /** The stored runs that outlast the prediction: their outage in ms, and the prediction in s. */
 const LATE_ENDS = new Map([
-  // Out of Metaspace and stuck threads, with the recommended set-up.
+  // Out of Metaspace, with the recommended set-up.
   [6_054, 6],
-  [13_117, 13],
 ]);
 
 const MEASURED = Object.entries(FAULTS).flatMap(([scenario, fault]) =>
