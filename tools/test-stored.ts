@@ -69,7 +69,7 @@ const refuse = (pattern: string): never => {
 
 const chooseJobs = ({ fast, scenarios, only }: Options): readonly Job[] => {
   const all = fast ? jobsUpTo('release').filter(({ name }) => name !== 'journey') : jobsUpTo(TIER, EVERY_JOB);
-  if (scenarios) return all.filter(({ tier, scenario }) => tier === 'full' && scenario !== undefined);
+  if (scenarios) return all.filter(({ tier, name }) => tier === 'full' && /^scenario\.(?!large\.|cas\.)/.test(name));
   if (only === undefined) return all;
   const matches = ({ name, scenario }: Job, pattern: string): boolean =>
     matchesGlob(name, pattern) || (scenario !== undefined && matchesGlob(`scenario.${scenario}`, pattern));
