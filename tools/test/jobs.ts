@@ -29,7 +29,7 @@ interface JobBase {
   readonly runs?: 'side by side' | 'last';
   /** The job plays this lab scenario with its default options. */
   readonly scenario?: string;
-  /** The job runs some cases of its files. `test:full` runs all of them instead, in jobs of `ALL_CASES`. */
+  /** The job runs some cases of its files. `test:full` runs all of them instead, in other jobs. */
   readonly isSample?: true;
 }
 
@@ -138,6 +138,16 @@ const CI: readonly Job[] = [
   },
 ];
 
+/** Each release adds minutes to this job, so `test:release` takes only the last one. */
+const ALL_RELEASES: VitestJob = {
+  name: 'all-releases',
+  title: 'the CLI and the functions mixed with those of every earlier release, and the oldest IAM policies',
+  tier: 'full',
+  needs: ['moto', 'functions'],
+  paths: ['test/integration/releases'],
+  reads: ['docs'],
+};
+
 const RELEASE: readonly Job[] = [
   {
     name: 'simulations',
@@ -182,11 +192,19 @@ const RELEASE: readonly Job[] = [
   },
   {
     name: 'contracts',
-    title: 'the packaged functions and the CLI on an emulated AWS, also mixed with earlier releases',
+    title: 'the packaged functions and the CLI on an emulated AWS',
     tier: 'release',
     needs: ['moto', 'functions'],
-    paths: ['test/integration/{aws,releases}', 'lab/test/emulator'],
+    paths: ['test/integration/aws', 'lab/test/emulator'],
     reads: ['docs'],
+  },
+  {
+    ...ALL_RELEASES,
+    name: 'last-release',
+    title: 'the CLI and the functions mixed with those of the last release, and the oldest IAM policies',
+    tier: 'release',
+    environment: { RELEASES: 'last' },
+    isSample: true,
   },
   {
     name: 'faulty-evictions',
@@ -276,7 +294,7 @@ export const ALL_CASES: readonly VitestJob[] = [
   },
 ];
 
-export const JOBS: readonly Job[] = [...EARLIER, ...ALL_CASES];
+export const JOBS: readonly Job[] = [...EARLIER, ALL_RELEASES, ...ALL_CASES];
 
 export const jobsUpTo = (last: Tier, jobs: readonly Job[] = JOBS): readonly Job[] =>
   jobs.filter(({ tier, isSample }) => TIERS.indexOf(tier) <= TIERS.indexOf(last) && !(isSample && last === 'full'));

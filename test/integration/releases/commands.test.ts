@@ -12,7 +12,8 @@ import { type PackagedFleet, startPackagedFleet } from '../../support/region/pac
 import { skipWithoutMoto, until } from '../../support/region/region-fixture.ts';
 
 type Version = keyof typeof RELEASE_COMMITS | 'current';
-const RELEASES = Object.keys(RELEASE_COMMITS) as readonly Version[];
+const NEWEST_FIRST = Object.keys(RELEASE_COMMITS) as readonly Version[];
+const RELEASES = process.env['RELEASES'] === 'last' ? NEWEST_FIRST.slice(0, 1) : NEWEST_FIRST;
 const folderOf = (version: Version): string => (version === 'current' ? '.' : checkoutOf(RELEASE_COMMITS[version]));
 
 /** Long enough, on a busy machine, to build and package a release. */
