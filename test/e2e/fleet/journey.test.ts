@@ -19,7 +19,7 @@ import { type CompanyNetwork, startCompanyNetwork } from '../../support/aws/comp
 import { RELEASE_COMMITS } from '../../support/package/releases.ts';
 import { startRegion, stopRegion, userEnvironment } from './region.ts';
 
-const PREVIOUS = { version: '0.6.0', commit: RELEASE_COMMITS['0.6.0'] };
+const PREVIOUS = { version: '0.7.0', commit: RELEASE_COMMITS['0.7.0'] };
 const TARBALL = `quorate-${manifest.version}.tgz`;
 /** The definition that docs/getting-started.md gives. */
 const QUORATE = 'quorate() { "$(npm root)/.bin/quorate" "$@"; }';

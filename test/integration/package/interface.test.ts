@@ -8,8 +8,8 @@ import { interfaceFacts } from '../../support/package/interface.ts';
 useWire(goodAudit);
 
 // The versions whose interface is recorded in a list. `interfaceFacts` wrote each list at that version's commit; the
-// last three have only their additions. Never remove a line from these lists.
-const RELEASED = ['0.1.0', 'b196375', 'ed52cd0', '7ec1b9a', '7093773', '10fe98e'];
+// last four have only their additions. Never remove a line from these lists.
+const RELEASED = ['0.1.0', 'b196375', 'ed52cd0', '7ec1b9a', '7093773', '10fe98e', 'eaff841'];
 
 it(`still offers every flag, JSON field, event, metric and stack output of ${RELEASED.join(', ')}`, async () => {
   const released = RELEASED.flatMap((version) =>

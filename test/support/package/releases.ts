@@ -4,8 +4,9 @@ import { symlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { once } from './once.ts';
 
-/** The releases that must work with this version's CLI and functions. Add each new release. */
+/** The releases that must work with this version's CLI and functions. Add each new release at the top. */
 export const RELEASE_COMMITS = {
+  '0.7.0': 'eaff841',
   '0.6.0': '10fe98e',
   '0.5.0': '7093773',
   '0.4.0': '7ec1b9a',
