@@ -115,6 +115,14 @@ describe('lost sessions', () => {
     ];
     expect(judged({ lossesAtMs, messages })).toEqual(['loss-without-step 130']);
   });
+
+  it('need a step in later advice only if that states them again', () => {
+    const closed = [message(110, 'page', LOST), message(130, 'closing', LOST)];
+    const routine = [...closed, message(200, 'reminder', LOST), message(560, 'reminder', { step: null })];
+    const idle = [...closed, message(200, 'reminder', { ...LOST, step: null })];
+    expect(judged({ lossesAtMs, messages: routine })).toEqual([]);
+    expect(judged({ lossesAtMs, messages: idle })).toEqual(['loss-without-step 200']);
+  });
 });
 
 describe('after 30 s of failures', () => {
