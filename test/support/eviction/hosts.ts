@@ -40,6 +40,7 @@ PATH=${REAL_PATH} ss "$@" | grep -F '${address}:'
 const SYSTEMCTL = (pid: number): string => `#!/bin/bash
 case "$*" in
   show*wrong.service*) printf 'LoadState=not-found\\nMainPID=0\\n' ;;
+  show*WatchdogUSec) echo WatchdogUSec=0 ;;
   show*) echo MainPID=${pid} ;;
 esac
 `;
