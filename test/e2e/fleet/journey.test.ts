@@ -82,7 +82,8 @@ describe.skipIf(missingTools().length > 0)('a fleet of real members', () => {
     await runCommand('quorate check && quorate deploy');
     await sleep(waitMs);
     await untilHealthy();
-    await runCommand('quorate doctor');
+    // The doctor of 0.7.0 exceeds Lambda's request rate, and then exits with 3 for the reads that were throttled.
+    await runCommand(version === '0.7.0' ? 'quorate doctor || [ $? = 3 ]' : 'quorate doctor');
     expect(await runCommand('quorate rehearse hung-member --yes')).toMatch(/was evicted after/);
     await expect
       .poll(async () => await runCommand('quorate replay latest || true'), POLL)
