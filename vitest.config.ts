@@ -22,12 +22,13 @@ const EMULATED = {
 const project = (name: Project, options: object) => ({ test: { name, ...PROJECTS[name], ...options } });
 
 /**
- * In a clean clone, vitest knows no durations and starts the largest files first. The files of the pinned stories and
- * of the earlier releases are small but take longest, so they would run last, with one core idle.
+ * In a clean clone, vitest knows no durations and starts the largest files first. The files of the pinned stories, the
+ * large copy and the earlier releases are small but take longest, so they would run last, with one core idle.
  */
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rankOf = ({ moduleId }: TestSpecification): number => (/\/(stories|releases)\//.test(moduleId) ? 0 : 1);
+    const rankOf = ({ moduleId }: TestSpecification): number =>
+      /\/(stories|large-copy|releases)\//.test(moduleId) ? 0 : 1;
     return (await super.sort(files)).toSorted((a, b) => rankOf(a) - rankOf(b));
   }
 }

@@ -34,7 +34,14 @@ const ALONE: Readonly<Record<string, readonly string[]>> = {
   'runs a real collection': ['real-gc', 'rare-gc', 'medium-gc', 'long-gc', 'repeated-pauses', 'data-grows'],
   'starves its members': ['all-starved'],
   'runs Spring Boot': SCENARIOS.filter(({ app }) => app === 'spring').map(({ name }) => name),
-  'has failed beside other labs': ['the-incident-host', 'courier-killed', 'poison-call', 'rehearsal'],
+  'has failed beside other labs': [
+    'the-incident-host',
+    'courier-killed',
+    'planned-move',
+    'poison-call',
+    'poison-call-restart',
+    'rehearsal',
+  ],
   'boots nine members': ['large-zone-with-master'],
 };
 
