@@ -44,7 +44,7 @@ describe.skipIf(missing.length > 0)('lab', () => {
   it('exits when its parent process does, even after SIGKILL', async () => {
     const marker = randomUUID();
     const inner = JSON.stringify(`console.log('inside'); setInterval(() => {}, 1000);`);
-    const outer = `import { enter } from ${JSON.stringify(join(PATHS.lab, 'sandbox/enter.ts'))};
+    const outer = `import { enter } from ${JSON.stringify(join(PATHS.lab, 'namespaces/enter.ts'))};
       await enter('-e', [${inner}, '${marker}']);`;
     const child = spawn(process.execPath, ['--input-type=module', '-e', outer], {
       stdio: ['ignore', 'pipe', 'inherit'],
