@@ -26,11 +26,6 @@ check_parameters() {
 
 # ------------------------------------------------------------------------------------------------ the process
 
-started_at_ms() {
-  age=$(age_ms "$1") || return 1
-  echo $(($(now_ms) - age))
-}
-
 told='' separator=''
 
 refuse_newer_processes() {

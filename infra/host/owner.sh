@@ -103,13 +103,15 @@ has_recorded_higher_port() {
 }
 
 # The controller forgets a moved port once the member refuses connections there, and sends member.port again. A process that held
-# member.port while the member ran on the recorded port is not the member.
+# member.port while the member ran on the recorded port is not the member. The member still ran when the record was written, so only
+# a JVM that started after that can be its successor.
 recall_port() {
-  local each
+  local each recorded_ms
   [ "$SSM_Reached" != yes ] && has_recorded_higher_port || return 0
+  recorded_ms=$(date_ms -r "$record_folder/owner")
   find_listeners "$SSM_Port"
   for each in $listeners; do
-    if [ "$(start_ticks "$each")" -gt "$was_ticks" ] && is_jvm "$each"; then return 0; fi
+    if is_jvm "$each" && [ "$(started_at_ms "$each")" -gt "$recorded_ms" ]; then return 0; fi
   done
   SSM_Port=$was_port
 } 2>/dev/null

@@ -196,7 +196,7 @@ export const victimOf = async (child: ChildProcess): Promise<Victim> => {
 const LISTENING_CLASS = `
   class Member {
     public static void main(String[] none) throws Exception {
-      var server = new java.net.ServerSocket(0, 50, java.net.InetAddress.getByName("127.0.0.1"));
+      var server = new java.net.ServerSocket(Integer.getInteger("port", 0), 50, java.net.InetAddress.getByName("127.0.0.1"));
       System.out.println(server.getLocalPort());
       Thread.sleep(600_000);
     }

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { hasTool } from '../../../support/host/has-tool.ts';
 import {
   createHost,
@@ -267,9 +267,13 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
   describe.skipIf(!hasJdk)('with a JVM (needs a JDK)', () => {
     let member: Victim;
 
+    const startJvm = async (port = 0): Promise<Victim> => {
+      const program = ['-XX:TieredStopAtLevel=1', `-Dport=${port}`, '-cp', listeningClass(), 'Member'];
+      return await victimOf(spawn(JVM, program, { cwd: host.root, stdio: ['ignore', 'pipe', 'inherit'] }));
+    };
+
     beforeEach(async () => {
-      const program = ['-XX:TieredStopAtLevel=1', '-cp', listeningClass(), 'Member'];
-      member = await victimOf(spawn(JVM, program, { cwd: host.root, stdio: ['ignore', 'pipe', 'inherit'] }));
+      member = await startJvm();
     });
 
     afterEach(async () => {
@@ -295,6 +299,19 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
       const again = await host.run({ Service: 'none', Port: `${member.port - 2}`, Reached: 'no' });
       expect(again.lastLine).toMatch(new RegExp(`^already gone: .* port ${member.port}, fence 7$`));
       expect(await host.systemctlCalls()).toEqual([]);
+    });
+
+    it('spares a JVM that took member.port while the member ran, but kills one that took it afterwards', async () => {
+      const later = { Service: 'none', Port: `${member.port - 2}`, Reached: 'no' };
+      const neighbour = await startJvm(member.port - 2);
+      onTestFinished(() => void neighbour.process.kill('SIGKILL'));
+      expect(await host.run({ Service: 'none', Port: `${member.port}` })).toMatchObject({ exitCode: 0 });
+      expect((await host.run(later)).lastLine).toMatch(/^already gone/);
+      neighbour.process.kill('SIGINT');
+      expect(await neighbour.ended).not.toBe('SIGKILL');
+      const successor = await startJvm(member.port - 2);
+      onTestFinished(() => void successor.process.kill('SIGKILL'));
+      expect((await host.run(later)).lastLine).toMatch(new RegExp(`^killed pid ${successor.pid} `));
     });
 
     it('kills it when it hangs and no tool can attach to it', async () => {
