@@ -20,7 +20,8 @@ const IN_RELEASE = [
   'long-life',
   'ordinary-day',
 ];
-const IN_RELEASE_AS_RECOMMENDED = ['crash-loop', 'poison-call-restart', 'repeated-pauses', 'spot-two'];
+const IN_RELEASE_AS_RECOMMENDED = ['crash-loop', 'repeated-pauses', 'spot-two'];
+const IN_FULL_AS_RECOMMENDED = ['database-stalls-restart', 'poison-call-restart'];
 
 /** A hang, a switchover, a loss of quorum, a handover and the restore of a snapshot. */
 const LARGE_SCENARIOS = ['hung-member', 'planned-move', 'quorum-loss', 'spot-two', 'total-loss-vault'];
@@ -92,7 +93,7 @@ export const SCENARIO_JOBS: readonly Job[] = [
   ...SCENARIOS.map(({ name }) => name)
     .filter(hasOwnJob)
     .map((name) => jobOf(IN_RELEASE.includes(name) ? 'release' : 'full', name)),
-  jobOf('full', 'database-stalls-restart', RECOMMENDED),
+  ...IN_FULL_AS_RECOMMENDED.map((name) => jobOf('full', name, RECOMMENDED)),
   ...LARGE_SCENARIOS.map((name) => jobOf('full', name, LARGE)),
   ...(appOf('cas').scenarios ?? []).map((name) => jobOf('full', name, CAS)),
   {
