@@ -26,6 +26,11 @@ check_parameters() {
 
 # ------------------------------------------------------------------------------------------------ the process
 
+started_at_ms() {
+  age=$(age_ms "$1") || return 1
+  echo $(($(now_ms) - age))
+}
+
 told='' separator=''
 
 refuse_newer_processes() {

@@ -88,7 +88,10 @@ record_folder=$root/run/quorate
 record_owner() {
   set -- $listeners
   [ $# -gt 0 ] && [ -z "$unseen" ] && own_folder "$record_folder" || return 0
-  local record=$record_folder/owner
+  local record=$record_folder/owner up
+  # The uptime, in clock ticks of 10 ms, has a file of its own, because earlier versions would read a new field as the container.
+  read -r up _ </proc/uptime
+  echo "$1/${ticks_of[$1]} $((10#${up/./}))" >"$record.$$" && mv "$record.$$" "$record.seen"
   echo "$SSM_Port $owner $1 ${ticks_of[$1]} $engine $container" >"$record.$$" && mv "$record.$$" "$record"
 } 2>/dev/null
 
@@ -98,20 +101,27 @@ read_record() {
     read -r was_port was_owner was_pid was_ticks was_engine was_container <"$record" && is_number "$was_ticks"
 }
 
+# Succeeds if a process started after the host last saw the recorded member run. An earlier one ran beside the member. It may be a
+# replacement that was started early, but it may as well be another application, so it is spared. For a record that an earlier
+# version wrote, only the member's start is known.
+is_successor() { # pid
+  local process seen_ticks
+  read -r process seen_ticks <"$record_folder/owner.seen" && [ "$process" = "$was_pid/$was_ticks" ] || seen_ticks=$was_ticks
+  [ "$(start_ticks "$1")" -gt "$seen_ticks" ]
+} 2>/dev/null
+
 has_recorded_higher_port() {
   read_record && [ "$was_port" -gt "$SSM_Port" ] && [ "$was_port" -lt "$((10#$SSM_Port + member_ports))" ]
 }
 
 # The controller forgets a moved port once the member refuses connections there, and sends member.port again. A process that held
-# member.port while the member ran on the recorded port is not the member. The member still ran when the record was written, so only
-# a JVM that started after that can be its successor.
+# member.port while the member ran on the recorded port is not the member.
 recall_port() {
-  local each recorded_ms
+  local each
   [ "$SSM_Reached" != yes ] && has_recorded_higher_port || return 0
-  recorded_ms=$(date_ms -r "$record_folder/owner")
   find_listeners "$SSM_Port"
   for each in $listeners; do
-    if is_jvm "$each" && [ "$(started_at_ms "$each")" -gt "$recorded_ms" ]; then return 0; fi
+    if is_successor "$each" && is_jvm "$each"; then return 0; fi
   done
   SSM_Port=$was_port
 } 2>/dev/null
@@ -127,7 +137,7 @@ recall_owner() {
   [ -n "$unit_problem" ] || owner=unit
   read_record && [ "$was_port" = "$SSM_Port" ] || return 0
   if [ "$was_owner" != unit ]; then
-    if [ -n "$owner" ] && [ -n "$unit_main" ] && [ "$(start_ticks "$unit_main")" -gt "$was_ticks" ]; then return 0; fi
+    if [ -n "$owner" ] && [ -n "$unit_main" ] && is_successor "$unit_main"; then return 0; fi
     owner=$was_owner
   fi
   [ -n "$owner" ] || return 0

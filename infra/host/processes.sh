@@ -42,11 +42,6 @@ age_ms() { # pid
   echo $((10#${up/./} * 10 - ticks * 1000 / hz))
 }
 
-started_at_ms() { # pid
-  age=$(age_ms "$1") || return 1
-  echo $(($(now_ms) - age))
-}
-
 # The user or group of a process; nothing while it has more than one, as a set-uid program has.
 id_of() { # pid, Uid or Gid
   while read -r field real effective saved files; do

@@ -301,18 +301,24 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
       expect(await host.systemctlCalls()).toEqual([]);
     });
 
-    it('spares a JVM that took member.port while the member ran, but kills one that took it afterwards', async () => {
-      const later = { Service: 'none', Port: `${member.port - 2}`, Reached: 'no' };
-      const neighbour = await startJvm(member.port - 2);
-      onTestFinished(() => void neighbour.process.kill('SIGKILL'));
-      expect(await host.run({ Service: 'none', Port: `${member.port}` })).toMatchObject({ exitCode: 0 });
-      expect((await host.run(later)).lastLine).toMatch(/^already gone/);
-      neighbour.process.kill('SIGINT');
-      expect(await neighbour.ended).not.toBe('SIGKILL');
-      const successor = await startJvm(member.port - 2);
-      onTestFinished(() => void successor.process.kill('SIGKILL'));
-      expect((await host.run(later)).lastLine).toMatch(new RegExp(`^killed pid ${successor.pid} `));
-    });
+    it.each(['none', 'member.service'])(
+      'with Service=%s, spares a JVM that took member.port while the member ran, but kills one that took it afterwards',
+      async (Service) => {
+        const later = { Service, Port: `${member.port - 2}`, Reached: 'no' };
+        const neighbour = await startJvm(member.port - 2);
+        onTestFinished(() => void neighbour.process.kill('SIGKILL'));
+        await host.setMainPid(neighbour.pid);
+        await writeFile(join(host.root, 'control-group'), '/system.slice/member.service');
+        expect(await host.run({ Service, Port: `${member.port}` })).toMatchObject({ exitCode: 0 });
+        expect((await host.run(later)).lastLine).toMatch(/^already gone/);
+        neighbour.process.kill('SIGINT');
+        expect(await neighbour.ended).not.toBe('SIGKILL');
+        const successor = await startJvm(member.port - 2);
+        onTestFinished(() => void successor.process.kill('SIGKILL'));
+        await host.setMainPid(successor.pid);
+        expect((await host.run(later)).lastLine).toMatch(new RegExp(`^killed pid ${successor.pid} `));
+      },
+    );
 
     it('kills it when it hangs and no tool can attach to it', async () => {
       member.process.kill('SIGSTOP');
