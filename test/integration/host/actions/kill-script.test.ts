@@ -308,7 +308,6 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
         const neighbour = await startJvm(member.port - 2);
         onTestFinished(() => void neighbour.process.kill('SIGKILL'));
         await host.setMainPid(neighbour.pid);
-        await writeFile(join(host.root, 'control-group'), '/system.slice/member.service');
         expect(await host.run({ Service, Port: `${member.port}` })).toMatchObject({ exitCode: 0 });
         expect((await host.run(later)).lastLine).toMatch(/^already gone/);
         neighbour.process.kill('SIGINT');
