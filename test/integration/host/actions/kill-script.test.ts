@@ -319,6 +319,19 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
       },
     );
 
+    // An earlier version writes no owner.seen, so the file is missing after an upgrade, and outdated after a rollback.
+    it.each([
+      ['is missing', (file: string) => rm(file)],
+      ['names another process', (file: string) => writeFile(file, `1/1 ${2 ** 40}\n`)],
+    ])('kills a JVM that started after the member on member.port if owner.seen %s', async (_, asEarlierVersion) => {
+      expect(await host.run({ Service: 'none', Port: `${member.port}` })).toMatchObject({ exitCode: 0 });
+      await asEarlierVersion(join(host.root, 'run/quorate/owner.seen'));
+      const successor = await startJvm(member.port - 2);
+      onTestFinished(() => void successor.process.kill('SIGKILL'));
+      const later = await host.run({ Service: 'none', Port: `${member.port - 2}`, Reached: 'no' });
+      expect(later.lastLine).toMatch(new RegExp(`^killed pid ${successor.pid} `));
+    });
+
     it('kills it when it hangs and no tool can attach to it', async () => {
       member.process.kill('SIGSTOP');
       const ran = await host.run({ Port: `${member.port}`, CaptureMs: '1500' });
