@@ -54,6 +54,12 @@ const AVOIDED_MS = 60_000;
 /** A broken link is checked again in every round, so an older result is left over from a cut that has ended. */
 const LINK_FRESH_MS = 5_000;
 
+/**
+ * A new process can be too busy for a peer check, and has no record of failed probes that would explain it. This is the default
+ * silence tolerance. It does not grow with that setting, because failing requests must be stated after 30 s.
+ */
+const NEW_PROCESS_MS = 10_000;
+
 /** A member that fails half of the time looks healthy in three ticks in a row often enough. The half allows for jitter. */
 const SAMPLES_MISSED = 3.5;
 
@@ -274,7 +280,7 @@ const witnessed = (
   return kind === 'silent' && passesForAnyProber(facts.probes) ? { ...finding, kind: 'cut' } : finding;
 };
 
-/** A member that has failed its own probes, or has just left, misses peer checks too. That shows no cut. */
+/** A member that has failed its own probes, has just started or has just left misses peer checks too. That shows no cut. */
 const cutLinks = (
   { state, observation }: Assessment,
   owners: readonly Member[],
@@ -286,6 +292,7 @@ const cutLinks = (
   const mayMissChecks = (id: InstanceId): boolean =>
     ['closed', 'unknown'].includes(ports.get(id) ?? 'unknown') ||
     explained.has(id) ||
+    observation.nowMs - (nodes[id]?.uuidSinceMs ?? 0) < NEW_PROCESS_MS ||
     hasRecentFailures(nodes[id] ?? { owed: {} });
   const ends = cuts
     .filter(

@@ -187,6 +187,8 @@ describe('the sign at the owners of data', () => {
       ),
     ],
     ['a link is broken', 'cut i-1 i-2', cut(T0)],
+    ['a process of 3 s misses a peer check', 'none', all(cut(T0), memory(1, { uuidSinceMs: T0 - 3_000 }))],
+    ['a process of 10 s misses a peer check', 'cut i-1 i-2', all(cut(T0), memory(1, { uuidSinceMs: T0 - 10_000 }))],
     ['a link was last seen broken 5 s ago', 'none', cut(T0 - 5_000)],
   ])('if %s: %s', (_, expected, change) => {
     expect(shown(change)).toBe(expected);
