@@ -38,6 +38,8 @@ const ALONE: Readonly<Record<string, readonly string[]>> = {
   'has failed beside other labs': [
     'the-incident-host',
     'courier-killed',
+    'standby-fails-to-form',
+    'failover-behind-waf',
     'planned-move',
     'poison-call',
     'poison-call-restart',

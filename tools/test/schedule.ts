@@ -1,12 +1,12 @@
 /** Decides which jobs run side by side, in which order, and how long that takes. */
 import type { Job } from './jobs.ts';
 
-/** A lab averages 0.4 to 0.5 of a core and under 1.8 GB (measured). The rest is for the one lab that is booting. */
-const LABS_PER_CORE = 1.5;
+/** A lab needs under 1.8 GB (measured). */
 const BYTES_PER_LAB = 2.5 * 2 ** 30;
 
+/** Each lab gets a core: it averages 0.4 to 0.6 of one (measured), and needs the rest whenever a JVM starts (ADR 36). */
 export const labsFor = (cores: number, freeBytes: number): number =>
-  Math.max(1, Math.floor(Math.min(cores * LABS_PER_CORE, freeBytes / BYTES_PER_LAB)));
+  Math.max(1, Math.floor(Math.min(cores, freeBytes / BYTES_PER_LAB)));
 
 export interface Schedule {
   /** These run first, one at a time, in the order of their lists. */

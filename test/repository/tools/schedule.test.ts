@@ -14,9 +14,9 @@ const secondsOf = ({ name }: Job) => Number(name);
 const JOBS = [jobOf(1, 'last'), ...[20, 60, 30].map((each) => jobOf(each, 'side by side')), jobOf(100), jobOf(200)];
 
 it.each([
-  [2, 24, 3],
-  [8, 24, 9],
-  [2, 6, 2],
+  [2, 24, 2],
+  [16, 24, 9],
+  [4, 6, 2],
   [1, 1, 1],
 ])('%i cores and %i GB allow %i labs', (cores, gigabytes, labs) => {
   expect(labsFor(cores, gigabytes * GB)).toBe(labs);
