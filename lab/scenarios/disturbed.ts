@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { DescribeInstanceRefreshesCommand, StartInstanceRefreshCommand } from '@aws-sdk/client-auto-scaling';
 import { GROUP } from '../aws/world/world.ts';
 import { isFullyHealthy, type Stage } from '../run/stage/stage.ts';
+import { nextToLeave } from './departures.ts';
 import { calls, controllerOf, EVICTION_STEPS, KILL, kills, once, type Step, said, soon, wake } from './evidence.ts';
 import type { Played, Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';
@@ -153,6 +154,11 @@ const REFRESH_WITHIN_MS = 90_000;
  * losses.
  */
 const SETTLED_AFTER_MS = 20_000;
+/**
+ * The victim is replaced after the checkpoint delay and two more instances. Each takes about 25 s to drain and boot,
+ * and Quorate holds the refresh for 40 s between them. That is 180 s, and the rest is margin.
+ */
+const REFRESH_ENDS_WITHIN_MS = 240_000;
 
 const refreshUnderWay: Scenario = {
   ...hang,
@@ -165,6 +171,9 @@ const refreshUnderWay: Scenario = {
   // The deregistration delay is short, because a refresh waits for each of the three instances to drain, which takes
   // five minutes each by default.
   drainS: 10,
+  // The harder case: the refresh terminates the other old instance first, which leaves one healthy member.
+  chooseVictims: (stage) => nextToLeave(stage, 2).slice(1),
+  cureCapMs: REFRESH_ENDS_WITHIN_MS,
   prelude: async (stage) => {
     const { autoScaling } = stage.region.clients;
     const Preferences = { CheckpointPercentages: [33, 100], CheckpointDelay: REFRESH_RESTS_S };
