@@ -15,6 +15,12 @@ final class LiveData {
 
   private static final int SAMPLE_RINGS = 2;
 
+  /**
+   * The sample runs before there are users, and a collection takes longer beside them: 1.1 to 1.55 times as long on 2 cores of an AMD
+   * EPYC. This factor is near the low end, because other processors slow down less.
+   */
+  private static final double SLOWDOWN_UNDER_LOAD = 1.15;
+
   /** Lets the response leave before the first of the repeated collections. */
   private static final long FIRST_DELAY_MS = 200;
 
@@ -34,7 +40,7 @@ final class LiveData {
   synchronized long sizeFor(int pauseMs) {
     long emptyMs = collect();
     resize(SAMPLE_RINGS);
-    double ringMs = Math.max(1, collect() - emptyMs) / (double) SAMPLE_RINGS;
+    double ringMs = SLOWDOWN_UNDER_LOAD * Math.max(1, collect() - emptyMs) / SAMPLE_RINGS;
     resize(Math.max(1, (int) Math.round((pauseMs - emptyMs) / ringMs)));
     return Math.round(emptyMs + rings.size() * ringMs);
   }
