@@ -47,7 +47,9 @@ const lostReplies: Scenario = {
 const throttledLadder: Scenario = {
   ...hang,
   name: 'throttled-ladder',
-  fleetFields: WITHOUT_EARLY_DRAIN,
+  // A kill is retried for one `killDeadline`. With the throttled reads between them, three attempts take about 6 s,
+  // which is the default. Chance would then decide whether the member is killed or fenced.
+  fleetFields: { policy: { ...WITHOUT_EARLY_DRAIN.policy, killDeadline: '10s' } },
   title: 'A member hangs while AWS throttles',
   story:
     'A member hangs in an account that exceeds its API request rate. AWS throttles the first two attempts of every eviction call, and ' +
