@@ -70,8 +70,11 @@ const holdOf = (
   const waiting = [...unjoined.filter((each) => !discarded.includes(each)), ...joined.filter(isUnsteady)];
   // Once suspended, the refresh also waits while fewer members have joined than the group should have. That covers a
   // failed new instance that Auto Scaling is still replacing. Members that only the refresh itself can bring back are
-  // not expected.
-  const expected = desired - discarded.length - instances.filter(isReplacingRootVolume).length;
+  // not expected. That includes a failed old member, because Quorate replaces nothing during a refresh.
+  const failedOld = staying.filter(
+    (each) => !joined.includes(each) && !unjoined.includes(each) && hasFailed(tick, each.instanceId),
+  );
+  const expected = desired - new Set([...discarded, ...failedOld, ...instances.filter(isReplacingRootVolume)]).size;
   const isNeeded = isHolding(known)
     ? waiting.length > 0 || joined.length < expected || isMigrating(tick)
     : waiting.some((each) => mayTakeNextSoon(refresh, each, observation.nowMs));

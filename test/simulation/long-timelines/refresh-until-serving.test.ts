@@ -64,6 +64,15 @@ it('a refresh that replaces broken members with working ones goes on', async () 
   expect(oldMembers(await play(8, 40, [{ ...failing(1), nodes: [0, 1, 2] }]))).toBe(0);
 });
 
+it.each<[string, Trouble]>([
+  ['hangs', { at: at(130), what: 'node', node: 2, fault: { kind: 'hang' } }],
+  ['loses its host', { at: at(130), what: 'node', node: 2, fault: { kind: 'hostGone' } }],
+  ['is stopped', { at: at(130), what: 'service', nodes: [2], how: 'stop', downMs: Infinity, bootMs: 3_000 }],
+])('a hold ends although an old member %s meanwhile', async (_, fault) => {
+  const played = await play(15, 40, [fault], { policy: { restart: false } });
+  expect([oldMembers(played), subjects(played).at(-1), failuresOf(played)]).toEqual([0, 'api: recovered', []]);
+});
+
 it('a rollback does not wait for the broken member', async () => {
   const played = await play(12, 40, [broken(), { at: at(450), what: 'refreshRollback' }]);
   expect([oldMembers(played), subjects(played), failuresOf(played)]).toEqual([2, [HALTED, 'api: recovered'], []]);
