@@ -9,10 +9,8 @@ const UNPLAYED: Readonly<Record<string, string>> = {
     'doctor runs in no scenario with a pager; test/integration/aws/doctor.test.ts plays it',
   'watch/HoldStill autoscaling:SetInstanceHealth':
     'a member that was marked unhealthy before the suspension; lab/test/emulator/standby-permissions.test.ts calls it',
-  'watch/Replace autoscaling:ExitStandby':
-    'the undo of a retirement without a spare; lab/test/emulator/permissions.test.ts calls it',
   'watch/Replace autoscaling:SetDesiredCapacity':
-    'the same undo, where no instance came that could be taken out; lab/test/emulator/permissions.test.ts calls it',
+    'the undo of a graceful replacement whose spare never came; lab/test/emulator/permissions.test.ts calls it',
   audit: 'once a day; lab/test/emulator/permissions.test.ts plays it',
   resume: 'a controller that is gone for good; lab/test/emulator/permissions.test.ts plays that',
   'carry/Keep0 s3:DeleteObject':
