@@ -157,10 +157,10 @@ const REFRESH_WITHIN_MS = 90_000;
  */
 const SETTLED_AFTER_MS = 20_000;
 /**
- * The victim is replaced after the checkpoint delay and two more instances. Each takes about 25 s to drain and boot,
- * and Quorate holds the refresh for 40 s between them. That is 180 s, and the rest is margin.
+ * The fleet recovers after the checkpoint delay and two replacements, with a hold between them. That takes 135 s
+ * (measured), which leaves too little margin below the lab's default limit.
  */
-const REFRESH_ENDS_WITHIN_MS = 240_000;
+const REFRESH_ENDS_WITHIN_MS = 180_000;
 
 const refreshUnderWay: Scenario = {
   ...hang,
