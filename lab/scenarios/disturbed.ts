@@ -1,10 +1,22 @@
 /** A member hangs, and the AWS APIs or the controller itself fail as well. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DescribeInstanceRefreshesCommand, StartInstanceRefreshCommand } from '@aws-sdk/client-auto-scaling';
+import { fullestFirst } from '../aws/autoscaling/group-choice.ts';
 import { GROUP } from '../aws/world/world.ts';
 import { isFullyHealthy, type Stage } from '../run/stage/stage.ts';
-import { nextToLeave } from './departures.ts';
-import { calls, controllerOf, EVICTION_STEPS, KILL, kills, once, type Step, said, soon, wake } from './evidence.ts';
+import {
+  calls,
+  controllerOf,
+  EVICTION_STEPS,
+  groupOf,
+  KILL,
+  kills,
+  once,
+  type Step,
+  said,
+  soon,
+  wake,
+} from './evidence.ts';
 import type { Played, Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';
 import { stoppedByHand } from './stopped.ts';
@@ -174,7 +186,10 @@ const refreshUnderWay: Scenario = {
   // five minutes each by default.
   drainS: 10,
   // The harder case: the refresh terminates the other old instance first, which leaves one healthy member.
-  chooseVictims: (stage) => nextToLeave(stage, 2).slice(1),
+  chooseVictims: (stage) =>
+    fullestFirst(groupOf(stage))
+      .slice(1, 2)
+      .map(({ instanceId }) => instanceId),
   cureCapMs: REFRESH_ENDS_WITHIN_MS,
   prelude: async (stage) => {
     const { autoScaling } = stage.region.clients;

@@ -69,7 +69,7 @@ it.each<[string, Trouble]>([
   ['loses its host', { at: at(130), what: 'node', node: 2, fault: { kind: 'hostGone' } }],
   ['is stopped', { at: at(130), what: 'service', nodes: [2], how: 'stop', downMs: Infinity, bootMs: 3_000 }],
 ])('a hold ends although an old member %s meanwhile', async (_, fault) => {
-  const played = await play(15, 40, [fault], { policy: { restart: false } });
+  const played = await play(15, 40, [fault], { policy: {} });
   expect([oldMembers(played), subjects(played).at(-1), failuresOf(played)]).toEqual([0, 'api: recovered', []]);
 });
 
