@@ -114,6 +114,8 @@ export interface EvictionContext extends Pick<Assessment, 'policy'> {
   readonly listed: boolean | null;
   /** Whether any peer listed the victim in the latest probe round. A single round does not confirm that it has left. */
   readonly listedLast: boolean;
+  /** Neither quorum nor its loss is confirmed in this tick, as when a peer has missed a probe. */
+  readonly mayHaveQuorum: boolean;
   /** The victim has passed its probes in this tick, and is in the majority partition. */
   readonly isHealthy: boolean;
   /** `null` when the instance is missing from the inventory, perhaps only temporarily. */
@@ -222,7 +224,10 @@ export const nextEvictionStep = (before: Eviction, context: EvictionContext): Ev
   if (step !== null) return step;
   const kill = evictionStepOf(eviction, 'kill');
   const isKillOver = kill === undefined || kill.outcome === 'failed' || context.nowMs >= kill.deadlineMs;
-  return isKillOver ? startTermination(eviction, 'replace', context) : retryFirstSteps(eviction, kill, context);
+  if (!isKillOver) return retryFirstSteps(eviction, kill, context);
+  return isDepartureAwaited(eviction, context)
+    ? wait(eviction, context)
+    : startTermination(eviction, 'replace', context);
 };
 
 /** How long after the kill's deadline its result can still arrive: the process must die, and SSM must report that. */
@@ -274,15 +279,20 @@ const withKillEffect = (eviction: Eviction, { killSign, nowMs }: EvictionContext
   withStep(eviction, 'kill', killEffectAfter(evictionStepOf(eviction, 'kill'), killSign, nowMs));
 
 /**
- * Whether to wait for newer member lists before a fence or a replacement begins. Either the current lists were read too
- * early to show the effect of the kill, or they are the first without the victim, and a restart needs a second round.
+ * Whether to wait for newer member lists before a fence or a replacement begins. The current lists still name the
+ * victim, but they were read too early to show the effect of the kill.
  */
-const areNewerListsAwaited = (eviction: Eviction, context: EvictionContext): boolean => {
-  const { fence, listed, listedLast, endsInRestart, probedAtMs } = context;
-  if (fence !== null) return false;
-  return listedLast
-    ? predatesKillEffect(evictionStepOf(eviction, 'kill'), probedAtMs)
-    : listed === true && endsInRestart && isKillResultAwaited(eviction, context);
+const areNewerListsAwaited = (eviction: Eviction, { fence, listedLast, probedAtMs }: EvictionContext): boolean =>
+  fence === null && listedLast && predatesKillEffect(evictionStepOf(eviction, 'kill'), probedAtMs);
+
+/**
+ * Whether a restart waits for the peers to confirm that the victim has left. No list of this round names it, but the
+ * confirmation takes two rounds and a quorum of peers, and a busy peer can miss a probe. If quorum is really lost, no
+ * confirmation will come, and the wait would only delay the replacement.
+ */
+const isDepartureAwaited = (eviction: Eviction, context: EvictionContext): boolean => {
+  const { listed, listedLast, mayHaveQuorum, endsInRestart } = context;
+  return !listedLast && (listed === true || mayHaveQuorum) && endsInRestart && isKillResultAwaited(eviction, context);
 };
 
 const withEvictedAt = (eviction: Eviction, { listed, nowMs }: EvictionContext): Eviction =>
@@ -334,8 +344,12 @@ const replaceReason = (eviction: Eviction): string => {
   return `it may still be a cluster member, and ${unconfirmedKillReason(eviction)}${tried}`;
 };
 
-const unconfirmedKillReason = (eviction: Eviction): string =>
-  `the kill was not confirmed (${evictionStepOf(eviction, 'kill')?.detail || 'no answer in time'})`;
+const unconfirmedKillReason = (eviction: Eviction): string => {
+  const kill = evictionStepOf(eviction, 'kill');
+  return kill?.outcome === 'done'
+    ? `its peers have not confirmed that it left (${kill.detail})`
+    : `the kill was not confirmed (${kill?.detail || 'no answer in time'})`;
+};
 
 /** Waits for a termination in progress, or retries it if the response was lost or throttled. */
 const followTermination = (eviction: Eviction, rung: EvictionStep, context: EvictionContext): EvictionProgress => {
@@ -393,9 +407,12 @@ const advanceFence = (eviction: Eviction, context: EvictionContext): FenceDecisi
   return { eviction: step.eviction, step: step.acts.length > 0 ? step : null };
 };
 
-/** Whether a master's fence was skipped but is possible now, as when the member that would follow it has been killed. */
-const isSkipOutdated = ({ outcome }: EvictionStep, { peers, seats }: EvictionContext): boolean =>
-  outcome === 'skipped' && peers.isMaster && refusalForFence(peers, seats) === null;
+/**
+ * Whether a fence was skipped but is possible now, and is better than a replacement. The member that would follow a
+ * master may have been killed since, and a restart is not given up because the master missed one probe.
+ */
+const isSkipOutdated = ({ outcome }: EvictionStep, { peers, seats, endsInRestart }: EvictionContext): boolean =>
+  outcome === 'skipped' && (peers.isMaster || endsInRestart) && refusalForFence(peers, seats) === null;
 
 const isFenceDue = (eviction: Eviction, { policy, hostSilent, nowMs }: EvictionContext): boolean => {
   const kill = evictionStepOf(eviction, 'kill');

@@ -60,6 +60,7 @@ const next = (given: Case) => {
     policy: POLICY,
     listed: true,
     listedLast: true,
+    mayHaveQuorum: false,
     isHealthy: false,
     instance: instance(3),
     isGone: false,
@@ -104,6 +105,11 @@ describe('while the victim is listed', () => {
     ['a planned fence was never sent', ['fence'], { steps: unanswered }],
     ['the fence was sent without a response', [], { steps: unanswered, fence: fenceOn(host(1, 'asked')) }],
     ['the fence of an ordinary member was skipped', ['replace'], { steps: skipped }],
+    [
+      'the fence of a member that is to be restarted was skipped, and is possible now',
+      ['fence'],
+      { atS: 6, steps: [KILL, step('fence', 'skipped')], endsInRestart: true },
+    ],
     ['the fence of a master was skipped, and is possible now', ['fence'], { steps: skipped, peers: OF_MASTER }],
     [
       'the fence of a master is on its way',
@@ -267,9 +273,32 @@ describe('the termination', () => {
   });
 });
 
-it.each([
-  [6, []],
-  [16, ['replace']],
-])('a restart whose victim has left in only one round, %i s after the kill, leads to %j', (atS, actions) => {
-  expect(actionsOf({ atS, listedLast: false, endsInRestart: true, killSign: 'refusal' })).toEqual(actions);
+describe.each([
+  ['only one round shows that the victim has left', { listed: true }],
+  ['a peer misses the probe that would confirm that the victim has left', { listed: null, mayHaveQuorum: true }],
+])('when %s', (_, lists) => {
+  const unconfirmed = { ...lists, listedLast: false, endsInRestart: true, killSign: 'refusal' };
+  const command = { status: 'succeeded', detail: 'killed pid 20' } as const;
+  const fenceFailed = [KILL, step('fence', 'failed')];
+
+  it.each<[string, string[], Case]>([
+    ['the kill is past its deadline', [], { atS: 6 }],
+    ['the host has confirmed the kill at its deadline', [], { atS: 6, command }],
+    ['that lasts for 10 s more', ['replace'], { atS: 16, command }],
+    ['its fence has failed', [], { atS: 6, command, steps: fenceFailed, fence: fenceOn(host(1, 'failed')) }],
+    ['no restart is planned', ['replace'], { atS: 6, command, endsInRestart: false }],
+    ['SSM has not accepted the kill', ['kill'], { steps: [step('kill', 'unknown')] }],
+  ])('and %s, the next actions are %j', (_, actions, given) => {
+    expect(actionsOf({ ...unconfirmed, ...given })).toEqual(actions);
+  });
+
+  it('a replacement does not deny that the host confirmed the kill', () => {
+    expect(next({ ...unconfirmed, atS: 16, command }).reason).toBe(
+      'it may still be a cluster member, and its peers have not confirmed that it left (killed pid 20)',
+    );
+  });
+});
+
+it('does not wait for a confirmation that a cluster without quorum cannot give', () => {
+  expect(actionsOf({ atS: 6, listed: null, listedLast: false, endsInRestart: true })).toEqual(['replace']);
 });
