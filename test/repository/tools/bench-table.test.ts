@@ -345,6 +345,18 @@ describe('the table', () => {
   });
 
   it.each([
+    ['Another processor', true],
+    [MACHINE.cpu, false],
+  ])('says if the runs had different processors: %s', (cpu, isSaid) => {
+    const sessions = [MACHINE, { ...MACHINE, cpu }].map((machine, index) => ({
+      command: 'npm run bench',
+      machine,
+      runs: [played(PLAN[index]!)],
+    }));
+    expect(pageOf(report([], { sessions })).includes('The processor differs between runs')).toBe(isSaid);
+  });
+
+  it.each([
     ['hung-member', { failed: 192 }, {}, []],
     ['hung-member', { failed: 193 }, {}, ['Hang: 193 failed requests against a goal of 192']],
     ['long-gc', { failed: 321 }, {}, ['Long pause: 321 failed requests against a goal of 320']],

@@ -144,13 +144,19 @@ const versionsOf = (sessions: readonly Session[]): string =>
     ? ', with several versions of Quorate'
     : '';
 
+/** A faster processor starts a JVM sooner, which can decide a verdict when a whole cluster restarts. */
+const processorsOf = (sessions: readonly Session[]): string =>
+  new Set(sessions.map(({ machine }) => machine.cpu)).size > 1
+    ? ' The processor differs between runs, and its speed affects how soon a restarted member serves.'
+    : '';
+
 const provenanceOf = (report: Report, runs: readonly PlayedRun[]): string => {
   const sessions = report.sessions.filter((each) => each.runs.some((run) => runs.includes(run)));
   const where = sessions.map(
     ({ machine: { cores, memoryGiB, os, node, java } }) =>
       `${cores} cores, ${memoryGiB} GiB, ${os}, Node ${node}, ${java}`,
   );
-  return `Measured ${datesOf(sessions)}${versionsOf(sessions)}. Machine: ${distinct(where)}. \`tools/bench/published.json\` has each run, with its commit, processor and load.`;
+  return `Measured ${datesOf(sessions)}${versionsOf(sessions)}. Machine: ${distinct(where)}.${processorsOf(sessions)} \`tools/bench/published.json\` has each run, with its commit, processor and load.`;
 };
 
 export const tableSection = (report: Report): readonly string[] => {
