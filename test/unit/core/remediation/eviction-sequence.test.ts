@@ -276,7 +276,7 @@ describe('the termination', () => {
 describe.each([
   ['only one round shows that the victim has left', { listed: true }],
   ['a peer misses the probe that would confirm that the victim has left', { listed: null, mayHaveQuorum: true }],
-])('when %s', (_, lists) => {
+])('when %s', (_evidence, lists) => {
   const unconfirmed = { ...lists, listedLast: false, endsInRestart: true, killSign: 'refusal' };
   const command = { status: 'succeeded', detail: 'killed pid 20' } as const;
   const fenceFailed = [KILL, step('fence', 'failed')];
