@@ -114,6 +114,8 @@ const starter = (runs: Runs): readonly string[] => {
       headsOf([DEFAULTS, STARTER]),
       rows.map((row) => lineOf(runs, row, [DEFAULTS, STARTER], costOf)),
     ),
+    '',
+    'With one backup, two hung members hold the last copy of some data. Quorate [waits for them](rules.md#several-members-at-once) before it fails over, and requests fail meanwhile.',
   ];
 };
 

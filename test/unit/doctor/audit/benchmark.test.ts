@@ -54,11 +54,6 @@ const EARLY_ENDS = new Map([
   // Stuck threads, with the defaults: Auto Scaling terminated the stuck member early. The worst case has it go last.
   [346_185, 0.27],
 ]);
-/** The stored runs that outlast the prediction: their outage in ms, and the prediction in s. */
-const LATE_ENDS = new Map([
-  // Out of Metaspace, with the recommended set-up.
-  [6_054, 6],
-]);
 
 const MEASURED = Object.entries(FAULTS).flatMap(([scenario, fault]) =>
   [...COLUMNS, STARTER].flatMap((column) =>
@@ -79,7 +74,7 @@ it.each(MEASURED)('predicts the outage of %s in the column %s', (_, __, { fault,
   const [leastS, mostS] =
     outageMs === null
       ? [WATCH_S, Number.POSITIVE_INFINITY]
-      : [LATE_ENDS.get(outageMs) ?? outageMs / 1000, outageMs / 1000 / (EARLY_ENDS.get(outageMs) ?? LEAST_SHARE)];
+      : [outageMs / 1000, outageMs / 1000 / (EARLY_ENDS.get(outageMs) ?? LEAST_SHARE)];
   expect(predictedS).toBeGreaterThanOrEqual(leastS);
   expect(predictedS).toBeLessThanOrEqual(mostS);
 });
