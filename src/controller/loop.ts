@@ -106,12 +106,10 @@ const runTicks = async (deps: Deps, options: LoopOptions): Promise<LoopResult> =
       dueAtMs = await sendReport(deps, storelessResult.report);
     }
     ticks += 1;
-    if (isSingleTick) {
-      if (!hasWriteConflict) break;
-      // The tick's write failed, because a pause request or an operator command changed the row first. The tick is
-      // repeated, or this minute's probe results and notifications would be lost.
-      dueAtMs = clock.nowMs() + LEASE_POLL_MS;
-    }
+    // A write fails if a successor's registration, a pause request or an operator command changed the row first. The
+    // tick is then repeated soon, or its actions and notifications would be late by a whole interval.
+    if (hasWriteConflict) dueAtMs = Math.min(dueAtMs, clock.nowMs() + LEASE_POLL_MS);
+    else if (isSingleTick) break;
     await clock.sleep(Math.max(0, Math.min(dueAtMs, options.untilMs) - clock.nowMs()), options.signal);
   }
   await releaseOnExit(deps, options, leasedRow);

@@ -139,6 +139,32 @@ describe('watch', () => {
     expect(fleet.kinds()).toEqual(['deregister', 'kill', 'replace']);
   });
 
+  it.each(['a successor', 'an operator'])('repeats a tick at once if %s changed the row during it', async (writer) => {
+    const { clock, fleet, start, at } = setUp();
+    let lostAtMs = Infinity;
+    const successors: Promise<unknown>[] = [];
+    const changeRowOnce = () => {
+      if (lostAtMs < Infinity) return;
+      lostAtMs = clock.nowMs();
+      fleet.store.put('api', {});
+      if (writer === 'a successor') successors.push(start('two', T0 + 55_000));
+    };
+    await clock.run(
+      Promise.all([
+        start('one', T0 + 60_000),
+        at(20_000, () => {
+          fleet.store.beforeSave = changeRowOnce;
+        }),
+        at(60_000, () => undefined).then(async () => await Promise.all(successors)),
+      ]),
+    );
+    const lost = fleet.reports.findIndex(({ outcome }) => outcome?.kind === 'prevented');
+    expect(fleet.reports[lost]?.atMs).toBe(lostAtMs);
+    const waitedMs = fleet.reports[lost + 1]!.atMs - lostAtMs;
+    expect(waitedMs).toBeGreaterThanOrEqual(250);
+    expect(waitedMs).toBeLessThan(POLICY.suspectTickEveryMs);
+  });
+
   it('takes over from a dead holder when its lease has expired', async () => {
     const { clock, fleet, start } = setUp();
     fleet.store.put('api', { lease: { holder: 'dead', untilMs: T0 + LEASE_MS } });
