@@ -42,6 +42,11 @@ export class CountsPoller {
     ended.abort();
   }
 
+  /** Allows another read in this minute, unless the state has one. A write conflict discards counts that were not stored. */
+  allowRepeat(): void {
+    this.#askedAtMs = 0;
+  }
+
   /** Returns each response only once. */
   take({ balancerMetrics }: Deps): Pick<Observation, 'counts'> {
     const counts = this.#answer;

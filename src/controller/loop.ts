@@ -94,7 +94,8 @@ const runTicks = async (deps: Deps, options: LoopOptions): Promise<LoopResult> =
       leasedRow = tickResult.leasedRow;
       hasWriteConflict = leasedRow === null;
       lastState = leasedRow?.state ?? lastState;
-      if (!hasWriteConflict) rechecks.markCommitted();
+      if (hasWriteConflict) readers.counts.allowRepeat();
+      else rechecks.markCommitted();
       if (!isSingleTick && !hasSuccessor) void rechecks.ask(context, lastState);
       [dueAtMs] = await Promise.all([sendReport(deps, tickResult.report), memoryTrends.note(lastState)]);
     } catch (error) {

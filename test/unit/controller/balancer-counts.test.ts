@@ -23,9 +23,11 @@ interface Given {
   readonly policy?: Partial<Policy>;
   /** Returns how many of the 1,200 requests in the given minute get a 5xx response. */
   readonly errorsIn?: (minute: number) => number;
+  /** Another writer changes the row just before the counts of this minute are first stored. */
+  readonly conflictInMinute?: number;
 }
 
-const played = async ({ minutes, readMs = 200, failsFromMinute = 99, policy, errorsIn }: Given) =>
+const played = async ({ minutes, readMs = 200, failsFromMinute = 99, policy, errorsIn, conflictInMinute }: Given) =>
   await inSimulatedTime(async () => {
     const clock = new VirtualClock(T0);
     const fleet = new FakeFleet(clock, HEALTHY_THREE);
@@ -42,6 +44,12 @@ const played = async ({ minutes, readMs = 200, failsFromMinute = 99, policy, err
       }));
       return minute >= failsFromMinute ? { ok: false, error: 'access denied' } : { ok: true, value };
     };
+    let conflictFromMs = T0 + (conflictInMinute ?? Infinity) * MINUTE_MS;
+    fleet.store.beforeSave = ({ state }) => {
+      if ((state.summary?.countsRead?.atMs ?? 0) < conflictFromMs) return;
+      conflictFromMs = Infinity;
+      fleet.store.put('api', {});
+    };
     const deps = { ...fleet.deps(), ...(readMs !== null && { balancerMetrics: { read } }) };
     const invocation = async (n: number): Promise<void> => {
       await clock.sleep(n * MINUTE_MS + 20_000);
@@ -53,7 +61,8 @@ const played = async ({ minutes, readMs = 200, failsFromMinute = 99, policy, err
     const { summary } = fleet.store.row('api').state!;
     const ticks = fleet.reports.map(({ atMs }) => atMs);
     const told = messagesIn(fleet.reports);
-    return { reads, summary, ticks, told, lines: countLines(summary, T0 + minutes * MINUTE_MS) };
+    const toldAtMs = fleet.reports.find(({ message }) => message)?.atMs ?? Infinity;
+    return { reads, summary, ticks, told, toldAtMs, lines: countLines(summary, T0 + minutes * MINUTE_MS) };
   });
 
 describe("the load balancer's counts", () => {
@@ -78,6 +87,18 @@ describe("the load balancer's counts", () => {
     const { told } = await played({ minutes: 4, errorsIn: (minute) => (minute > 0 ? 601 : 0) });
     expect(told).toMatchObject([{ moment: 'person' }]);
   });
+
+  it.each([{}, { tickEveryMs: MINUTE_MS, blindGapMs: 3 * MINUTE_MS }])(
+    'are read again if a write conflict discarded them, with %j',
+    async (policy) => {
+      const given = { minutes: 4, policy, errorsIn: (minute: number) => (minute > 0 ? 601 : 0) };
+      const usual = await played(given);
+      const { reads, toldAtMs } = await played({ ...given, conflictInMinute: 1 });
+      expect(reads).toEqual([0, 1, 1, 2, 3]);
+      // The message comes two ticks after a read begins.
+      expect(toldAtMs - usual.toldAtMs).toBeLessThan(3 * POLICY.tickEveryMs);
+    },
+  );
 
   it('delay no tick, and are absent when turned off', async () => {
     const slow = await played({ minutes: 2, readMs: 9_000 });
