@@ -19,7 +19,7 @@ import {
   untidyTrouble,
 } from '../world/random-faults.ts';
 import { largeSize, mediumSize } from './draw-fleets.ts';
-import type { Settings } from './stories.ts';
+import { LONG_PAUSE_MS, type Settings } from './stories.ts';
 
 type Troubles = fc.Arbitrary<readonly Trouble[]>;
 
@@ -205,6 +205,18 @@ const together: Troubles = fc
   .tuple(fc.oneof(crash, fault, stuckMember), node, is(2, 2, 3), is(0, 1_000, 4_000))
   .map(([first, member, count, gapMs]) =>
     Array.from({ length: count }, (_, index) => aimed(first, first.at + index * gapMs, member + index)),
+  );
+
+/** One to three members pause for up to six minutes, as in a long collection or on a frozen host, and then go on. */
+export const longPauses: Troubles = fc
+  .tuple(at, node, is(1, 2, 2, 3), is(0, 1_000, 4_000, 20_000), fc.integer({ min: LONG_PAUSE_MS, max: 360_000 }))
+  .map(([atMs, member, count, gapMs, lastsMs]) =>
+    Array.from({ length: count }, (_, index) => ({
+      at: atMs + index * gapMs,
+      what: 'node',
+      node: member + index,
+      fault: { kind: 'pause', lastsMs },
+    })),
   );
 
 interface Situation {

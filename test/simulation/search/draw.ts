@@ -7,7 +7,7 @@ import { at } from '../world/faults.ts';
 import { SET_UP } from '../world/fleet.ts';
 import { is, seconds } from '../world/random-faults.ts';
 import { curableFailure } from './draw-curable.ts';
-import { aimed, ordinaryFault, wideFaults, zoneVanishes } from './draw-faults.ts';
+import { aimed, longPauses, ordinaryFault, wideFaults, zoneVanishes } from './draw-faults.ts';
 import { mediumSize, ordinaryFleet, wideFleet } from './draw-fleets.ts';
 import { ordinaryLife } from './draw-life.ts';
 import type { RandomStory, Settings } from './stories.ts';
@@ -48,16 +48,31 @@ const inOrder = (troubles: readonly Trouble[]): readonly Trouble[] => troubles.t
 
 /**
  * Stories with an even number are ordinary. In every fifth story, the faults meet a fleet that has ordinary life too.
- * About one fleet in four has two zones, and one ordinary story in 20 has unreadable members.
+ * About one fleet in four has two zones, one story in 12 has long pauses as its faults, and one ordinary story in 20 has
+ * unreadable members.
  */
 export const drawStory = (searchSeed: number, number: number): RandomStory => {
   const seed = seedOf(searchSeed, number);
-  const { kind, fleet, troubles } = sample(number % 2 === 0 ? ordinary : wide, seed);
+  const { kind, fleet: drawn, troubles: faults } = sample(number % 2 === 0 ? ordinary : wide, seed);
+  const fleet = { ...drawn, ...hazelcastTimes(drawn, seed) };
+  const troubles = seedOf(seed, 'pauses') % 12 === 0 ? sample(longPauses, seedOf(seed, 'long')) : faults;
   const zones = seedOf(seed, 'zones') % 4 === 0 && !needsThreeZones(troubles) && { zones: 2 as const };
   const story = withMajorityRestart({ kind, fleet: { ...fleet, ...zones, seed }, troubles: inOrder(troubles) }, seed);
   const life = number % 5 === 4 ? sample(ordinaryLife, seedOf(seed, 'life')) : [];
   const isUnreadable = kind === 'ordinary' && seedOf(seed, 'unreadable') % 20 === 0;
   return { ...story, troubles: inOrder([...story.troubles, ...life, ...(isUnreadable ? [UNREADABLE] : [])]) };
+};
+
+/**
+ * Real members are dropped within a heartbeat of their timeout: after 55 to 65 s with the default. Their masters look for
+ * each other every 120 s, and a merge has ended within 180 s.
+ */
+const hazelcastTimes = ({ heartbeatMs = 60_000 }: Settings, seed: number): Settings => {
+  const spreadMs = Math.round(Math.min(5_000, heartbeatMs / 12));
+  return {
+    heartbeatMs: heartbeatMs - spreadMs + (seedOf(seed, 'drop') % (2 * spreadMs + 1)),
+    mergeMs: 12_000 + 1_000 * (seedOf(seed, 'merge') % 169),
+  };
 };
 
 /** The members close the probers' connections during the other faults, and go on serving their users. */

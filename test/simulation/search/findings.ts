@@ -5,7 +5,7 @@ import { T0 } from '../../support/core/observations.ts';
 import { drive, type Played, type Script, unendedIn } from '../world/drive.ts';
 import { leftOversIn, unrecoveredIn } from '../world/ending.ts';
 import { describeHarm, type Harm, type HarmRule } from '../world/harm.ts';
-import { type Comparison, compareWithTwin, goneShareOf } from '../world/twin.ts';
+import { type Comparison, compareWithTwin, missedShareOf } from '../world/twin.ts';
 import { needlessIn } from './needless.ts';
 
 export type Rule =
@@ -51,7 +51,7 @@ export const judge = async (script: Script): Promise<Judged> => {
   const isRepaired = script.healAtMs !== undefined;
   const unrecovered = isRepaired ? unrecoveredIn(played) : [];
   const unended = await unendedIn(script, played);
-  const lostPercent = script.isCurable ? Math.ceil(100 * goneShareOf(played)) : 0;
+  const lostPercent = script.isCurable ? Math.ceil(100 * missedShareOf(played)) : 0;
   const findings = [
     // A harmful action takes several steps, each of which breaks the same rule.
     ...[...Map.groupBy(harms, ({ rule }) => rule).values()]
@@ -60,7 +60,7 @@ export const judge = async (script: Script): Promise<Judged> => {
     ...atEnd('worse', comparison?.verdict === 'worse' ? [comparison.detail] : []),
     ...(unended === null ? [] : [{ rule: 'unended', ...unended } as const]),
     ...atEnd('lost-sessions', lostPercent > 0 ? [`${lostPercent} % of the sessions are lost`] : []),
-    ...(goneShareOf(played) > 0 ? [] : lossPagesOf(played)).map(
+    ...(missedShareOf(played) > 0 ? [] : lossPagesOf(played)).map(
       ({ atMs, subject }) =>
         ({ rule: 'false-loss-page', atMs, detail: `"${subject}", but no session is lost` }) as const,
     ),

@@ -1,6 +1,6 @@
 /** The two tasks of a search: playing a story, and shrinking one. Their results are plain data. */
 import { lineOf } from '../stories/line.ts';
-import { type Comparison, compareWithElbTwin, goneShareOf, type World } from '../world/twin.ts';
+import { type Comparison, compareWithElbTwin, type World } from '../world/twin.ts';
 import { type ClassedFinding, classify } from './classes.ts';
 import { drawCurable, drawStory, drawWithoutFaults, drawWithSetUp, type SetUp } from './draw.ts';
 import { type Judged, judge, lossPagesOf } from './findings.ts';
@@ -9,8 +9,12 @@ import { type RandomStory, scriptOf } from './stories.ts';
 
 export const WORLDS = ['quorate', 'twin', 'elbTwin'] as const;
 
-interface Cost {
+export interface Cost {
+  /** The entries that are destroyed. */
   readonly lostShare: number;
+  readonly loggedOutShare: number;
+  readonly undoneLogouts: number;
+  readonly lostWrites: number;
   readonly failedSeconds: number;
 }
 
@@ -19,7 +23,12 @@ interface Twins {
   readonly costs: Readonly<Record<(typeof WORLDS)[number], Cost>>;
 }
 
-const costOf = (world: World): Cost => ({ lostShare: goneShareOf(world), failedSeconds: world.users.failedMs / 1_000 });
+const costOf = ({ users }: World): Cost => ({
+  lostShare: users.destroyedShare,
+  loggedOutShare: users.loggedOutShare,
+  ...users.mergeShares,
+  failedSeconds: users.failedMs / 1_000,
+});
 
 const twinsOf = ({ script, played }: Judged, comparison: Comparison): Twins => {
   const elb = script.hasElbChecks ? comparison : compareWithElbTwin(script, played);
@@ -33,7 +42,7 @@ export interface Outcome {
   readonly simulatedMs: number;
   /** `null` for a story without a twin. */
   readonly verdict: Comparison['verdict'] | null;
-  /** More sessions are gone for good than in the twin. */
+  /** See `Comparison`. */
   readonly losesMore: boolean;
   /** The pages that say that sessions were lost. */
   readonly lossPages: number;

@@ -44,11 +44,21 @@ const twinLines = ({ elbTwin, costs }: Tally): readonly string[] => [
     verdictRow(['All faults', elbTwin.verdicts]),
   ]),
   ...table([
-    [`${costs.stories} comparable stories`, 'Stories with a loss', 'Mean sessions lost', 'Mean failed seconds'],
+    [
+      `Means of ${costs.stories} comparable stories`,
+      'With a loss',
+      'Destroyed',
+      'Logged out',
+      'Logouts undone',
+      'Writes lost',
+      'Failed seconds',
+    ],
     ...WORLDS.map((world) => [
       WORLD_NAMES[world],
       `${costs[world].storiesWithLoss}`,
-      percent(costs[world].lostShare, costs.stories),
+      ...(['lostShare', 'loggedOutShare', 'undoneLogouts', 'lostWrites'] as const).map((measure) =>
+        percent(costs[world][measure], costs.stories),
+      ),
       (costs[world].failedSeconds / Math.max(1, costs.stories)).toFixed(1),
     ]),
   ]),

@@ -21,6 +21,8 @@ export interface RandomStory {
 const MINUTE_MS = 60_000;
 /** After the last fault, both worlds of an ordinary story get a boot and this long: a startup grace, and a warm-up. */
 const AFTERMATH_MS = 375_000;
+/** The aftermath of a shorter pause is over in time even if it counts from the pause's beginning. */
+export const LONG_PAUSE_MS = 30_000;
 /** Every deadline that protects a member has passed by then. */
 const REPAIRS_AFTER_MS = 6 * MINUTE_MS;
 /** The time for a repaired fleet to recover. A failed failover backs off for 10 min. */
@@ -44,6 +46,8 @@ const lastStrikeOf = (trouble: Trouble, nodes: number): number => {
   if (trouble.what === 'patching' || trouble.what === 'refresh') return trouble.at + (nodes - 1) * trouble.everyMs;
   if (trouble.what === 'deployment')
     return trouble.at + nodes * (trouble.drainMs + trouble.downMs + trouble.bootMs + MINUTE_MS);
+  if (trouble.what === 'node' && trouble.fault.kind === 'pause' && trouble.fault.lastsMs >= LONG_PAUSE_MS)
+    return trouble.at + trouble.fault.lastsMs;
   if (trouble.what === 'rolling') return trouble.at + nodes * MINUTE_MS;
   return trouble.what === 'spot' ? trouble.at + 2 * MINUTE_MS : endOf(trouble);
 };

@@ -2,7 +2,7 @@
 import { BUDGETS, type Budget } from './budgets.ts';
 import type { ClassedFinding, Standing } from './classes.ts';
 import { faultClassesOf } from './fault-classes.ts';
-import { type Outcome, WORLDS } from './play.ts';
+import { type Cost, type Outcome, WORLDS } from './play.ts';
 
 export interface FoundClass extends Pick<ClassedFinding, 'name' | 'standing'> {
   /** The numbers of the stories in which the class was found. */
@@ -22,7 +22,8 @@ export interface UsedBudget extends Pick<Budget, 'title' | 'share' | 'unit'> {
 const WORST_FIRST: readonly Standing[] = ['new', 'trade-off', 'budget'];
 
 const noVerdicts = () => ({ better: 0, equal: 0, worse: 0, incomparable: 0 });
-const noCosts = () => ({ storiesWithLoss: 0, lostShare: 0, failedSeconds: 0 });
+const NO_COST: Cost = { lostShare: 0, loggedOutShare: 0, undoneLogouts: 0, lostWrites: 0, failedSeconds: 0 };
+const noCosts = () => ({ storiesWithLoss: 0, ...NO_COST });
 
 export type Verdicts = ReturnType<typeof noVerdicts>;
 
@@ -32,7 +33,7 @@ export class Tally {
   simulatedMs = 0;
   /** The stories with a finding of any class. */
   withFindings = 0;
-  /** The ordinary stories that lose more sessions for good than their twin, whether or not a trade-off excuses that. */
+  /** The ordinary stories that lose more sessions than their twin, whether or not a trade-off excuses that. */
   losingMore = 0;
   readonly verdicts = noVerdicts();
   /** The verdicts against the twin with ELB health checks. A story counts under each of its classes of fault. */
@@ -81,10 +82,9 @@ export class Tally {
     if ([verdict, twins.elbVerdict].includes('incomparable')) return;
     this.costs.stories += 1;
     for (const world of WORLDS) {
-      const { lostShare, failedSeconds } = twins.costs[world];
-      this.costs[world].storiesWithLoss += Number(lostShare > 0);
-      this.costs[world].lostShare += lostShare;
-      this.costs[world].failedSeconds += failedSeconds;
+      const cost = twins.costs[world];
+      this.costs[world].storiesWithLoss += Number(cost.lostShare > 0);
+      for (const measure of Object.keys(NO_COST) as (keyof Cost)[]) this.costs[world][measure] += cost[measure];
     }
   }
 

@@ -8,7 +8,7 @@ import { PARTITIONS } from '../world/data.ts';
 import { canEndEarly } from '../world/fault-ends.ts';
 import type { Trouble } from '../world/faults.ts';
 import type { Node } from '../world/node.ts';
-import { EQUAL_WITHIN_MS, goneShareOf, type World } from '../world/twin.ts';
+import { EQUAL_WITHIN_MS, missedShareOf, type World } from '../world/twin.ts';
 import type { Judged } from './findings.ts';
 import { actionsOn, blockedReplacements, faultsDuring, wasUnhealthy } from './ground-truth.ts';
 import { isSecondFailure, isWrongAfterWait } from './second-failure.ts';
@@ -58,7 +58,7 @@ const wasDataAtRisk = (judged: Judged, member: Node, atMs: number): boolean => {
  * session is gone because of that.
  */
 const isReplacementBlocked = (judged: Judged): boolean =>
-  goneShareOf(judged.played) <= goneShareOf(judged.comparison!.twin) &&
+  !judged.comparison!.losesMore &&
   blockedReplacements(judged).some(({ member, atMs }) => {
     const isFailing = member.badSinceMs !== null || member.waves !== null;
     return isFailing && (member.process !== 'dead' || member.hasExited) && wasDataAtRisk(judged, member, atMs);
@@ -86,14 +86,14 @@ const isReplacementBooting = (judged: Judged): boolean => {
   );
 };
 
-/** A failover switched the traffic, and lost no more than the sessions whose owners were unhealthy then. */
+/** A failover switched the traffic without the sessions whose owners were unhealthy then, and destroyed none of them. */
 const isLeftBehind = ({ played, comparison }: Judged): boolean => {
   const switched = played.acts.find(({ act }) => act.kind === 'switch');
   const lostAtMs = played.users.lossesAtMs.find((atMs) => atMs >= (switched?.atMs ?? Infinity));
-  if (comparison!.by !== 'sessions' || lostAtMs === undefined) return false;
+  if (comparison!.by !== 'sessions' || comparison!.destroysMore || lostAtMs === undefined) return false;
   const before = played.users.lostShares.findLast(({ atMs }) => atMs < lostAtMs)?.share ?? 0;
   const unreadable = played.users.unreadableAtSwitch;
-  return unreadable > 0 && Math.round((goneShareOf(played) - before) * PARTITIONS) <= unreadable;
+  return unreadable > 0 && Math.round((missedShareOf(played) - before) * PARTITIONS) <= unreadable;
 };
 
 export const TRADE_OFFS: readonly TradeOff[] = [

@@ -25,7 +25,10 @@ export const FASTEST_CHECK: HealthCheck = { intervalMs: 5_000, healthyCount: 2, 
 export interface Size {
   readonly nodes: number;
   readonly bootMs: number;
+  /** The time from a member's last heartbeat until its peers drop it. Real members take 55 to 65 s for a timeout of 60. */
   readonly heartbeatMs: number;
+  /** The time from the end of a pause or a split until the sides have merged; default 12 s. Real members take up to 180 s. */
+  readonly mergeMs?: number;
   /** How long the migration of all partitions takes after a change of the member list. */
   readonly resyncMs: number;
   /** The synchronous backups of each partition; default 1. */

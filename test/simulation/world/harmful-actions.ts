@@ -20,7 +20,6 @@ import {
   NEVER,
   type Node,
 } from './node.ts';
-import { MERGE_MS } from './nodes.ts';
 import { duringPause, overruledForGroup, overruledForMember, TICK_MS } from './operator-control.ts';
 import { isAutomaticStop, type Remedies, TRIAL_AFTER_MS } from './remedies.ts';
 import type { Truth } from './world.ts';
@@ -99,7 +98,8 @@ const harmToMember = (truth: Truth, act: Action, target: Node, record: State | n
   const isAside = record?.aside.some(({ instanceId }) => instanceId === target.instanceId);
   // A deregistration is excused if the member or its zone has only just recovered, because the next round registers the
   // member again. After a network partition, either side may be the majority until the two have merged.
-  const isBack = servesFor(truth, target) < UNSEEN_MS || truth.lasted('cut', truth.nowMs - MERGE_MS - UNSEEN_MS);
+  const { mergeMs } = truth.groups[target.side];
+  const isBack = servesFor(truth, target) < UNSEEN_MS || truth.lasted('cut', truth.nowMs - mergeMs - UNSEEN_MS);
   // A target that is already deregistered loses nothing by a second request.
   const isHarmless = isBack || target.badSinceMs !== null || target.deregisteredAtMs !== NEVER;
   if (

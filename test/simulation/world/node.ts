@@ -172,6 +172,10 @@ export const isHostUp = (node: Node, nowMs: number): boolean =>
 
 export const isGoneForGood = ({ hostGone, offlineUntilMs }: Node): boolean => hostGone && offlineUntilMs === NEVER;
 
+/** Whether the process has ended or will end without serving its data again. A pause ends, but a hang does not. */
+export const cannotReturn = (node: Node): boolean =>
+  node.terminatedAtMs !== NEVER || isGoneForGood(node) || (node.process === 'hung' && node.pauseUntilMs === NEVER);
+
 export const isPoweredOff = ({ poweredOff }: Node, nowMs: number): boolean =>
   poweredOff !== null && nowMs < poweredOff.toMs;
 

@@ -31,8 +31,8 @@ export const DRAIN_MS = 8_000;
  * heartbeat timeout instead.
  */
 const BREAK_MS = 400;
-/** The time from the end of a network partition until the smaller cluster has merged into the larger one. */
-export const MERGE_MS = 12_000;
+/** The shortest time from the end of a pause or a network partition until the clusters have merged. */
+const MERGE_MS = 12_000;
 
 /** The time from asking systemd to start the service until its JVM runs. */
 const SPAWN_MS = 1_000;
@@ -136,6 +136,10 @@ export class Nodes {
 
   failToStart(node: Node, nowMs: number): void {
     this.#die(node, 'failed', nowMs);
+  }
+
+  get mergeMs(): number {
+    return this.size.mergeMs ?? MERGE_MS;
   }
 
   cutOf(node: Node): object | undefined {
@@ -247,7 +251,7 @@ export class Nodes {
   /** Makes a member that its peers have dropped run alone until it merges back into the cluster. */
   #isolate(node: Node, nowMs: number): void {
     this.#lists.join(node, [], nowMs);
-    node.mergesAtMs = nowMs + MERGE_MS;
+    node.mergesAtMs = nowMs + this.mergeMs;
     turn(node, 'island', nowMs);
   }
 
@@ -283,7 +287,7 @@ export class Nodes {
       if (findsPeers || this.#viewer(nowMs) === undefined) this.#join(node, nowMs);
       else {
         this.#isolate(node, nowMs);
-        Object.assign(node, { hasJoined: true, isAlone: true, mergesAtMs: this.undiscoveredUntilMs + MERGE_MS });
+        Object.assign(node, { hasJoined: true, isAlone: true, mergesAtMs: this.undiscoveredUntilMs + this.mergeMs });
       }
     }
   }
@@ -407,7 +411,7 @@ export class Nodes {
   #liveSevered(node: Node, nowMs: number): void {
     if (nowMs >= node.droppedAtMs) {
       this.#isolate(node, nowMs);
-      node.mergesAtMs = node.severedUntilMs + MERGE_MS;
+      node.mergesAtMs = node.severedUntilMs + this.mergeMs;
     } else if (nowMs >= node.severedUntilMs) {
       node.severedUntilMs = -NEVER;
       // A member whose zone has been cut off meanwhile stays apart until that cut ends.
@@ -458,7 +462,7 @@ export class Nodes {
       const apart = there.filter(({ process }) => process === 'cut');
       const inside = there.filter(({ zone }) => zone === cut.zone);
       const merging = apart.length > 0 ? apart : inside;
-      if (cut.isSplit) this.#merging = { nodes: merging, atMs: nowMs + MERGE_MS };
+      if (cut.isSplit) this.#merging = { nodes: merging, atMs: nowMs + this.mergeMs };
       for (const node of apart) turn(node, cut.isSplit ? 'island' : 'up', nowMs);
     }
     if (this.#merging !== null && nowMs >= this.#merging.atMs) this.#merge(nowMs);

@@ -15,9 +15,11 @@ export type World = Pick<Played, 'truth' | 'users'>;
 export interface Comparison {
   /** `incomparable`: a fault met a member that ran only because of Quorate's actions. */
   readonly verdict: 'better' | 'equal' | 'worse' | 'incomparable';
-  /** The measure that decided. Sessions that are gone rank first, then those out of reach, then requests. */
+  /** The measure that decided. Destroyed entries rank first, then logouts, then sessions out of reach, then requests. */
   readonly by: 'sessions' | 'requests';
-  /** More sessions are gone for good than in the twin. Never set for an incomparable story. */
+  /** More entries are destroyed than in the twin. Never set for an incomparable story. */
+  readonly destroysMore: boolean;
+  /** That, or as many are destroyed and the serving cluster has lacked more sessions, if only for a while. */
   readonly losesMore: boolean;
   readonly detail: string;
   /** The world without Quorate. */
@@ -40,16 +42,21 @@ export const playTwin = (script: Script, timesMs: readonly number[] = []): World
   return { truth, users };
 };
 
-/**
- * The share of the sessions that is gone for good, as opposed to being held by a member that does not answer. Sessions
- * whose holders the cluster has all dropped are gone too, whether or not anything terminates those members.
- */
-export const goneShareOf = ({ users }: World): number => users.lostShares.at(-1)?.share ?? 0;
+/** The share of the entries that is gone for good, as opposed to being held by a member that may still return. */
+export const goneShareOf = ({ users }: World): number => users.destroyedShare;
+
+/** The share of the sessions that the serving cluster has lacked at some time, although a merge may have returned them. */
+export const missedShareOf = ({ users }: World): number => users.lostShares.at(-1)?.share ?? 0;
 
 const percent = (share: number): string => `${Number((100 * share).toFixed(1))} %`;
 
-const describe = (world: World): string =>
-  `${percent(world.users.unreachableShare)} of the sessions (${percent(goneShareOf(world))} for good) and ${Math.round(world.users.failedMs / 1_000)} s of requests`;
+const describe = ({ users }: World): string =>
+  [
+    `${percent(users.destroyedShare)} are destroyed`,
+    `${percent(users.loggedOutShare)} logged out`,
+    `${percent(users.unreachableShare)} out of reach`,
+    `and ${Math.round(users.failedMs / 1_000)} s of requests fail`,
+  ].join(', ');
 
 /** A deregistration of all targets meets every instance that has been launched by then. */
 const metOtherMembers = ({ troubles }: Script, played: World, twin: World): boolean => {
@@ -75,13 +82,20 @@ export const compareWithElbTwin = (script: Script, played: Played): Comparison =
   compare(script, played, playTwin({ ...script, hasElbChecks: true }, timesOf(played)));
 
 const compare = (script: Script, played: World, twin: World): Comparison => {
-  const gone = goneShareOf(played) - goneShareOf(twin);
-  const sessions = gone !== 0 ? gone : played.users.unreachableShare - twin.users.unreachableShare;
-  const by = Math.abs(sessions) > EPSILON ? 'sessions' : 'requests';
+  const excess = (shareOf: (world: World) => number): number => shareOf(played) - shareOf(twin);
+  const [gone, missed] = [excess(goneShareOf), excess(missedShareOf)];
+  const sessions = [
+    gone,
+    missed,
+    excess(({ users }) => users.loggedOutShare),
+    excess(({ users }) => users.unreachableShare),
+  ].find((each) => Math.abs(each) > EPSILON);
+  const by = sessions === undefined ? 'requests' : 'sessions';
   const [more, margin] =
-    by === 'sessions' ? [sessions, 0] : [played.users.failedMs - twin.users.failedMs, EQUAL_WITHIN_MS];
-  const detail = `users lose ${describe(played)}; without Quorate, ${describe(twin)}`;
-  if (metOtherMembers(script, played, twin)) return { verdict: 'incomparable', by, losesMore: false, detail, twin };
+    sessions === undefined ? [played.users.failedMs - twin.users.failedMs, EQUAL_WITHIN_MS] : [sessions, 0];
+  const detail = `of the sessions, ${describe(played)}; without Quorate, ${describe(twin)}`;
+  if (metOtherMembers(script, played, twin))
+    return { verdict: 'incomparable', by, destroysMore: false, losesMore: false, detail, twin };
   const verdict = more > margin ? 'worse' : more < -margin ? 'better' : 'equal';
-  return { verdict, by, losesMore: gone > 0, detail, twin };
+  return { verdict, by, destroysMore: gone > 0, losesMore: (gone || missed) > 0, detail, twin };
 };
