@@ -190,7 +190,9 @@ const newOutage = (situation: Diagnosed, node: Diagnosis): HostOutage => {
     // answer one query.
     graceFromMs: Math.max(
       isNewcomer ? memory.firstSeenMs : sinceMs,
-      nowMs + HOST_ANSWER_MS - memberGraceOf(situation.policy, activeGroupState(state), node.instanceId),
+      nowMs +
+        HOST_ANSWER_MS -
+        memberGraceOf(situation.policy, activeGroupState(state), node.instanceId, situation.observation),
     ),
   };
 };
@@ -210,7 +212,7 @@ const outageAfter = (situation: Diagnosed, outage: HostOutage, node: Diagnosis):
   // An operator may reboot a member that has been unhealthy for minutes. The grace period then restarts when its port
   // stops being open. A process that has outlived a whole grace period is no part of a crash loop.
   const known = hostOf(state, node.instanceId)?.outage;
-  const graceMs = memberGraceOf(situation.policy, activeGroupState(state), node.instanceId);
+  const graceMs = memberGraceOf(situation.policy, activeGroupState(state), node.instanceId, situation.observation);
   const hasRun = known !== undefined && (!known.mayRestart || nowMs - known.changedAtMs >= graceMs);
   const hasJustGone = hasRun && outage.port === 'open' && port !== 'open';
   const isHostStart = outage.port === 'unreachable' && port === 'closed' && outage.hasHostStarted !== true;

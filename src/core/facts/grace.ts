@@ -11,7 +11,7 @@ import type { Observation } from '../model/observation.ts';
 import { instanceIn } from '../model/observation.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
 import { isSame } from '../model/observed/identity.ts';
-import type { Instance } from '../model/observed/inventory.ts';
+import { type Instance, isInOwnStandby } from '../model/observed/inventory.ts';
 import { unfinishedRestarts } from '../model/restarts.ts';
 import { activeGroupState, hostOf } from '../model/state.ts';
 import type { GroupState, MemberState } from '../model/stored/group.ts';
@@ -52,9 +52,16 @@ export const graceOf = (
   );
 
 /** A process that answers but has never joined may be the first one or a restarted one, so it gets the longer grace. */
-export const memberGraceOf = (policy: Policy, group: GroupState, instanceId: InstanceId): number => {
+export const memberGraceOf = (
+  policy: Policy,
+  group: GroupState,
+  instanceId: InstanceId,
+  { inventory }: Observation,
+): number => {
   const { hasWorked = true, coreUuid } = group.nodes[instanceId] ?? {};
-  if (!hasWorked) return graceOf(policy, group, 'boot');
+  // While a graceful replacement keeps an instance in Standby, the new instance is its spare.
+  if (!hasWorked)
+    return graceOf(policy, group, inventory.ok && inventory.value.instances.some(isInOwnStandby) ? 'planned' : 'boot');
   return Math.max(graceOf(policy, group, 'restart'), coreUuid === null ? graceOf(policy, group, 'boot') : 0);
 };
 
@@ -70,7 +77,7 @@ export const graceStateOf = (
   // The next process has not started yet, so only `graceEndOf` can tell.
   if (memory.hasWorked && memory.refusedAtMs === nowMs) return 'unknown';
   const fromMs = Math.max(graceBeginsAtMs(instance, memory, nowMs), memory.hasWorked ? memory.uuidSinceMs : 0);
-  if (nowMs - fromMs >= memberGraceOf(policy, group, instanceId)) return 'none';
+  if (nowMs - fromMs >= memberGraceOf(policy, group, instanceId, observation)) return 'none';
   return memory.hasWorked ? 'restart' : 'boot';
 };
 
@@ -87,7 +94,7 @@ export const graceEndOf = (diagnosed: Diagnosed, node: Pick<Diagnosis, 'instance
   const bootMs = instance && memory ? graceBeginsAtMs(instance, memory, observation.nowMs) : 0;
   return (
     Math.max(fromMs ?? node.suspicion?.sinceMs ?? observation.nowMs, bootMs) +
-    memberGraceOf(policy, activeGroupState(state), node.instanceId)
+    memberGraceOf(policy, activeGroupState(state), node.instanceId, observation)
   );
 };
 

@@ -216,8 +216,8 @@ interface FenceUpdate {
 
 /**
  * Maintains all fences, independently of the evictions: retries hosts that have not answered, renews a fence while its
- * victim may be alive, and lifts it as soon as it is no longer needed. A safety rule can block a retry or a renewal,
- * but never the lifting of a fence.
+ * victim may be alive, and lifts it as soon as it is no longer needed. A pause or a lack of evidence blocks a retry, but
+ * neither the lifting of a fence nor the renewal of one that is applied: its victim would merge stale data.
  */
 export const maintainFences = (tick: PlanContext): FenceUpdate => {
   const { fences } = tick.state;
@@ -242,12 +242,14 @@ const maintainFence = (tick: PlanContext, asked: Fence, inventory: Inventory): F
     (each) => isNeededFor(each, before, victim) || (each.fence === asked.fence && hasUnrecordedFence(tick, each)),
   );
   const isLifting = !isNeeded || before.hosts.some((host) => host.wanted === 'lift');
-  // The fence is neither renewed nor extended while all actions are blocked, or if the victim's instance is outside the
-  // group. The opt-in tag rule (I11) forbids acting on such an instance.
-  const isFrozen = tick.holds.length > 0 || outside.includes(asked.instanceId) || isInDoubt(tick, before);
-  const wide = isFrozen
-    ? before
-    : extendedToPeers(renewed(policy, before, nowMs), reachablePeers(tick, asked.instanceId));
+  // Shadow mode has no permission to send commands, and the opt-in tag rule (I11) forbids acting on an instance outside
+  // the group.
+  const isBarred = policy.mode === 'shadow' || outside.includes(asked.instanceId) || isInDoubt(tick, before);
+  const isHeld = isBarred || tick.holds.length > 0;
+  const current = isBarred || (isHeld && !isApplied(before)) ? before : renewed(policy, before, nowMs);
+  const wide = isHeld ? current : extendedToPeers(current, reachablePeers(tick, asked.instanceId));
+  // Only a renewal sets `wasApplied`.
+  const isFrozen = isBarred || (isHeld && current.wasApplied !== true);
   const due = isLifting ? rollBackFence(before) : wide;
   // A terminated host has no firewall rule any more. A host that is only missing from one inventory still has it.
   const terminated = instances.filter(isTerminated).map(({ instanceId }) => instanceId);

@@ -12,7 +12,7 @@
 import { dataAccountOf } from '../data/account.ts';
 import { areLeftToHook, isAnyNoticeUnread, type Leaver, leaversOf } from '../data/departures.ts';
 import { backupsOf } from '../diagnosis/backups.ts';
-import { isDraining, isHeldByHook } from '../facts/instance.ts';
+import { isHeldByHook, isLeaving } from '../facts/instance.ts';
 import {
   type Action,
   type ActionOutcome,
@@ -49,6 +49,8 @@ const ANSWER_MS = 8_000;
  * this cluster was measured to need longer.
  */
 const TURN_MIN_MS = 8_000;
+/** After this many calls without an answer, the member is stopped although it may still get requests: its data matters more. */
+const DEREGISTRATIONS_MAX = 3;
 
 /**
  * Plans the next step of the handover.
@@ -124,11 +126,13 @@ const takeTurn = (tick: PlanContext, handover: Handover, leavers: readonly Leave
   if (leaver === undefined || handover.isReadable !== true) return idlePlan(tick, state);
   const { node, instance } = leaver;
   const known = handover.turn?.instanceId === node.instanceId ? handover.turn : targetOf(node);
-  const turn: Turn = isDraining(instance) ? { outSinceMs: handover.sinceMs, ...known } : known;
+  // Auto Scaling deregisters an instance that leaves the service, as for its termination or for Standby.
+  const turn: Turn = isLeaving(instance) ? { outSinceMs: handover.sinceMs, ...known } : known;
   const next = { ...state, handover: { ...handover, turn } };
   const aside = state.aside.find(isSame(node));
   if (turn.outSinceMs === undefined) {
-    const out = aside?.isOut === true ? { ...handover, turn: { ...turn, outSinceMs: nowMs } } : next.handover;
+    const isOut = aside !== undefined && (aside.isOut || (aside.deregistrations ?? 0) >= DEREGISTRATIONS_MAX);
+    const out = isOut ? { ...handover, turn: { ...turn, outSinceMs: nowMs } } : next.handover;
     const records = aside === undefined ? [...state.aside, restartRecordOf(tick, node)] : state.aside;
     return idlePlan(tick, { ...state, handover: out, aside: records });
   }

@@ -35,6 +35,7 @@ import { type InstanceId, isSame, targetOf } from '../model/observed/identity.ts
 import { type Instance, type Inventory, isDrained, isInOwnStandby } from '../model/observed/inventory.ts';
 import { activeGroupState, type State, withCommandResult, withGroupState, withNode } from '../model/state.ts';
 import type { GracefulReplacement } from '../model/stored/eviction.ts';
+import { DEFAULT_POLICY } from '../policy.ts';
 import { blocksLastTarget } from '../safety/last-target.ts';
 import { blocksReplacement, blocksSharedInstance } from '../safety/operator-intent.ts';
 import { blocksFor, blocksRemoval } from '../safety/permit.ts';
@@ -193,9 +194,9 @@ const waitForSpare = (tick: PlanContext, retirement: GracefulReplacement, instan
   const { policy, state, observation } = tick;
   const isOut = isInOwnStandby(instance);
   if (isOut && hasSpareJoined(tick, retirement)) return beginBackupSync(tick, retirement);
-  // The deadline allows for the configured grace period, so it grows by as much as the group's own is longer.
+  // The deadline allows for a grace period of up to the default, so it grows by as much as the spare's is longer.
   const graceMs = graceOf(policy, activeGroupState(state), 'planned');
-  const deadlineMs = policy.spareDeadlineMs + graceMs - policy.startupGraceMs;
+  const deadlineMs = policy.spareDeadlineMs + graceMs - Math.min(policy.startupGraceMs, DEFAULT_POLICY.startupGraceMs);
   if (observation.nowMs >= retirement.phaseSinceMs + deadlineMs) return enterPhase(tick, retirement, 'undo');
   return isOut || retirement.isAsked
     ? idlePlan(tick, state)

@@ -32,7 +32,7 @@ const FORWARD_MS = POLICY.killDeadlineMs + POLICY.lateAfterMs + 1_500;
 /** A cut between members shows in the next peer checks, and counts when it has lasted for the fault tolerance. */
 const CUT_UNSEEN_MS = UNSEEN_MS + POLICY.faultToleranceMs;
 
-const PHASES_WITH_KILLS = ['launch', 'form', 'copy', 'isolate'];
+const PHASES_WITH_KILLS = ['launch', 'form', 'copy', 'isolate', 'level'];
 
 /** @returns why the action is harmful at the moment it is performed; `null` if it is not */
 export const harmOf = (truth: Truth, act: Action, record: State | null, remedies: Remedies): Violation | null => {
@@ -126,7 +126,10 @@ const harmToMember = (truth: Truth, act: Action, target: Node, record: State | n
     return isAside === true && act.kind === 'deregister'
       ? violation('healthy-member', `has served for ${servesFor(truth, target)} ms`)
       : violation('no-record', 'has no record (I6)');
-  const paused = duringPause(truth);
+  // A pause must not let a fenced process back in.
+  const isKeptOut =
+    act.kind === 'fence' && record.fences.some(({ fence, wasApplied }) => fence === act.fence && wasApplied);
+  const paused = isKeptOut ? null : duringPause(truth);
   if (paused !== null || act.kind === 'register') return paused;
   // A graceful replacement may target a healthy member. guarantee.ts checks that no data is lost.
   if (!eviction && (!record.failover || record.retirement?.instanceId === target.instanceId)) return null;

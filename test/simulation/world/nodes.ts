@@ -32,7 +32,7 @@ export const DRAIN_MS = 8_000;
  */
 const BREAK_MS = 400;
 /** The shortest time from the end of a pause or a network partition until the clusters have merged. */
-const MERGE_MS = 12_000;
+export const MERGE_MS = 12_000;
 
 /** The time from asking systemd to start the service until its JVM runs. */
 const SPAWN_MS = 1_000;

@@ -154,7 +154,7 @@ describe('a fence whose eviction is unconfirmed', () => {
 
 it.each<[string, boolean, Change]>([
   ['its victim still fails', true, all()],
-  ['the fleet is paused', false, paused],
+  ['the fleet is paused', true, paused],
   ['its victim runs outside the group', false, inventory([1, 2], ['i-3'])],
   ['the fenced master has recovered after the step failed', true, all(stepFailed, recovered)],
 ])('a fence that expires soon is renewed when %s: %s', (_, isRenewed, change) => {
