@@ -44,6 +44,7 @@ import { SPARE } from './spare.ts';
 import { SSM } from './ssm.ts';
 import { TAKEN_OUT } from './taken-out.ts';
 import { TOGETHER } from './together.ts';
+import { unnamedMap } from './unnamed-map.ts';
 
 const replacing = (scenarios: readonly Scenario[]): readonly Scenario[] =>
   scenarios.map((scenario) => ({ ...scenario, replaces: true }));
@@ -65,7 +66,7 @@ export const THEMES: readonly Theme[] = [
   { title: 'AWS or the controller fails as well', scenarios: replacing(DISTURBED) },
   { title: 'The schedule is down: alarms and operator commands', scenarios: replacing(DOORS) },
   { title: 'Quorum loss and total loss', scenarios: [...QUORUM, totalLossWithSnapshots, ec2Terminates] },
-  { title: 'Failover and switchover', scenarios: replacing(FAILOVER_SCENARIOS) },
+  { title: 'Failover and switchover', scenarios: replacing([...FAILOVER_SCENARIOS, unnamedMap]) },
   { title: 'Failover behind common load balancer set-ups', scenarios: BALANCERS },
   { title: 'Short faults that can split a tuned cluster', scenarios: BLIPS },
   { title: 'No member may be evicted', scenarios: [...SPARE, ...TOLERATED] },

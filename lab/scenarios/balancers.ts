@@ -7,9 +7,9 @@ import {
   routeByFirstRule,
 } from '../aws/world/balancer-set-ups.ts';
 import { PLAN } from '../run/interfaces.ts';
-import { calls, said } from './evidence.ts';
+import { calls, kills, said } from './evidence.ts';
 import { plannedSwitchover } from './failover.ts';
-import { quorumLoss } from './quorum.ts';
+import { hungFailover } from './quorum.ts';
 import type { Played, Scenario } from './scenario.ts';
 import { moved } from './standby.ts';
 
@@ -22,12 +22,13 @@ const createdRules = (played: Played, wanted: number): readonly string[] => {
 
 const victimsDeregistered = (played: Played): readonly string[] =>
   played.victims
+    .filter((victim) => kills({ ...played, victim }).length > 0)
     .map(({ instanceId }) => instanceId)
     .filter((id) => calls(played, { action: 'DeregisterTargets', about: new RegExp(id) }).length === 0)
     .map((id) => `${id} was not deregistered`);
 
 const behindWaf: Scenario = {
-  ...quorumLoss,
+  ...hungFailover,
   name: 'failover-behind-waf',
   title: 'Two of three members hang, behind AWS WAF with sticky sessions and a management port',
   story:
@@ -52,7 +53,7 @@ const behindWaf: Scenario = {
 };
 
 const behindLogin: Scenario = {
-  ...quorumLoss,
+  ...hungFailover,
   name: 'failover-behind-login',
   title: 'Two of three members hang, behind a listener that authenticates users',
   story:

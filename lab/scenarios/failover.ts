@@ -5,8 +5,8 @@ import { CLUSTER, GROUP, STANDBY } from '../aws/world/world.ts';
 import { toService } from '../aws/world/world-security.ts';
 import { PLAN } from '../run/interfaces.ts';
 import type { Stage } from '../run/stage/stage.ts';
-import { commandsOfKind, controllerOf, each, KILL, type Step, said, soon, wake } from './evidence.ts';
-import { all, quorumLoss } from './quorum.ts';
+import { commandsOfKind, controllerOf, each, type Step, said, soon, wake } from './evidence.ts';
+import { all, hungFailover, quorumLoss } from './quorum.ts';
 import { type Played, type Scenario, WITHOUT_LAST_COPY_WAIT } from './scenario.ts';
 import { ended, leftovers, moved, replicationFunctionOf, sendFleetCommand, stayed } from './standby.ts';
 
@@ -25,7 +25,7 @@ const standbyFailsToForm: Scenario = {
 };
 
 const standbyJoinsTheOldCluster: Scenario = {
-  ...quorumLoss,
+  ...hungFailover,
   name: 'standby-joins-the-old-cluster',
   title: 'Two of three members hang, and the standby joins the old cluster',
   story:
@@ -95,7 +95,6 @@ const begins = (phase: string): Step => ({
  */
 const STEPS: Readonly<Record<string, Step>> = {
   launch: { action: 'UpdateAutoScalingGroup', about: new RegExp(`"${STANDBY}"`) },
-  'the kill of the sick': KILL,
   'the rule for verifying': { action: 'CreateRule' },
   copy: { action: 'Invoke', about: /courier"/ },
   'the word before the switch': begins('switch'),
@@ -109,7 +108,7 @@ const STEPS: Readonly<Record<string, Step>> = {
 const deathsOf = new WeakMap<Stage, string[]>();
 
 const controllerKilled: Scenario = {
-  ...quorumLoss,
+  ...hungFailover,
   name: 'controller-killed-during-failover',
   title: 'Two of three members hang, and the controller crashes at every failover step',
   story:
@@ -146,7 +145,7 @@ const POLL_EVERY_MS = 100;
 const LIVES_FOR_MS = 1_500;
 
 const courierKilled: Scenario = {
-  ...quorumLoss,
+  ...hungFailover,
   name: 'courier-killed',
   title: 'Two of three members hang, and session replication crashes',
   story:
@@ -182,7 +181,7 @@ const courierKilled: Scenario = {
 const NO_ROOM_FOR_MS = 40_000;
 
 const noCapacity: Scenario = {
-  ...quorumLoss,
+  ...hungFailover,
   name: 'no-capacity',
   title: 'Two of three members hang, and EC2 has insufficient capacity',
   story:

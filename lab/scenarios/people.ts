@@ -6,7 +6,7 @@ import type { Stage } from '../run/stage/stage.ts';
 import { functionOf } from './evidence.ts';
 
 export interface Request {
-  readonly kind: 'evict' | 'replace' | 'move' | 'failover' | 'abort' | 'pause' | 'resume';
+  readonly kind: 'evict' | 'replace' | 'move' | 'failover' | 'abort' | 'retire' | 'pause' | 'resume';
   readonly instanceId?: string;
   readonly reason?: string;
   readonly untilMs?: number | null;

@@ -15,7 +15,7 @@ import {
   type Scenario,
   TOTAL_LOSS_GOAL_MS,
 } from './scenario.ts';
-import { isSettled, leftovers, moved } from './standby.ts';
+import { isSettled, isSettledOnceRetired, leftovers, moved } from './standby.ts';
 
 const MAJORITY_OF_THREE = 2;
 /** How much longer the wait for a last copy is than the tolerance and the confirmation of the loss. */
@@ -46,6 +46,12 @@ export const quorumLoss: Scenario = {
   strike: async ({ faults }, { victims }) => await at(all(victims, (id) => faults.hang(id))),
   expect: moved,
 };
+
+/**
+ * The same fault in a failover that copies the sessions. The survivor's backups are readable only once Hazelcast has
+ * dropped the hung members, so the heartbeat timeout is that of the versions whose sessions can be copied.
+ */
+export const hungFailover: Scenario = { ...quorumLoss, heartbeatS: 60, isOver: isSettledOnceRetired };
 
 export const all = async (
   nodes: readonly FleetMember[],
@@ -256,7 +262,7 @@ const rebuildElb: Scenario = {
 };
 
 export const QUORUM: readonly Scenario[] = [
-  { ...quorumLoss, wholeGoalMs: QUORUM_GOAL_MS + WAIT_EXTRA_MS, whenRecommended: RESTARTED_IN_PLACE },
+  { ...hungFailover, wholeGoalMs: QUORUM_GOAL_MS + WAIT_EXTRA_MS, whenRecommended: RESTARTED_IN_PLACE },
   majorityHang,
   { ...quorumLossMetaspace, wholeGoalMs: QUORUM_GOAL_MS },
   quorumLossRepairable,

@@ -4,6 +4,7 @@ import { GROUP, STANDBY } from '../aws/world/world.ts';
 import { flipsOf } from '../measure/flips.ts';
 import type { RuleSpec } from '../run/interfaces.ts';
 import type { Stage } from '../run/stage/stage.ts';
+import { mailed } from './notifications.ts';
 import { command } from './people.ts';
 import type { Played } from './scenario.ts';
 
@@ -11,6 +12,23 @@ const SIDES = [GROUP, STANDBY];
 
 /** Whether one group gets all traffic, the other is empty or draining, and the failover has left nothing behind. */
 export const isSettled = (stage: Stage): boolean => leftovers(stage).length === 0;
+
+/** Whether a message has said that the old group is kept. */
+export const isKept = (stage: Stage): boolean => mailed(stage, /group is kept, because/).length === 0;
+
+const retiring = new WeakSet<Stage>();
+
+/**
+ * The same as `isSettled`, with an operator who retires the old group if it is kept. That is so while its hung members
+ * run, and Quorate kills those only if they stall the survivor (docs/adr/0019), which depends on a race in Hazelcast.
+ */
+export const isSettledOnceRetired = (stage: Stage): boolean => {
+  if (isKept(stage) && !retiring.has(stage)) {
+    retiring.add(stage);
+    sendFleetCommand(stage, 'retire');
+  }
+  return isSettled(stage);
+};
 
 /** The part of a group that these checks read. */
 interface GroupState {
@@ -93,7 +111,7 @@ export const stayed = (played: Played): readonly string[] => ended(played, GROUP
  * Sends an operator command for the whole fleet, without waiting for the response.
  * @returns the time at which the command was sent
  */
-export const sendFleetCommand = (stage: Stage, kind: 'move' | 'failover' | 'abort'): number => {
+export const sendFleetCommand = (stage: Stage, kind: 'move' | 'failover' | 'abort' | 'retire'): number => {
   command(stage, { kind, reason: 'the scenario says so' }).catch((error: unknown) =>
     console.error(`order ${kind}:`, error),
   );

@@ -91,6 +91,8 @@ export interface Fleet {
    */
   readonly sessions: {
     readonly maps: readonly string[];
+    /** The maps and queues that are not copied, and whose entries do not keep the old group. */
+    readonly discard: readonly string[];
     readonly entriesPerS: number;
     /** A map entry with less than this time left to live is not copied. */
     readonly leastTtlMs: number;

@@ -217,9 +217,10 @@ const toMemory = ({ memory }: FleetEntry): Fleet['memory'] =>
 
 const toSessions = ({ sessions }: FleetEntry): Fleet['sessions'] => {
   if (sessions === undefined) return null;
-  const { maps, entriesPerS, leastTtl, vault } = sessions;
+  const { maps, discard = [], entriesPerS, leastTtl, vault } = sessions;
   return {
     maps: [...new Set(maps)],
+    discard,
     entriesPerS,
     leastTtlMs: leastTtl,
     vault:

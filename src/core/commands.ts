@@ -5,7 +5,7 @@
  * rate limit.
  */
 
-import { begin, chooseRecoveryPath, type RecoveryPath, requiredSize } from './failover/begin.ts';
+import { begin, canBeForced, chooseRecoveryPath, force, type RecoveryPath, requiredSize } from './failover/begin.ts';
 import { beginRetiringGroup, blocksRetiringGroup } from './failover/retained.ts';
 import { abort } from './failover/transitions.ts';
 import { hasTrafficLeft } from './group-by-tag.ts';
@@ -149,7 +149,7 @@ const blocksFleetCommand = (
   way: RecoveryPath,
 ): readonly SafetyBlock[] => [
   ...tick.holds,
-  ...(tick.state.failover === null ? [] : [BUSY_FAILOVER]),
+  ...(tick.state.failover === null || (kind === 'failover' && canBeForced(tick.state)) ? [] : [BUSY_FAILOVER]),
   ...blocksSwitchCommand(tick, kind, way),
 ];
 
@@ -167,6 +167,7 @@ const decideFleetCommand = (tick: PlanContext, order: OperatorCommand): PlanAndS
   const unread = holds.length > 0 ? [] : way.against.filter((block) => ruleOf(block).isDoubt);
   if ((isTransient || unread.length > 0) && observation.nowMs < order.atMs + TRANSIENT_BLOCK_WAIT_MS) return null;
   if (holds.length > 0) return refusedBy(tick, order, holds);
+  if (state.failover !== null) return force(accepted(tick, order, state.failover.path), state.failover, order.id);
   // A cluster that has quorum can wait for another command, so a failed read is no reason to rebuild it.
   if (unread.length > 0 && kind === 'order') return refusedBy(tick, order, unread);
   const isPlanned = order.kind === 'move';

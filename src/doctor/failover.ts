@@ -132,7 +132,7 @@ const capacityProblems = (context: CheckContext, standby: GroupSetup): readonly 
 
 const retainedProblems = (context: CheckContext, { name, desired }: GroupSetup): readonly Check[] => {
   if (context.row.state?.retained !== undefined) {
-    const fix = 'retire them when their sessions are no longer needed';
+    const fix = 'retire them when their data is no longer needed';
     const commands = [quorate(context, 'retire --reason "free the standby"')];
     return [failed('retained', `standby ${name} still runs the members of the last failover`, { fix, commands })];
   }

@@ -5,13 +5,22 @@
 
 import { forManualRetry } from '../aws/sdk/failure.ts';
 import { latestSnapshotAgeMs } from '../core/data/snapshot.ts';
-import { describeMapSize, describeWrongMapNames } from '../core/model/map-sizes.ts';
+import { describeMapSize, describeUnnamed, describeWrongMapNames, UNNAMED_REMEDY } from '../core/model/map-sizes.ts';
 import type { ReplicationCheck } from '../core/model/replication-check.ts';
 import { seconds } from '../core/seconds.ts';
 import { shell } from '../core/shell.ts';
 import { type CheckContext, unread } from './context.ts';
 import { aws, missingRules, REDEPLOY } from './fixes.ts';
-import { type Check, type Fix, failed, notChecked, notConfigured, passed, ruledOutByShadow } from './report.ts';
+import {
+  type Check,
+  type Fix,
+  failed,
+  notChecked,
+  notConfigured,
+  passed,
+  ruledOutByShadow,
+  warning,
+} from './report.ts';
 import { checkSessionSize } from './session-size.ts';
 
 const NO_MAPS = 'no session maps, so a failover logs all users out';
@@ -38,6 +47,7 @@ export const checkSessions = async (context: CheckContext): Promise<readonly Che
     ...(bucket?.ok === false ? [await bucketFailure(context, bucket.error)] : []),
     ...(bucket?.ok === true ? snapshotChecks(context, restore) : []),
     await checkMaps(context, reply.value),
+    ...checkUnnamed(reply.value),
     ...checkSessionSize(context.fleet, reply.value),
   ];
 };
@@ -90,6 +100,14 @@ const checkMaps = async (context: CheckContext, { member, maps }: ReplicationChe
   return named.some(({ size }) => size !== null && size > 0)
     ? passed('maps', sizes)
     : notChecked('maps', `${sizes}, so the name is unproven: log in once, and run doctor again`);
+};
+
+/** Such data does not stop a failover, so this is only a warning. */
+const checkUnnamed = ({ maps }: ReplicationCheck): readonly Check[] => {
+  const unnamed = maps.ok ? describeUnnamed(maps.value) : null;
+  return unnamed === null
+    ? []
+    : [warning('unnamed-maps', `a failover will keep the old group for ${unnamed}. ${UNNAMED_REMEDY}`)];
 };
 
 const openService = async (context: CheckContext, service: 'dynamodb' | 's3'): Promise<Fix> => {

@@ -11,7 +11,7 @@ import { diagnose } from '../core/diagnosis/diagnose.ts';
 import { type BalancerCheck, judgeRequests } from '../core/failover/balancer-check.ts';
 import { chooseRecoveryPath, requiredSize } from '../core/failover/begin.ts';
 import { readableMembersOf } from '../core/failover/sessions.ts';
-import { MapSize } from '../core/model/map-sizes.ts';
+import { describeUnnamed, MapSize } from '../core/model/map-sizes.ts';
 import type { Fallible } from '../core/model/observed/fallible.ts';
 import { oppositeGroup } from '../core/model/observed/identity.ts';
 import type { ReplicationCheck } from '../core/model/replication-check.ts';
@@ -46,6 +46,8 @@ export const FailoverReport = v.object({
   vault: v.nullable(v.string()),
   /** The named maps, then the cluster's other maps; `null`: they were not listed. */
   maps: v.optional(v.nullable(list(MapSize)), null),
+  /** Why the old group would be kept although its sessions are copied. Absent: no such reason is known. */
+  oldGroup: v.exactOptional(v.string()),
   /** How long the sessions take to copy or to restore, as text. `null`: none would be, or their size is unknown. */
   duration: v.optional(v.nullable(v.string()), null),
   steps: list(v.string()),
@@ -88,6 +90,7 @@ export const failoverReport = (
   // the loss is already known.
   const isCopying = path === 'move' && readableMembersOf(decision.state, before.active).length > 0;
   const { expected, obstacle } = isCopying ? forecast : NO_FORECAST;
+  const unnamed = isCopying ? describeUnnamed(forecast.maps ?? []) : null;
   const copy = path === 'move' ? predictCopy(policy, diagnosed.state, facts) : null;
   const answerIn = (mode: Policy['mode']): DryRunResult =>
     withObstacle(
@@ -110,6 +113,7 @@ export const failoverReport = (
     because: recovery.because,
     expected: expected ?? recovery.expected,
     maps: forecast.maps,
+    ...(unnamed !== null && { oldGroup: `kept until quorate retire, because it holds ${unnamed}` }),
     duration: expected === null ? (copy?.duration ?? null) : null,
     vault: describeSnapshots(diagnosed.state.vault, observation.nowMs),
     steps:
@@ -203,7 +207,7 @@ const standbyFailoverSteps = (
       : `verify: requests succeed on most members of the ${new_} group`,
     `switch: all traffic is routed to the ${new_} group`,
     `drain: requests on the ${old} group finish`,
-    `retire: the ${old} group is terminated, unless it holds sessions that were not copied; health checks resume`,
+    `retire: the ${old} group is terminated, unless it holds unnamed data or readable sessions that were not copied; health checks resume`,
   ];
 };
 

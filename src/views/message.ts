@@ -15,6 +15,7 @@ import { keptSuspended } from '../core/remediation/reversible/protection.ts';
 import { seconds } from '../core/seconds.ts';
 import { quorateCommand } from '../core/shell.ts';
 import { describeDataClaim, describeUsers } from '../text/claims.ts';
+import { oldGroupSentences } from '../text/old-group.ts';
 import { printable } from '../text/printable.ts';
 import { type Subject, subjectFromData } from '../text/subjects.ts';
 import { accountOf } from './briefing/actions.ts';
@@ -58,6 +59,7 @@ export const writeMessage = (
   if (moment === 'over') {
     const { title, lines, report, briefing } = closingOf(message);
     const more = [
+      ...oldGroupLines(state),
       ...suspensionLines(state),
       ...stepLines(briefing.step, flags),
       'Report:',
@@ -88,6 +90,7 @@ export const writeMessage = (
   const lines = [
     ...proseOf(briefing, also).map((line) => printable(line, LINE_MAX)),
     ...exitLines(incident),
+    ...(moment === 'advice' ? [] : oldGroupLines(state)),
     ...(message.topic === 'suspended' ? [] : suspensionLines(state)),
     ...stepLines(step, flags),
     ...(refresh === undefined ? [] : [`Refresh: ${refresh.text}.`, commandOf(refresh, flags)]),
@@ -161,6 +164,11 @@ const describeNextMessage = ({ moment, state, pause }: Message): string => {
   if (moment === 'advice') return `a reminder every ${seconds(ALERT_TIMES.repeatReminderMs)} while this lasts`;
   const isRepeated = problemsOf(situationOf(state, pause)).some((each) => each.level === 'page' && each.isRepeated);
   return `a message when it is over${isRepeated ? `, and a reminder every ${seconds(ALERT_TIMES.repeatPageMs)}` : ''}`;
+};
+
+const oldGroupLines = (state: State): readonly string[] => {
+  const [why, cost] = oldGroupSentences(state);
+  return why === undefined ? [] : [`Old group: ${why}.`, `Cost: ${cost}.`];
 };
 
 const suspensionLines = (state: State): readonly string[] => {

@@ -1,6 +1,7 @@
 /** The session replication function's read-only check of everything that a failover needs from it. */
 import { createReplicationRow, type ReplicationTable } from '../aws/store/replication-row.ts';
 import type { Fleet } from '../config/fleet.ts';
+import { withDiscarded } from '../core/model/map-sizes.ts';
 import type { Fallible } from '../core/model/observed/fallible.ts';
 import type { ReplicationCheck } from '../core/model/replication-check.ts';
 import { checkClusterMaps } from '../sessions/hazelcast/connect.ts';
@@ -34,7 +35,10 @@ export const checkReplication = async (
 
 const checkCluster = async (fleet: Fleet, end: GroupMembers): ReturnType<typeof checkClusterMaps> => {
   const side = end.nodes.length === 0 ? NO_MEMBERS : clusterAddressesOf(fleet, end);
-  return side.ok ? await checkClusterMaps(side.value, fleet.sessions?.maps ?? []) : { member: side, maps: side };
+  if (!side.ok) return { member: side, maps: side };
+  const { maps = [], discard = [] } = fleet.sessions ?? {};
+  const check = await checkClusterMaps(side.value, maps);
+  return check.maps.ok ? { ...check, maps: { ok: true, value: withDiscarded(check.maps.value, discard) } } : check;
 };
 
 const NO_MEMBERS = { ok: false, error: 'there is no healthy member to connect to' } as const;

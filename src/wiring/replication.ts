@@ -67,5 +67,7 @@ export const composeReplication = (): ((
 
 const idsOf = ({ nodes }: GroupMembers): readonly string[] => nodes.map(({ instanceId }) => instanceId);
 
-const limitsOf = (sessions: Fleet['sessions']): Pick<SessionCopyJob, 'maps' | 'entriesPerS' | 'leastTtlMs'> =>
+const limitsOf = (
+  sessions: Fleet['sessions'],
+): Pick<SessionCopyJob, 'maps' | 'discard' | 'entriesPerS' | 'leastTtlMs'> =>
   sessions ?? { maps: [], entriesPerS: Infinity, leastTtlMs: 0 };

@@ -1,6 +1,6 @@
 /** Formats `failover --dry-run`: the failover path, its steps and the expected loss. */
 
-import { describeMapSize, type MapSize } from '../../core/model/map-sizes.ts';
+import { describeMapSize, type MapSize, otherMapsInUse, UNNAMED_REMEDY } from '../../core/model/map-sizes.ts';
 import { quorateCommand } from '../../core/shell.ts';
 import type { FailoverReport } from '../../views/failover.ts';
 import { labelled, listed } from '../shared/layout.ts';
@@ -45,11 +45,13 @@ const actModeLines = (report: FailoverReport, terminal: Terminal): readonly stri
 const OTHER_MAPS_MAX = 10;
 
 const mapLines = (maps: readonly MapSize[]): readonly string[] => {
-  const others = maps.filter(({ isNamed }) => !isNamed).toSorted((a, b) => (b.size ?? 0) - (a.size ?? 0));
+  const others = [...otherMapsInUse(maps), ...maps.filter(({ isNamed, size }) => !isNamed && size === 0)];
   const more = others.length - OTHER_MAPS_MAX;
   return [
     ...maps.filter(({ isNamed }) => isNamed).map((map) => `${describeMapSize(map)}: copied`),
-    ...others.slice(0, OTHER_MAPS_MAX).map((map) => `${describeMapSize(map)}: not copied`),
+    ...others
+      .slice(0, OTHER_MAPS_MAX)
+      .map((map) => `${describeMapSize(map)}: ${map.isDiscarded ? 'discarded' : 'not copied'}`),
     ...(more > 0 ? [`${more} more, not copied: --json lists them`] : []),
   ];
 };
@@ -69,6 +71,7 @@ export const failoverLines = (report: FailoverReport, terminal: Terminal, flags:
     ...listed('would do', steps),
     ...labelled('lost', expected),
     ...listed('maps', mapLines(report.maps ?? [])),
+    ...(report.oldGroup === undefined ? [] : labelled('old group', `${report.oldGroup}. ${UNNAMED_REMEDY}`)),
     ...(report.duration === null ? [] : labelled('duration', report.duration)),
     ...(report.vault === null ? [] : labelled('snapshot', report.vault)),
     ...listed('not copied', report.notCarried),

@@ -21,6 +21,7 @@ import { progressSuffix } from '../../text/copy-progress.ts';
 import { describeBudget, describeRemedy, withDegradedMembers } from '../../text/degrading.ts';
 import { deregisteredMembersOf } from '../../text/deregistered.ts';
 import { describeUnserved } from '../../text/impact.ts';
+import { retainedSentences } from '../../text/old-group.ts';
 import { describeOperation, FAILOVER_PHASES } from '../../text/operations.ts';
 import { quoted } from '../../text/printable.ts';
 import { span } from '../../text/span.ts';
@@ -308,6 +309,7 @@ const retainedLines = ({ retained, summary }: State, flags: string, nowMs: numbe
   if (retiring !== undefined) return labelled('old group', `${side} is being retired`);
   return [
     ...labelled('old group', `${side} is still running, ${span(nowMs - sinceMs)} after the failover`),
+    ...retainedSentences(retained).flatMap((each) => labelled('', each)),
     ...(impactOf(summary, 'unrouted') === undefined ? stepLines('', RETIRE, flags) : []),
   ];
 };

@@ -35,8 +35,9 @@ export const expectedLoss = async (
     }
     const reply = parseReport(await backend.ask({ kind: 'failover', fleet, order: kind }), FailoverReport);
     if (!reply.ok) return printable(unknown(reply));
-    const { expected, path, sizeWarning } = reply.report;
-    return printable(`${expected} (${PATH_LABELS[path]}${sizeWarning === undefined ? '' : `; ${sizeWarning}`})`);
+    const { expected, path, sizeWarning, oldGroup } = reply.report;
+    const notes = [PATH_LABELS[path], sizeWarning ?? [], oldGroup === undefined ? [] : `the old group is ${oldGroup}`];
+    return printable(`${expected} (${notes.flat().join('; ')})`);
   } finally {
     backend.close();
   }

@@ -51,7 +51,7 @@ const CONSEQUENCES: Readonly<Record<ActionRequest['kind'], string>> = {
   move: 'routes all traffic to a new cluster in the standby group, and retires this one',
   abort: 'rolls back the failover in progress',
   retire:
-    'terminates the group that was kept running after the last failover. Sessions that only its members hold are lost',
+    'terminates the group that was kept running after the last failover. All data that only its members hold is destroyed; quorate status says what that may be',
 };
 
 const verbOf = ({ kind, instanceId }: ActionRequest): string =>

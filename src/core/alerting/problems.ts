@@ -77,6 +77,7 @@ const lostQuorum = (situation: Situation, impacts: readonly Impact[], failing: P
     (isStalled || (isCertain && needsDecision)) && 'decision',
     isStalled && 'stalled',
     failover !== null && 'failover',
+    failover !== null && holds.some(({ override }) => override?.name === 'failover') && 'failover waits',
     ...holds.filter((each) => ruleOf(each).protectsData).map(({ rail }) => rail),
     ...(failing?.level === 'page' ? failing.keys : []),
   ].filter((key) => typeof key === 'string');

@@ -184,7 +184,9 @@ const withDeparture = (
     activeGroupState(before).cluster === 'Split' ||
     (holder.wasApart === true && !isUnwatched);
   const isNewProcess = uuid !== '' && ![uuid, ''].includes(node?.uuid ?? '') && !wasApart;
-  const isDropFinal = hasQuorum || (state.failover?.orderId === null && cluster.core.length > 0);
+  // Without quorum, a member that responds is one side of a split, and may be the side with the data.
+  const isResponsive = tick.nodes.some((each) => isSame(holder)(each) && each.isResponsive === true);
+  const isDropFinal = hasQuorum || (state.failover?.orderId === null && cluster.core.length > 0 && !isResponsive);
   if (!hasEnded && !isNewProcess && !(isDropFinal && node.listedSinceMs === null)) {
     const { wasApart: _, unsteadySinceMs: __, ...present } = holder;
     // A host that cannot be reached may be rebooting, and may never be seen with a closed port.

@@ -24,6 +24,7 @@ import { inventoryOf, type Observation } from '../model/observation.ts';
 import { isSame, oppositeGroup } from '../model/observed/identity.ts';
 import { type Instance, isInOwnStandby } from '../model/observed/inventory.ts';
 import { isRestarting, isUnfinished } from '../model/restarts.ts';
+import { describeUnreplicated } from '../model/size-limits.ts';
 import {
   activeGroupState,
   evictionsOf,
@@ -32,7 +33,7 @@ import {
   withCommandResult,
   withGroupState,
 } from '../model/state.ts';
-import type { Failover, FailoverChange } from '../model/stored/failover.ts';
+import { type Failover, type FailoverChange, isAutomatic, PHASES_BEFORE_SWITCH } from '../model/stored/failover.ts';
 import type { Loss } from '../model/stored/group.ts';
 import { mayFormOwnCluster } from '../remediation/restart-begin.ts';
 import { ruleOf } from '../safety/names.ts';
@@ -42,6 +43,7 @@ import { failedRemedy } from '../safety/remedy.ts';
 import { blocksDuringRestart } from '../safety/restart-grace.ts';
 import { blocksFailoverOfLastCopy } from '../safety/silent-member.ts';
 import { type Forecast, forecastLoss } from './forecast.ts';
+import { backToIsolate } from './isolate.ts';
 
 /** Begins an automatic failover when quorum is lost and evictions cannot restore it; `null`: no failover is needed. */
 export const planQuorumLoss = (tick: PlanContext): PlanAndState | null => {
@@ -315,7 +317,7 @@ const PATH_NAMES: Readonly<Record<RecoveryPath['path'], string>> = {
 const REPAIRABLE = 'the remaining members are healthy and nothing blocks them: the missing members are replaced';
 
 const blocksUsingStandby = (
-  { policy, state, observation }: Assessment,
+  { policy, state, observation, cluster }: Assessment,
   kind: 'loss' | 'order',
 ): readonly SafetyBlock[] => {
   if (!policy.standby) return [];
@@ -328,6 +330,11 @@ const blocksUsingStandby = (
     const reason = 'the standby still runs the members of the last failover';
     holds.push(withOverride(blockedBy('I13', reason), 'retire'));
   }
+  const { seats } = activeGroupState(state);
+  const copiesNothing = !policy.sessions || describeUnreplicated(seats.length) !== null;
+  // With `failover: tell`, the page describes what the operator's command would do, and that may still use the standby.
+  if (kind === 'loss' && policy.failover === 'act' && copiesNothing && cluster.core.length > 0)
+    hold('I13', 'a failover would copy no session, and healthy members still hold some');
   if (kind === 'loss' && nowMs < state.standbyAfterMs) {
     hold('I9', 'the last failover to the standby failed', state.standbyAfterMs);
   }
@@ -395,6 +402,19 @@ export const begin = (
   const orders = withCommandResult(state.orders, inFlightOf(state)?.orderId ?? null, end);
   const evictions = interrupted(state);
   return idlePlan(tick, { ...state, fence: failover.fence, failover, evictions, orders });
+};
+
+/** Whether the command `failover` can take over the failover in progress. */
+export const canBeForced = ({ failover }: State): boolean =>
+  failover?.path === 'move' && isAutomatic(failover) && PHASES_BEFORE_SWITCH.includes(failover.phase);
+
+/** An operator accepts the loss of an automatic failover, which then no longer waits for last copies or keeps them. */
+export const force = (tick: PlanContext, failover: Failover, orderId: string): PlanAndState => {
+  const { state, observation } = tick;
+  const end = { status: 'refused', detail: 'a failover took over', atMs: observation.nowMs } as const;
+  const orders = withCommandResult(state.orders, failover.orderId, end);
+  const forced = { ...backToIsolate(failover, observation.nowMs), isForced: true, orderId };
+  return idlePlan(tick, { ...state, orders, failover: forced });
 };
 
 /**

@@ -1,7 +1,8 @@
 /**
  * Judges the copy of the sessions in the new group by the counts that session replication reports. Before the traffic
  * switch no user is on the new group, so any difference from the old group is a defect of the copy. A planned
- * switchover is then rolled back. Any other failover continues, pages an operator, and keeps the old group running.
+ * switchover is then rolled back, and so is an automatic failover that would give up the sessions of healthy members.
+ * Any other failover continues, pages an operator, and keeps the old group running.
  */
 import { possiblyServes } from '../facts/serving.ts';
 import type { PlanContext } from '../model/actions.ts';
@@ -9,8 +10,10 @@ import { describeTooManyEntries, TOO_MANY_ENTRIES_REMEDY } from '../model/copy-l
 import { BLOCKING_CONDITIONS } from '../model/diagnosis.ts';
 import { describeWrongMapNames } from '../model/map-sizes.ts';
 import type { ReplicationReport } from '../model/observed/failover.ts';
-import { type Failover, type FailoverPhase, PREPARING_PHASES } from '../model/stored/failover.ts';
+import { activeGroupState } from '../model/state.ts';
+import { type Failover, type FailoverPhase, isAutomatic, PREPARING_PHASES } from '../model/stored/failover.ts';
 import { seconds } from '../seconds.ts';
+import { hasStartedInFailover } from './holdings.ts';
 import { isReplicationRequested, isRestoring, reportOf } from './sessions.ts';
 
 const JUDGED_PHASES: readonly FailoverPhase[] = PREPARING_PHASES;
@@ -119,6 +122,25 @@ export const reasonToStopSwitchover = (tick: PlanContext, failover: Failover): s
   if (report !== null && describeExcess(report) !== null) return `${copyProblem}: ${TOO_MANY_ENTRIES_REMEDY}`;
   const isEmpty = report !== null && describeEmptyCopy(report) !== null;
   return `${copyProblem}. ${isEmpty ? EMPTY_MAPS_REMEDY : DIFFERENCES_REMEDY}`;
+};
+
+/**
+ * Why an automatic failover must leave the traffic with the old group's healthy members; `null` if it may switch. Any
+ * copy is better than a cluster that fails requests, but one that serves is given up only for a complete copy.
+ */
+export const reasonToStay = (tick: PlanContext, failover: Failover): string | null => {
+  const holders = tick.cluster.core.filter(
+    (id) => !hasStartedInFailover(tick, failover, activeGroupState(tick.state), id),
+  );
+  if (!isAutomatic(failover) || holders.length === 0) return null;
+  const { moved = 0, passes = 0, unreachable = 0 } = reportOf(tick.observation, failover) ?? {};
+  const { copyProblem } = failover;
+  const isComplete = passes > 0 && !isRestoring(failover) && !isReplicationAbandoned(tick, failover);
+  const hasNothingToCopy = isComplete && unreachable === 0 && copyProblem === undefined;
+  const isEnough = moved === 0 ? hasNothingToCopy : isComplete || !isOldGroupServing(tick);
+  return isEnough
+    ? null
+    : `healthy members still hold sessions that were not copied${copyProblem ? `: ${copyProblem}` : ''}`;
 };
 
 const DIFFERENCES_REMEDY = 'Check whether the standby evicts, expires or changes sessions by itself, then try again';

@@ -1,14 +1,12 @@
 /**
  * The last phases of a failover, after the traffic switch: the old group's last writes are replicated, and then the group
- * is removed. A failback is possible until then, so the old group is kept while only it has quorum, and until the load
+ * is removed, unless it holds more than the new one (holdings.ts). A failback is possible until then, so the old group is kept while only it has quorum, and until the load
  * balancer reports the new targets as healthy.
  */
 
-import { unprobedMembers } from '../diagnosis/gone.ts';
 import { isLeaving, isTerminated } from '../facts/instance.ts';
 import { describeTargets, isHealthyTarget, isUnhealthyTarget, mayFailHealthCheck } from '../facts/targets.ts';
 import {
-  type Assessment,
   blockedBy,
   blockedPlan,
   type GroupAction,
@@ -17,23 +15,18 @@ import {
   type SafetyBlock,
   withOverride,
 } from '../model/actions.ts';
-import { clusterHasQuorum, type Diagnosis, type GroupDiagnosis, quorumOf } from '../model/diagnosis.ts';
+import { clusterHasQuorum, type GroupDiagnosis, quorumOf } from '../model/diagnosis.ts';
 import { inventoryOf, type Observation } from '../model/observation.ts';
-import { type GroupColor, type InstanceId, isSame, targetOf } from '../model/observed/identity.ts';
+import { type GroupColor, targetOf } from '../model/observed/identity.ts';
 import type { Instance, Inventory } from '../model/observed/inventory.ts';
 import { activeGroupState } from '../model/state.ts';
 import type { Failover } from '../model/stored/failover.ts';
 import { blocksGroupWithTraffic } from '../safety/group.ts';
 import { blocksKept } from '../safety/operator-intent.ts';
 import { harmProblems } from '../safety/ownership.ts';
+import { holdingsOf } from './holdings.ts';
 import { endReplication, isReplicationOver, restore, withRetainedGroup } from './rollback.ts';
-import {
-  ensureReplication,
-  hasReplicationCaughtUp,
-  isCopyVerified,
-  isReplicationRequested,
-  reportOf,
-} from './sessions.ts';
+import { ensureReplication, hasReplicationCaughtUp, isReplicationRequested, reportOf } from './sessions.ts';
 import { isLate, nextPhase, planFailoverActions, planUndo } from './transitions.ts';
 
 const OLD_GROUP_KEPT_BLOCK = withOverride(
@@ -108,49 +101,17 @@ export const drain = (tick: PlanContext, failover: Failover, seen: GroupDiagnosi
     const old = inventoryOf(tick, failover.from);
     const isDeleted = !old.ok && old.isGone === true;
     const isWayBack = unfit !== null && seen?.nodes.some(({ isResponsive }) => isResponsive) === true;
-    return isDeleted || (!isWayBack && mayRetireGroup(tick, failover, seen))
-      ? nextPhase(tick, failover, 'retire')
-      : retain(tick, failover);
+    const holdings = [...holdingsOf(tick, failover, seen), ...(isWayBack ? [WAY_BACK] : [])];
+    return isDeleted || holdings.length === 0 ? nextPhase(tick, failover, 'retire') : retain(tick, failover, holdings);
   }
   return planFailoverActions(tick, failover, endReplication(failover, failover.fence), 'finishing session replication');
 };
 
-/**
- * Whether the old group may be retired after a failover: its sessions were copied and verified, or none of the members
- * that held them responds. Where the fleets file names no maps, only a stalled group is kept. With `prefer: data`, an
- * automatic failover keeps the group while any process that held data may still run.
- *
- * @param old the old group; `null` while it cannot be read
- */
-export const mayRetireGroup = (situation: Assessment, failover: Failover, old: GroupDiagnosis | null): boolean => {
-  const { policy } = situation;
-  const isDataPreferred = policy.prefer === 'data' && failover.begunBy === 'loss';
-  if (!isDataPreferred && isCopyVerified(situation, failover)) return true;
-  if (old === null) return false;
-  if (!(isDataPreferred || policy.sessions))
-    return old.nodes.every((node) => node.suspicion?.evidence !== 'stuck' && node.isLate !== true);
-  const group = inventoryOf(situation, failover.from);
-  if (group.ok && unprobedMembers(old.memory.nodes, group.value).length > 0) return false;
-  // Whether the member's process started after the failover began, and so holds no sessions. A new member uuid alone
-  // does not prove a new process: a member that merges after a split-brain gets one too, and keeps its data.
-  const isEmpty = (instanceId: InstanceId): boolean => {
-    const { refusedAtMs = 0, uuidSinceMs = 0 } = old.memory.nodes[instanceId] ?? {};
-    const instance = group.ok ? group.value.instances.find(isSame({ instanceId })) : undefined;
-    // A new launch time alone does not prove a new process either, because an instance also gets one when it resumes
-    // from hibernation.
-    const startedAfterMs = Math.min(uuidSinceMs, Math.max(refusedAtMs, instance?.launchedAtMs ?? 0));
-    // In a failback (`wasCopied` is set), a process that started during the failover has served users, so it is not
-    // assumed to be empty.
-    return failover.wasCopied === undefined && startedAfterMs > failover.startedAtMs;
-  };
-  const mayHoldData = ({ instanceId, isResponsive }: Diagnosis): boolean =>
-    isDataPreferred ? old.facts.members.get(instanceId)?.process !== 'ended' : isResponsive === true;
-  return old.nodes.every((node) => !mayHoldData(node) || isEmpty(node.instanceId));
-};
+const WAY_BACK = 'sessions that the unhealthy new group has lost';
 
 /** The failover ends, and the old group keeps running. */
-const retain = (tick: PlanContext, failover: Failover): PlanAndState => {
-  const kept = withRetainedGroup(tick, failover, failover.from);
+const retain = (tick: PlanContext, failover: Failover, holdings: readonly string[]): PlanAndState => {
+  const kept = withRetainedGroup(tick, failover, failover.from, holdings);
   return nextPhase(tick, kept.failover, 'settle', kept.state);
 };
 
@@ -180,7 +141,9 @@ export const retire = (tick: PlanContext, failover: Failover): PlanAndState => {
   const scaleIn = { kind: 'scale', side: failover.from, min: 0, desired: 0 } as const;
   const hasInstances = old.ok && old.value.desired > 0;
   if (isOver && hasInstances && blocksGroupWithTraffic(tick, scaleIn).length > 0)
-    return retain(tick, { ...failover, changed: left });
+    return retain(tick, { ...failover, changed: left }, [
+      'sessions of the users whom the load balancer still sends there',
+    ]);
   if (isOver && left.length === 0) return planUndo(tick, { ...failover, changed: [] });
   const isAsked = old.ok && old.value.desired === 0 && old.value.min === 0;
   const scale = isAsked ? [] : [scaleIn];

@@ -13,14 +13,7 @@
 import { diagnoseOtherSide } from '../diagnosis/diagnose.ts';
 import { graceOf } from '../facts/grace.ts';
 import { isLeaving, isRunning, isTerminated } from '../facts/instance.ts';
-import {
-  type Action,
-  blockedPlan,
-  type GroupAction,
-  type Member,
-  type PlanAndState,
-  type PlanContext,
-} from '../model/actions.ts';
+import { blockedPlan, type GroupAction, type PlanAndState, type PlanContext, withBlocks } from '../model/actions.ts';
 import { type GroupDiagnosis, quorumOf } from '../model/diagnosis.ts';
 import { inventoryOf } from '../model/observation.ts';
 import type { ReplicationReport } from '../model/observed/failover.ts';
@@ -28,26 +21,23 @@ import { oppositeGroup, targetOf } from '../model/observed/identity.ts';
 import { type Instance, isDetached } from '../model/observed/inventory.ts';
 import { type State, withCommandResult, withGroupState } from '../model/state.ts';
 import { type Failover, type FailoverPhase, type ForwardPhase, isEnding } from '../model/stored/failover.ts';
-import { withDeregisteredMembers, withKilledMembers } from '../remediation/reversible/registrations.ts';
-import { blocksForPreferredData } from '../safety/silent-member.ts';
-import { mayStallSurvivors } from '../safety/stale-member.ts';
+import { withDeregisteredMembers } from '../remediation/reversible/registrations.ts';
 import { seconds } from '../seconds.ts';
 import { addPreviewRule, fatalRefusal } from './balancer-check.ts';
-import { isOldGroupServing, isReplicationAbandoned, reasonToStopSwitchover, withCopyProblem } from './copy-problems.ts';
+import {
+  isOldGroupServing,
+  isReplicationAbandoned,
+  reasonToStay,
+  reasonToStopSwitchover,
+  withCopyProblem,
+} from './copy-problems.ts';
 import { sinceLastAdvance, withAdvancePostponed } from './copy-progress.ts';
+import { withOldMembers } from './holdings.ts';
+import { blocksUntilDropped, isWaitingForKills, withKills, withUrgentKills } from './isolate.ts';
 import { drain, retire, terminateLeftoverInstances } from './old-group.ts';
 import { dropUnreachableUndo, withChange } from './rollback.ts';
 import { ensureReplication, hasReplicationCaughtUp, isReplicationRequested, reportOf, withReport } from './sessions.ts';
-import {
-  beginFailback,
-  beginUndo,
-  blocksInFailover,
-  isLate,
-  killActionFor,
-  nextPhase,
-  planFailoverActions,
-  planUndo,
-} from './transitions.ts';
+import { beginFailback, beginUndo, isLate, nextPhase, planFailoverActions, planUndo } from './transitions.ts';
 import {
   areUp,
   escalateOnQuorumLoss,
@@ -65,7 +55,8 @@ export const planStandbyFailover = (given: PlanContext, known: Failover): PlanAn
   const seen = diagnoseOtherSide(policy, before, observation);
   const state = seen === null ? before : withGroupState(before, other, seen.memory);
   const tick = { ...given, state };
-  const current = withCopyProblem(tick, escalateOnQuorumLoss(tick, withReport(known, observation)));
+  const escalated = escalateOnQuorumLoss(tick, withReport(known, observation));
+  const current = withOldMembers(tick, withCopyProblem(tick, escalated));
   const { holds } = tick;
   if (holds.length > 0) {
     const { lastTickMs } = before.sides[other];
@@ -202,7 +193,7 @@ const launch = (tick: PlanContext, failover: Failover): PlanAndState => {
   // Instances above the desired capacity that the group has kept are also left from an earlier failover.
   if (staying.length > standby.value.desired) {
     const kept = terminateLeftoverInstances(to, standby.value, failover.phaseSinceMs);
-    if (kept.length > 0) return planFailoverActions(...killUnhealthyEarly(tick, failover, kept), LEFT_OVER);
+    if (kept.length > 0) return planFailoverActions(...withUrgentKills(tick, failover, kept), LEFT_OVER);
   }
   const running = staying.filter(isRunning).length;
   if ((running < size || leaving.length > 0) && isLate(tick, failover, policy.launchDeadlineMs)) {
@@ -219,7 +210,7 @@ const launch = (tick: PlanContext, failover: Failover): PlanAndState => {
     acts.push({ kind: 'scale', side: to, min, desired: size });
   }
   return planFailoverActions(
-    ...killUnhealthyEarly(tick, failover, acts),
+    ...withUrgentKills(tick, failover, acts),
     `launching ${size} instances in the standby group`,
   );
 };
@@ -257,7 +248,7 @@ const form = (tick: PlanContext, failover: Failover, seen: GroupDiagnosis | null
         failover,
         `the standby cluster does not form: ${done} after ${seconds(graceMs)}${unknownMemberSuffix(seen)}`,
       )
-    : planFailoverActions(...killUnhealthyEarly(tick, failover, acts), done);
+    : planFailoverActions(...withUrgentKills(tick, failover, acts), done);
 };
 
 /** Sessions are copied from readable members, or restored from a snapshot if there is none. */
@@ -286,7 +277,7 @@ const copy = (tick: PlanContext, failover: Failover): PlanAndState => {
     const isAwaited = policy.prefer === 'data' && !isLate(tick, sinceLastAdvance(failover), policy.levelDeadlineMs);
     return nextPhase(tick, failover, isAwaited ? 'isolate' : 'verify');
   }
-  return planFailoverActions(...continueReplication(tick, failover), 'copying the sessions');
+  return planFailoverActions(...withUrgentKills(...continueReplication(tick, failover)), 'copying the sessions');
 };
 
 /** Keeps session replication running while the load balancer checks the new group's targets. */
@@ -295,99 +286,17 @@ const continueReplication = (tick: PlanContext, before: Failover): ReturnType<ty
   return [tick, failover, [...prepareForTraffic(tick, failover), ...acts]];
 };
 
-/**
- * With `prefer: data`, hung members are not killed. The others promote their backups only once Hazelcast has dropped
- * them, so a switch before that would leave those sessions behind too.
- */
-const isWaitingForDrop = (tick: PlanContext, failover: Failover): boolean =>
-  failover.isForced !== true &&
-  tick.cluster.core.length > 0 &&
-  tick.nodes.some(({ facts }) => facts.isListed && blocksForPreferredData(tick, facts).length > 0) &&
-  !isLate(tick, failover, tick.policy.copyDeadlineMs);
-
 const isolate = (tick: PlanContext, failover: Failover): PlanAndState => {
   if (failover.isPlanned) return nextPhase(tick, failover, 'level');
-  const isolated = killUnhealthy(tick, failover);
-  if (isolated.acts.length > 0) {
-    return planFailoverActions(isolated.tick, isolated.failover, isolated.acts, 'killing the unhealthy members');
-  }
-  return isWaitingForKills(tick, failover) || isWaitingForDrop(tick, failover)
-    ? planFailoverActions(...continueReplication(tick, failover), 'copying the sessions')
-    : nextPhase(tick, failover, 'level');
+  const [killing, recorded, kills] = withKills(tick, failover, []);
+  if (kills.length > 0) return planFailoverActions(killing, recorded, kills, 'killing the unhealthy members');
+  const blocks = blocksUntilDropped(tick, failover);
+  if (blocks.length === 0 && !isWaitingForKills(tick, failover)) return nextPhase(tick, failover, 'level');
+  // A kill that is permitted only later, as by an operator's command, still gets the phase's whole deadline.
+  const waiting = blocks.length === 0 ? failover : { ...failover, phaseSinceMs: tick.observation.nowMs };
+  const { state, plan } = planFailoverActions(...continueReplication(tick, waiting), 'copying the sessions');
+  return { state, plan: withBlocks(plan, blocks) };
 };
-
-/**
- * Limits how long the `isolate` phase is extended for a member that alternates between failing and responding, as a
- * multiple of `silenceToleranceMs`.
- */
-const TOLERANCES_MAX = 3;
-
-/**
- * Whether the `isolate` phase still waits for unhealthy members to be killed. A gap between ticks restarts the failure
- * tolerance of an unresponsive member (`Zombie`), and the safety gate forbids killing it until that tolerance ends. The
- * backups of its sessions cannot be read while it is still a member, so the phase's deadline is measured from the end
- * of that tolerance.
- */
-const isWaitingForKills = (tick: PlanContext, failover: Failover): boolean => {
-  const { policy, nodes, cluster, observation } = tick;
-  const toleratedUntilMs = nodes
-    .filter(({ condition }) => condition === 'Zombie' && cluster.core.length > 0)
-    .flatMap(({ suspicion }) => suspicion?.ripeAtMs ?? []);
-  const untilMs = Math.max(failover.phaseSinceMs, ...toleratedUntilMs);
-  if (membersToKill(tick).length === 0 && untilMs <= observation.nowMs) return false;
-  const extraMs = Math.min(untilMs - failover.phaseSinceMs, TOLERANCES_MAX * policy.silenceToleranceMs);
-  return !isLate(tick, failover, extraMs + 2 * policy.killDeadlineMs);
-};
-
-/**
- * With `prefer: mitigation`, unhealthy members are killed at once: serving requests takes priority over the sessions that
- * only those members hold.
- */
-const killUnhealthyEarly = (
-  tick: PlanContext,
-  failover: Failover,
-  acts: readonly Action[],
-): [tick: PlanContext, failover: Failover, acts: readonly Action[]] => {
-  const isUrgent = failover.begunBy === 'loss' && tick.policy.prefer === 'mitigation';
-  if (!isUrgent) return [tick, failover, acts];
-  const isolated = killUnhealthy(tick, failover);
-  return [isolated.tick, isolated.failover, [...acts, ...isolated.acts]];
-};
-
-/**
- * Kills the unhealthy members of the old group, as far as the safety gate allows. The healthy members then promote
- * their backups, and requests stop waiting.
- *
- * @returns the actions that are due, and the tick and the failover that record them
- */
-const killUnhealthy = (
-  tick: PlanContext,
-  failover: Failover,
-): { readonly tick: PlanContext; readonly failover: Failover; readonly acts: readonly Action[] } => {
-  const { nowMs } = tick.observation;
-  const victims = nowMs - failover.isolatedAtMs >= KILL_RETRY_MS ? membersToKill(tick) : [];
-  if (victims.length === 0) return { tick, failover, acts: [] };
-  return {
-    tick: withKilledMembers(tick, victims),
-    failover: { ...failover, isolatedAtMs: nowMs },
-    acts: victims.map((each) => killActionFor(tick, each, failover)),
-  };
-};
-
-/**
- * The wait before the kills are sent again. SSM takes 3 s to dispatch a command and report its result, and two probe
- * rounds then show whether the others still list the killed member.
- */
-const KILL_RETRY_MS = 8_000;
-
-/** The unhealthy members that make healthy members wait, and that the safety rules allow a failover to kill. */
-const membersToKill = (tick: PlanContext): readonly Member[] =>
-  tick.nodes.filter(
-    (node) =>
-      (node.condition === 'Zombie' || node.condition === 'Stuck' || mayStallSurvivors(tick, node.facts)) &&
-      tick.cluster.core.length > 0 &&
-      blocksInFailover(tick, 'kill', node).length === 0,
-  );
 
 /**
  * Whether to delay the traffic switch because some data partitions could not be read yet, and switching would log their
@@ -415,7 +324,7 @@ const catchUp = (tick: PlanContext, failover: Failover): PlanAndState => {
       isLate(tick, sinceLastAdvance(failover), policy.copyDeadlineMs);
     if (policy.prefer === 'mitigation' || isStalled) return nextPhase(tick, failover, 'verify');
   }
-  return planFailoverActions(...continueReplication(tick, failover), 'copying the sessions');
+  return planFailoverActions(...withUrgentKills(...continueReplication(tick, failover)), 'copying the sessions');
 };
 
 /**
@@ -455,6 +364,8 @@ const verify = (tick: PlanContext, failover: Failover, seen: GroupDiagnosis | nu
   const { problem, directBecause } = verifyNewGroup(tick, failover, seen?.facts);
   const why = problem ?? problemWithRouting(tick, failover);
   if (why === null) {
+    const stay = reasonToStay(tick, failover);
+    if (stay !== null) return beginUndo(tick, failover, stay);
     const note = directBecause === null ? '' : `; nodes verified directly, because ${directBecause}`;
     return nextPhase(tick, { ...failover, because: `${failover.because}${note}` }, 'switch');
   }

@@ -58,7 +58,7 @@ export const planRebuild = (tick: PlanContext, failover: Failover): PlanAndState
     }
     const judged = replaceableFailedMembers(tick).map((node) => ({
       node,
-      blocks: blocksInFailover(tick, 'replace', node),
+      blocks: blocksInFailover(tick, failover, 'replace', node),
     }));
     const broken = judged.filter(({ blocks }) => blocks.length === 0).map(({ node }) => node);
     // The rebuild waits for members with a temporary block. One in its restart grace (I15) either rejoins or is

@@ -1,9 +1,9 @@
 /**
- * A retained group is an old group that is kept after a failover, because the copy of its sessions was not verified.
- * Its responsive members may hold the only copy, so it keeps running, with Auto Scaling's health checks suspended,
- * until an operator retires it or scales it to zero.
+ * A retained group is an old group that is kept after a failover, because it may hold data that the new group lacks
+ * (holdings.ts). It keeps running, with Auto Scaling's health checks suspended, until an operator retires it or scales it
+ * to zero.
  */
-import { isTerminated } from '../facts/instance.ts';
+import { isRunning, isTerminated } from '../facts/instance.ts';
 import {
   blockedBy,
   type GroupAction,
@@ -62,7 +62,10 @@ export const maintainRetainedGroup = (tick: PlanContext, state: State): Retained
   if (!group.ok) return group.isGone === true ? { ...idle, state: withoutRetainedGroup(tick, state) } : idle;
   if (!group.value.groupTagged || tick.holds.length > 0) return idle;
   if (isEmpty(group.value, retained)) return { ...idle, state: withoutRetainedGroup(tick, state) };
-  if (retained.retiring === undefined) return idle;
+  if (retained.retiring === undefined) {
+    const instances = group.value.instances.filter(isRunning).length;
+    return { ...idle, state: { ...state, retained: { ...retained, instances } } };
+  }
   const { nowMs } = tick.observation;
   const isLingering = nowMs - retained.retiring.sinceMs >= SCALE_IN_WAIT_MS;
   const acts = scaleInActions(group.value, retained, isLingering);

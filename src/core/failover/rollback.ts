@@ -137,20 +137,27 @@ export const withStale = ({ changed, to }: Failover, isCarried: boolean): Failov
     isCarried && entry.what === 'size' && entry.side === to && entry.desired > 0 ? { ...entry, isStale: true } : entry,
   );
 
+/** The longest description of a retained group's data. It limits the size of the fleet's row, because map names can be long. */
+const HOLDS_LENGTH_MAX = 500;
+
 /**
  * Records that a group keeps running after the failover. An instance of it that is in Auto Scaling's Standby state
  * stays there until the group is retired (retained.ts).
+ *
+ * @param holdings what the group may hold
  */
 export const withRetainedGroup = (
   { state, observation }: PlanContext,
   failover: Failover,
   side: GroupColor,
+  holdings: readonly string[],
 ): { readonly state: State; readonly failover: Failover } => {
   const there = failover.changed.filter((entry) => entry.what === 'standby' && entry.side === side);
   const standingBy = there.find((entry) => entry.what === 'standby')?.node;
   const retained = {
     side,
     sinceMs: observation.nowMs,
+    holds: holdings.join(', and ').slice(0, HOLDS_LENGTH_MAX),
     processes: [],
     untilMs: 0,
     ...(standingBy && { standingBy }),

@@ -13,10 +13,17 @@ import type { Diagnosis } from '../model/diagnosis.ts';
 import { interrupted } from '../model/evictions.ts';
 import { oppositeGroup, targetOf } from '../model/observed/identity.ts';
 import { activeGroupState, INITIAL_STATE, type State, withCommandResult, withGroupState } from '../model/state.ts';
-import { type Failover, type ForwardPhase, reasonToUndo, toForwardPhase } from '../model/stored/failover.ts';
+import {
+  describeRetained,
+  type Failover,
+  type ForwardPhase,
+  reasonToUndo,
+  toForwardPhase,
+} from '../model/stored/failover.ts';
+import { purposeIn } from '../safety/destruction.ts';
 import { blocksFor } from '../safety/permit.ts';
 import { restore, shrinkOneByOne, withRetainedGroup, withStale } from './rollback.ts';
-import { isReplicationRequested, isRestoring, jobToUndo, reportOf } from './sessions.ts';
+import { isReplicationRequested, jobToUndo } from './sessions.ts';
 
 const enterPhase = (tick: PlanContext, state: State, failover: Failover): PlanAndState => {
   const phaseSinceMs = tick.observation.nowMs;
@@ -37,10 +44,10 @@ export const beginUndo = (
   undoneFor: string,
   more: { readonly abortedFor?: string; readonly isStandbyFit?: true } = {},
 ): PlanAndState => {
-  // After a failed failback, the original group holds the only copy of the sessions that were never replicated.
+  // After a failed failback, the original group may hold the only copy of whatever was not replicated.
   const isRetained = given.wasCopied === false && given.phase !== 'undo';
   const { state, failover } = isRetained
-    ? withRetainedGroup(tick, given, given.to)
+    ? withRetainedGroup(tick, given, given.to, ['data from before the first switch that was not copied'])
     : { state: tick.state, failover: given };
   return enterPhase(tick, state, {
     abortedFor: null,
@@ -67,9 +74,10 @@ export const planFailoverActions = (
 /** Why a failover may not remove this member. */
 export const blocksInFailover = (
   tick: PlanContext,
+  failover: Failover,
   kind: 'kill' | 'replace',
   { instanceId }: Diagnosis,
-): readonly SafetyBlock[] => blocksFor(tick, { kind, purpose: 'failover', instanceId });
+): readonly SafetyBlock[] => blocksFor(tick, { kind, purpose: purposeIn(failover), instanceId });
 
 /** The action that asks an unhealthy member's host to kill the process. */
 export const killActionFor = (
@@ -111,13 +119,16 @@ export const planUndo = (tick: PlanContext, failover: Failover): PlanAndState =>
     failoverAfterMs: undone !== null && (undone.path === 'rebuild' || isUnwanted) ? againMs : state.failoverAfterMs,
     orders: withCommandResult(state.orders, failover.orderId, {
       status: undone === null ? 'done' : 'refused',
-      detail: undone === null ? 'done' : `undone: ${undone.undoneFor}`,
+      detail: undone === null ? describeDone(state, failover) : `undone: ${undone.undoneFor}`,
       atMs: nowMs,
     }),
   };
   const isFalseStart = failover.begunBy === 'loss' && undone?.isStandbyFit === true && !isUnwanted;
   return idlePlan(tick, isFalseStart ? withFalseStart(tick, ended) : ended);
 };
+
+const describeDone = ({ retained }: State, { from, path }: Failover): string =>
+  path === 'move' && retained?.side === from ? `done, but ${describeRetained(retained)}` : 'done';
 
 /**
  * The delay of the next automatic failover after the second false start in a row (see `withFalseStart`). It doubles
@@ -184,11 +195,7 @@ export const beginFailback = (
   state: State = tick.state,
 ): PlanAndState => {
   const fence = state.fence + 1;
-  const report = reportOf(tick.observation, failover);
-  const { copyProblem, ...kept } = failover;
-  const wasCopied =
-    !tick.policy.sessions ||
-    (!isRestoring(failover) && copyProblem === undefined && report?.unreachable === 0 && report.passes >= 1);
+  const { copyProblem: _problem, oldMembers: _members, ...kept } = failover;
   const back: Failover = {
     ...kept,
     fence,
@@ -197,17 +204,13 @@ export const beginFailback = (
     begunBy: 'order',
     isPlanned: false,
     isForced: false,
-    wasCopied,
+    wasCopied: false,
     orderId: null,
     from: failover.to,
     to: failover.from,
     courier: null,
-    // The new replication job supersedes the old one. If the failback fails, the original group is removed, unless its
-    // sessions were never copied.
-    changed: [
-      ...failover.changed.filter(({ what }) => what !== 'courier'),
-      ...(wasCopied ? [{ what: 'size', side: failover.from, min: 0, desired: 0 } as const] : []),
-    ],
+    // The new replication job supersedes the old one.
+    changed: failover.changed.filter(({ what }) => what !== 'courier'),
   };
   const { nowMs } = tick.observation;
   const end = {

@@ -12,14 +12,13 @@ import { inventoryOf } from '../model/observation.ts';
 import { targetOf } from '../model/observed/identity.ts';
 import type { Instance } from '../model/observed/inventory.ts';
 import { activeGroupState, listedOn } from '../model/state.ts';
-import { type Failover, type FailoverPhase, PREPARING_PHASES } from '../model/stored/failover.ts';
+import { type Failover, isAutomatic, PHASES_BEFORE_SWITCH } from '../model/stored/failover.ts';
 import { registerForFailback } from '../remediation/reversible/registrations.ts';
 import { ownershipProblems } from '../safety/ownership.ts';
 import { addPreviewRule, checkThroughBalancer, fatalRefusal, reasonForNoRule } from './balancer-check.ts';
 import { sinceLastAdvance } from './copy-progress.ts';
+import { backToIsolate } from './isolate.ts';
 import { hasReplicationCaughtUp, isReplicationRequested } from './sessions.ts';
-
-const PHASES_BEFORE_SWITCH: readonly FailoverPhase[] = ['launch', ...PREPARING_PHASES];
 
 /** A planned switchover becomes an emergency failover if the cluster loses quorum in the meantime. */
 export const escalateOnQuorumLoss = (tick: PlanContext, failover: Failover): Failover => {
@@ -31,10 +30,7 @@ export const escalateOnQuorumLoss = (tick: PlanContext, failover: Failover): Fai
   const because = `${failover.because}; since then ${condition}: ${how}`;
   // Users begin to wait only now, so the time in which the copy advanced does not count toward its deadline.
   const rescue = { because, begunBy: 'loss', isPlanned: false, ...sinceLastAdvance(failover) } as const;
-  // A planned switchover skipped the killing of unhealthy members, so it returns to that phase.
-  return failover.phase === 'level' || failover.phase === 'verify'
-    ? { ...failover, ...rescue, phase: 'isolate', phaseSinceMs: nowMs }
-    : { ...failover, ...rescue };
+  return backToIsolate({ ...failover, ...rescue }, nowMs);
 };
 
 /** Why the failover should be cancelled before the switch, for a reason that is not the standby's fault. */
@@ -43,6 +39,8 @@ export const reasonToCancel = (tick: PlanContext, failover: Failover): string | 
   if (!PHASES_BEFORE_SWITCH.includes(phase)) return null;
   const { condition } = tick.cluster;
   if (begunBy === 'loss' && condition === 'Quorate') return 'the old cluster has recovered';
+  // Members that wake after they were dropped run apart until Hazelcast merges them, and only one side could be copied.
+  if (isAutomatic(failover) && condition === 'Split') return 'the old members respond again, and may merge';
   return isPlanned ? (fatalRefusal(failover) ?? pendingEvictionReason(tick)) : null;
 };
 

@@ -7,7 +7,7 @@ import { type GroupColor, type InstanceId, isSame } from '../model/observed/iden
 import { isRestarting, restartOf } from '../model/restarts.ts';
 import type { State } from '../model/state.ts';
 import { isForNetworkFault } from '../model/stored/eviction.ts';
-import { PHASES_ALLOWING_EVICTION } from '../model/stored/failover.ts';
+import { type Failover, PHASES_ALLOWING_EVICTION } from '../model/stored/failover.ts';
 import { isOverridden } from './gate.ts';
 
 export type MemberKind = 'kill' | 'fence' | 'stop' | 'replace' | 'terminate';
@@ -16,7 +16,8 @@ export type MemberKind = 'kill' | 'fence' | 'stop' | 'replace' | 'terminate';
  * Why a destructive action on a member is taken.
  * - `eviction`: the first step of an eviction.
  * - `nextStep`: a later step of an eviction.
- * - `failover`: a failover or a rebuild removes a failed member.
+ * - `failover`: a failover to the standby group removes a failed member.
+ * - `rebuild`: a rebuild in place does so.
  * - `replacement`: a graceful replacement stops its member, kills it when the stop fails, or terminates its unneeded
  * spare.
  * - `handover`: a member is stopped before AWS takes its instance away.
@@ -30,6 +31,7 @@ export type Purpose =
   | 'eviction'
   | 'nextStep'
   | 'failover'
+  | 'rebuild'
   | 'replacement'
   | 'handover'
   | 'takeover'
@@ -118,9 +120,11 @@ const onMember = (before: State, planned: State, kind: MemberKind, instanceId: I
       : isOverridden(planned, instanceId),
 });
 
+export const purposeIn = ({ path }: Failover): Purpose => (path === 'move' ? 'failover' : 'rebuild');
+
 const purposeOf = (before: State, planned: State, kind: MemberKind, instanceId: InstanceId): Purpose | null => {
   const { failover, retirement } = planned;
-  if (failover !== null && !PHASES_ALLOWING_EVICTION.includes(failover.phase)) return 'failover';
+  if (failover !== null && !PHASES_ALLOWING_EVICTION.includes(failover.phase)) return purposeIn(failover);
   const eviction = planned.evictions.find(isSame({ instanceId }));
   if (eviction === undefined && kind === 'kill' && planned.witnessedKill?.instanceId === instanceId) return 'eviction';
   if (eviction === undefined && planned.majorityKills?.some(isSame({ instanceId })) === true) return 'majority';

@@ -41,6 +41,7 @@ import { blocksAnyAction } from './rules.ts';
 import { blocksForPreferredData, blocksSilentLastCopy, blocksUntilRechecked } from './silent-member.ts';
 import { blocksDroppedMember, mayStallSurvivors } from './stale-member.ts';
 import { blocksWithoutSurvivingCopy } from './surviving-copy.ts';
+import { blocksUncopied } from './uncopied.ts';
 
 type Rule = (situation: Assessment, member: MemberFacts, removal: Removal) => readonly SafetyBlock[];
 type GroupRule = (situation: Assessment, destruction: GroupDestruction) => readonly SafetyBlock[];
@@ -87,13 +88,16 @@ const gateInFailover = unlessCommanded((situation, member) => {
     ? [blockedBy('I13', 'an automatic failover kills no responsive member', member.instanceId)]
     : blocks;
 });
+/** A failover to the standby group ends no member that may hold entries which cannot be copied (last copy, I13). */
+const copiedElsewhere = unlessCommanded(blocksUncopied);
 /**
- * The gate for the kills of a failover. It is skipped for a dropped member that may be stalling the others, and whose
- * host reports its process as still running. The restart grace (I15) protects members that may be rebooting, which this
- * one is not.
+ * Skips a rule for the kill of a dropped member that may be stalling the others, and whose host reports its process as
+ * still running (docs/adr/0019). The restart grace (I15) protects members that may be rebooting, which this one is not.
  */
-const gateOfIsolation: Rule = (situation, member, removal) =>
-  mayStallSurvivors(situation, member) ? [] : gateInFailover(situation, member, removal);
+const unlessStalling =
+  (rule: Rule): Rule =>
+  (situation, member, removal) =>
+    mayStallSurvivors(situation, member) ? [] : rule(situation, member, removal);
 /** The gate without the restart grace (I15), for a spare that has not started yet or a member that Quorate has stopped. */
 const gateWithoutGrace = unlessCommanded((situation, member) =>
   member.isResponsive ? blocksByGate(situation, member) : blocksForPreferredData(situation, member),
@@ -149,7 +153,7 @@ const DEGRADED: readonly Rule[] = [
 /** A process that has closed its port during Quorate's own stop is not restarting, so it gets no restart grace (I15). */
 const HUNG_STOP: readonly Rule[] = [owned, ...UNDER_WAY, gateWithoutGrace];
 const MAJORITY: readonly Rule[] = [blocksOverRateLimit, owned, notKept, blocksWithoutSurvivingCopy];
-const ISOLATION: readonly Rule[] = [owned, notKept, rechecked, gateOfIsolation];
+const ISOLATION: readonly Rule[] = [owned, notKept, rechecked, unlessStalling(gateInFailover)];
 const IN_FAILOVER: readonly Rule[] = [owned, notKept, rechecked, gateInFailover];
 
 /**
@@ -161,7 +165,8 @@ const MEMBER_RULES: Readonly<Record<MemberKind, Partial<Record<Purpose, readonly
   kill: {
     eviction: EVICTION,
     nextStep: NEXT_STEP,
-    failover: ISOLATION,
+    failover: [...ISOLATION, unlessStalling(copiedElsewhere)],
+    rebuild: ISOLATION,
     replacement: [gate],
     degraded: HUNG_STOP,
     network: DEGRADED,
@@ -177,7 +182,8 @@ const MEMBER_RULES: Readonly<Record<MemberKind, Partial<Record<Purpose, readonly
   },
   replace: {
     nextStep: [...NEXT_STEP, groupUndisturbed],
-    failover: IN_FAILOVER,
+    failover: [...IN_FAILOVER, copiedElsewhere],
+    rebuild: IN_FAILOVER,
     replacement: [gateWithoutGrace],
     handover: [owned, notKept, gateWithoutGrace],
     // No rule applies, because EC2 has already terminated the instance.

@@ -10,6 +10,7 @@ import * as fetchSchema from 'hazelcast-client/lib/codec/ClientFetchSchemaCodec.
 import * as getObjects from 'hazelcast-client/lib/codec/ClientGetDistributedObjectsCodec.js';
 import * as ping from 'hazelcast-client/lib/codec/ClientPingCodec.js';
 import * as sendSchema from 'hazelcast-client/lib/codec/ClientSendSchemaCodec.js';
+import * as listSize from 'hazelcast-client/lib/codec/ListSizeCodec.js';
 import * as addEntryListener from 'hazelcast-client/lib/codec/MapAddEntryListenerCodec.js';
 import * as remove from 'hazelcast-client/lib/codec/MapDeleteCodec.js';
 import * as evict from 'hazelcast-client/lib/codec/MapEvictCodec.js';
@@ -20,6 +21,10 @@ import * as set from 'hazelcast-client/lib/codec/MapSetWithMaxIdleCodec.js';
 import * as size from 'hazelcast-client/lib/codec/MapSizeCodec.js';
 import * as tryLock from 'hazelcast-client/lib/codec/MapTryLockCodec.js';
 import * as unlock from 'hazelcast-client/lib/codec/MapUnlockCodec.js';
+import * as multiMapSize from 'hazelcast-client/lib/codec/MultiMapSizeCodec.js';
+import * as queueSize from 'hazelcast-client/lib/codec/QueueSizeCodec.js';
+import * as replicatedMapSize from 'hazelcast-client/lib/codec/ReplicatedMapSizeCodec.js';
+import * as setSize from 'hazelcast-client/lib/codec/SetSizeCodec.js';
 import * as invocations from 'hazelcast-client/lib/invocation/InvocationService.js';
 import * as messages from 'hazelcast-client/lib/protocol/ClientMessage.js';
 import * as heapData from 'hazelcast-client/lib/serialization/HeapData.js';
@@ -105,10 +110,12 @@ interface LibraryInternals {
   readonly MapAddEntryListenerCodec: {
     encodeRequest(map: string, withValue: boolean, flags: number, isLocal: boolean): LibraryMessage;
   };
-  readonly MapSizeCodec: {
-    encodeRequest(map: string): LibraryMessage;
-    decodeResponse(message: LibraryMessage): number;
-  };
+  readonly MapSizeCodec: SizeCodec;
+  readonly MultiMapSizeCodec: SizeCodec;
+  readonly ReplicatedMapSizeCodec: SizeCodec;
+  readonly QueueSizeCodec: SizeCodec;
+  readonly ListSizeCodec: SizeCodec;
+  readonly SetSizeCodec: SizeCodec;
   readonly ClientGetDistributedObjectsCodec: {
     encodeRequest(): LibraryMessage;
     decodeResponse(message: LibraryMessage): readonly { serviceName: string; name: string }[];
@@ -126,6 +133,11 @@ interface LibraryInternals {
   readonly Frame: (new (content: Buffer) => LibraryFrame) & { createInitialFrame(size: number): LibraryFrame };
   readonly HeapData: new (bytes: Buffer) => SerializedData;
   readonly Invocation: new (service: InvocationService, request: LibraryMessage, timeoutMs: number) => ClientInvocation;
+}
+
+export interface SizeCodec {
+  encodeRequest(name: string): LibraryMessage;
+  decodeResponse(message: LibraryMessage): number;
 }
 
 interface KeyCodec {
@@ -150,6 +162,11 @@ export const library = {
   ...evict,
   ...set,
   ...size,
+  ...multiMapSize,
+  ...replicatedMapSize,
+  ...queueSize,
+  ...listSize,
+  ...setSize,
   ...tryLock,
   ...unlock,
   ...invocations,

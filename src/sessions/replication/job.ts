@@ -18,6 +18,8 @@ export interface SessionCopyJob {
   readonly holder: string;
   /** At most 200 maps. */
   readonly maps: readonly string[];
+  /** The maps and queues whose entries may be lost. They are only marked in the report. */
+  readonly discard?: readonly string[];
   readonly entriesPerS: number;
   readonly leastTtlMs: number;
   /** From this time on, the invocation waits for a successor. It ends at most `HANDOVER_WAIT_MS` later. */
@@ -40,8 +42,8 @@ export interface ReplicationProgress {
   journalError: string;
   readBack: ReadBack | null;
   /**
-   * The source cluster's maps and their sizes. They are reported only while nothing has been found to copy, because the
-   * fleets file may name the wrong maps.
+   * The source cluster's maps and their sizes. They are reported while nothing has been found to copy, and when the job
+   * ends.
    */
   maps: readonly MapSize[] | null;
   /** The shortest max idle time of any entry that was read, and of any session (`SESSION_IDLE_MIN_MS`). */

@@ -8,13 +8,13 @@ import type { ReplicationProgress, SessionCopyJob } from './job.ts';
 import type { KeyLocks } from './key-locks.ts';
 import type { Ledger } from './ledger.ts';
 import { evictLoadedLeftovers, type IsMissingByLogout, replicateMissedLogouts } from './missed-logouts.ts';
-import { mapsIfNothingFound } from './nothing-found.ts';
 import type { MapPartition, PartitionTracker } from './partitions.ts';
 import { type PassContext, runPass } from './pass.ts';
 import type { SessionSource, SessionTarget } from './ports.ts';
 import { createRateLimiter } from './rate.ts';
 import type { ReplicationReporter } from './reporter.ts';
 import type { ReadBackSampler } from './sample.ts';
+import { hasFoundNothing, listMaps } from './source-maps.ts';
 
 interface PassesContext {
   readonly clock: Clock;
@@ -64,7 +64,7 @@ export const rereadIntervalMs = ({ idleMinMs }: ReplicationProgress): number =>
 
 /** Runs until the invocation stops. Never rejects. */
 export const runPasses = async (context: PassesContext): Promise<void> => {
-  const { clock, source, changes, partitions, reporter, sample, status, tally } = context;
+  const { clock, changes, partitions, reporter, sample, status, tally } = context;
   const budget = createByteBudget();
   const passContext = passContextOf(context, budget);
   let passedAtMs = clock.nowMs();
@@ -80,7 +80,8 @@ export const runPasses = async (context: PassesContext): Promise<void> => {
     if (reporter.isOver()) return;
     if (urgent.length > 0 || !status.isFirstOver) {
       status.readBack = await sample.readBack(clock.nowMs(), status.readBack);
-      status.maps = await mapsIfNothingFound(source, tally);
+      // The fleets file may name the wrong maps.
+      status.maps = hasFoundNothing(tally) ? await listMaps(context, tally) : null;
     }
     if (reporter.isOver()) return;
     const isTimeToRetry = partitions.unreachable().partitions > 0 && clock.nowMs() - passedAtMs >= UNREADABLE_PASS_MS;

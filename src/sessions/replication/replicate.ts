@@ -44,6 +44,7 @@ import { createReplicationReporter, type ReplicationReporter } from './reporter.
 import { reportWhileChecking } from './restore-check.ts';
 import { earlierJobOf, loadEarlierLedgers } from './rollback.ts';
 import { createReadBackSampler, type ReadBackSampler } from './sample.ts';
+import { listMaps } from './source-maps.ts';
 
 export interface ReplicationDependencies {
   readonly clock: Clock;
@@ -217,6 +218,8 @@ const runReplication = async (slice: InvocationContext, standing: ReplicationRec
   while (clock.nowMs() < untilMs && slice.changes.waiting(readyWith(slice.source)).ready > 0) {
     if (!(await replicateChangesOnce(slice, components))) await clock.sleep(CHANGES_PAUSE_MS);
   }
+  // The old group has no traffic any more, so this list shows what its retirement would destroy.
+  components.status.maps = await listMaps(slice, components.tally);
   return await reporter.end('ended', slice.origin ?? 'replication ended on request');
 };
 

@@ -12,6 +12,7 @@ import { seconds } from '../../core/seconds.ts';
 import { awsCommand, shell } from '../../core/shell.ts';
 import { listMembers } from '../../text/affected-members.ts';
 import { currentDataClaimOf, dataHeadline } from '../../text/claims.ts';
+import { retainedSentences } from '../../text/old-group.ts';
 import { describeProblem, refreshCommands } from '../../text/operations.ts';
 import { describeProgress } from './activity.ts';
 import { diagnosesOf, launchFailureOf } from './reasons.ts';
@@ -19,7 +20,7 @@ import type { Row, Wording } from './row.ts';
 import { check, type Step } from './row.ts';
 
 export const RETIRE: Step = {
-  text: 'when you no longer need its sessions, terminate the old group',
+  text: 'when you no longer need its data, terminate the old group',
   command: 'retire --reason "..."',
 };
 
@@ -52,10 +53,10 @@ const REMINDERS: Readonly<Record<string, (situation: Situation) => Wording>> = {
     why: [`it was paused ${seconds(nowMs - (pause?.atMs ?? nowMs))} ago, so the fleet is not protected`],
     step: { text: 'resume Quorate when the maintenance is done', command: 'resume' },
   }),
-  retained: ({ state: { retained }, nowMs }) => ({
+  retained: ({ state: { retained } }) => ({
     title: `the old ${retained?.side} group is still running`,
     why: [
-      `the failover ${seconds(nowMs - (retained?.sinceMs ?? nowMs))} ago may not have copied all of its sessions`,
+      ...(retained === undefined ? [] : retainedSentences(retained)),
       ...(retained?.processes.length ? [`${retained.processes.join(', ')} stay suspended there`] : []),
     ],
     step: RETIRE,

@@ -43,9 +43,11 @@ export const closingOf = ({ state, pause, sinceMs, done }: Message): Closing => 
   const data = summary.isScaledToZero ? null : dataClaimOf({ ...incident, ...(isLost && { loss }) });
   const unverified = summary.isScaledToZero ? undefined : summary.symptoms?.filter((id) => group.core.includes(id));
   const isVerified = (unverified ?? []).length === 0;
-  const costs = [isLost && data !== null && dataHeadline(data), failure !== undefined && 'a failover failed'].filter(
-    Boolean,
-  );
+  const costs = [
+    isLost && data !== null && dataHeadline(data),
+    failure !== undefined && 'a failover failed',
+    isOldGroupRunning(state, episode.sinceMs) && 'the old group is kept',
+  ].filter(Boolean);
   const isUnconfirmed = group.resync !== null && data?.state === 'kept';
   const lines = [
     `${summary.isScaledToZero ? 'The group was scaled to 0' : summary.because}${tookMs >= AFFECTED_MIN_MS ? `, ${span(tookMs)} after the fault` : ''}.`,
@@ -87,6 +89,9 @@ const stepOf = ({ retained, incident }: State, isVerified: boolean): Step | null
     : { text: 'preview the next failover, which may fail as well', command: 'failover --dry-run' };
 };
 
+const isOldGroupRunning = ({ retained }: State, sinceMs: number): boolean =>
+  retained !== undefined && retained.sinceMs >= sinceMs;
+
 const hasNewMember = (state: State, sinceMs: number): boolean =>
   Object.values(activeGroupState(state).nodes).some(({ firstSeenMs }) => firstSeenMs >= sinceMs);
 
@@ -101,7 +106,7 @@ const OUTCOMES = {
 const memberLines = (situation: Situation, sinceMs: number, done: Message['done']): readonly string[] => {
   const { state, group, summary, told } = situation;
   // If a failover left the old group running, its members have not been replaced.
-  const isOldGroupRunning = state.retained !== undefined && state.retained.sinceMs >= sinceMs;
+  const hasNoOutcome = summary.isScaledToZero === true || isOldGroupRunning(state, sinceMs);
   const outcomeOf = (id: string): (typeof OUTCOMES)[keyof typeof OUTCOMES] => {
     if (group.nodes[id]?.condition !== 'Healthy')
       return hasNewMember(state, sinceMs) ? OUTCOMES.replaced : OUTCOMES.left;
@@ -115,11 +120,10 @@ const memberLines = (situation: Situation, sinceMs: number, done: Message['done'
   // The status stays `Degraded` until these members are gone or have recovered, which may take minutes.
   const left = Object.keys(group.nodes).filter((id) => group.nodes[id]?.condition !== 'Healthy');
   return [
-    ...[...Map.groupBy(summary.isScaledToZero || isOldGroupRunning ? [] : others, outcomeOf)].flatMap(
-      ([outcome, ids]) =>
-        ids.length > NAMED_MEMBERS_MAX
-          ? `${ids.length} members ${outcome.many}.`
-          : ids.map((id) => `${id} ${outcome.one}.`),
+    ...[...Map.groupBy(hasNoOutcome ? [] : others, outcomeOf)].flatMap(([outcome, ids]) =>
+      ids.length > NAMED_MEMBERS_MAX
+        ? `${ids.length} members ${outcome.many}.`
+        : ids.map((id) => `${id} ${outcome.one}.`),
     ),
     ...diagnosesOf(situation, left.slice(0, NAMED_MEMBERS_MAX)).map((each) => `Still: ${each}.`),
     ...(left.length > NAMED_MEMBERS_MAX

@@ -99,6 +99,11 @@ const quorumStepOf = (situation: Situation): Step => {
   const { state, summary } = situation;
   const keep =
     answeringOf(situation).length > 0 ? '. Do not restart healthy members: they hold the remaining sessions' : '';
+  if (state.failover !== null && summary.holds?.some(({ override }) => override?.name === 'failover') === true)
+    return {
+      text: `let the failover wait until Hazelcast drops the failed members. To end the wait, fail over by hand, which kills them and destroys what only they hold${keep}`,
+      command: 'failover --dry-run',
+    };
   if (state.failover !== null)
     return {
       text: `let the ${state.failover.path === 'move' ? 'failover' : 'rebuild'} finish, and follow it${keep}`,

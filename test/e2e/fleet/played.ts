@@ -8,7 +8,7 @@ import { type ScenarioResult, writeResults } from '../../../lab/measure/result.t
 import { shortcomings } from '../../../lab/measure/verdict.ts';
 import { mustRun } from '../../../lab/namespaces/command.ts';
 import { type RunOptions, rehearseWithFiles } from '../../../lab/run/launch.ts';
-import { packageOf } from '../../../lab/scenarios/all.ts';
+import { heartbeatOf, packageOf } from '../../../lab/scenarios/all.ts';
 import { createPackages } from '../../../lab/setup/packages.ts';
 import { PATHS } from '../../../lab/setup/paths.ts';
 import { describeMissing, missingTools } from '../../../lab/setup/tools.ts';
@@ -17,10 +17,9 @@ import { describeMissing, missingTools } from '../../../lab/setup/tools.ts';
 export const missing = describeMissing(missingTools());
 if (missing !== '') console.warn(`lab scenarios are skipped:\n${missing}`);
 
-const OPTIONS: Omit<RunOptions, 'build'> = {
+const OPTIONS: Omit<RunOptions, 'build' | 'heartbeatS'> = {
   controller: 'on',
   profile: 'balanced',
-  heartbeatS: 300,
   ssmDelayMs: 1_500,
   seed: 1,
   offCapMs: 0,
@@ -31,7 +30,11 @@ const OPTIONS: Omit<RunOptions, 'build'> = {
 
 export const runScenario = async (scenario: string): Promise<ScenarioResult> => {
   const build = await createPackages().for({ ...OPTIONS, ...packageOf(scenario) });
-  const { result, recording, report } = await rehearseWithFiles(scenario, { ...OPTIONS, build }, 'file');
+  const { result, recording, report } = await rehearseWithFiles(
+    scenario,
+    { ...OPTIONS, heartbeatS: heartbeatOf(scenario), build },
+    'file',
+  );
   // `test:full` looks for unused IAM permissions in the results of all scenarios.
   if (process.env['MEASUREMENTS'] !== undefined) await writeResults(process.env['MEASUREMENTS'], [result]);
   expect(shortcomings(result), `the run's logs are beside ${recording}`).toEqual([]);

@@ -17,7 +17,7 @@ it.skipIf(missing !== '')(
     // out.
     expect(forcedLogouts).toBe(sessions.before - sessions.moved - sessions.expired);
     expect(acts.filter(({ outcome }) => outcome === 'done').map(({ kind }) => kind)).toEqual(
-      expect.arrayContaining(['scale', 'kill', 'carry', 'switch']),
+      expect.arrayContaining(['scale', 'carry', 'switch']),
     );
   },
   600_000,

@@ -50,7 +50,7 @@ export const createClusterProber = (
       canary: 'quorate-canary',
     },
     application: application === null ? null : { port: application, path: '/' },
-    sessions: maps === undefined ? null : { maps, entriesPerS: 1, leastTtlMs: 0, vault: null },
+    sessions: maps === undefined ? null : { maps, discard: [], entriesPerS: 1, leastTtlMs: 0, vault: null },
   });
   return {
     fleet,

@@ -16,7 +16,7 @@ import { fleetAt } from '../../support/members/members.ts';
 const TABLE = 'quorate-test-state';
 const FLEET = fleetAt(1, {
   standby: { group: 'shop-green', cluster: 'green' },
-  sessions: { maps: ['sessions'], entriesPerS: 1_000, leastTtlMs: 5_000, vault: null },
+  sessions: { maps: ['sessions'], discard: [], entriesPerS: 1_000, leastTtlMs: 5_000, vault: null },
 });
 const CONTEXT = { awsRequestId: 'request-1', getRemainingTimeInMillis: () => 900_000 };
 

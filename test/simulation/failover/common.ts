@@ -11,6 +11,11 @@ export const TWO_HANG = [hang(2), hang(3)];
 export const ALL_HANG = [hang(1), hang(2), hang(3)];
 export const ALL_CRASH = [crash(1), crash(2), crash(3)];
 
+/** Hazelcast's default heartbeat timeout: hung members are dropped when the wait for a last copy ends. */
+export const DROPS_HUNG = { heartbeatMs: 60_000 } as const;
+/** Each of three members holds every entry, so a failover may kill two of them and retire their group. */
+export const FULL_COPIES = { backupCount: 2 } as const;
+
 export const switchover = command('move');
 export const abort = command('abort');
 export const ABORTED = 'aborted by ops: test';
@@ -31,6 +36,8 @@ export const onceSwitched = (...troubles: readonly Trouble[]): Trouble =>
 /** What `endingOf` returns when three members of one group serve, and no temporary change is left. */
 export const ON_BLUE = { active: 'blue', serving: 3, left: [] };
 export const ON_GREEN = { ...ON_BLUE, active: 'green' };
+/** The same after a failover that keeps the old group. */
+export const BLUE_KEPT = { ...ON_GREEN, left: ['processes are suspended', 'both groups run'] };
 
 /** How long the failover stayed in a phase, in whole minutes. */
 export const minutesIn = ({ reports }: Played, phase: FailoverPhase): number => {

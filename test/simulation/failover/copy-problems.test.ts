@@ -1,11 +1,11 @@
 /** What a failover does and announces when the session copy is empty, differs, or is never reported. */
 import { describe, expect, it } from 'vitest';
 import { announcements } from '../../../src/aws/telemetry/announcements.ts';
-import { event } from '../stories/faults.ts';
+import { command, event } from '../stories/faults.ts';
 import { actionsOf, endingOf, play, rollbackReasonsOf, secondOf } from '../stories/play.ts';
 import type { Played } from '../world/drive.ts';
 import { at, type Trouble } from '../world/faults.ts';
-import { FOR_GOOD, ON_GREEN, onceSwitched, switchover, TWO_HANG } from './common.ts';
+import { BLUE_KEPT, DROPS_HUNG, FOR_GOOD, ON_GREEN, onceSwitched, switchover, TWO_HANG } from './common.ts';
 
 const NAMED = { name: 'sessions', size: 0, isNamed: true };
 const WRONG_NAME = { moved: 0, maps: [NAMED, { name: 'spring:session:sessions', size: 30, isNamed: false }] };
@@ -35,7 +35,8 @@ describe('a planned switchover', () => {
   it('copies empty maps once an operator has confirmed it, and promises nothing', async () => {
     const confirmed: Trouble = { at: at(), what: 'command', kind: 'move', more: { allowsEmptyMaps: true } };
     const played = await play(3, { replication: { counts: WRONG_NAME } }, [confirmed]);
-    expect(endingOf(played)).toEqual(ON_GREEN);
+    // Nobody has named the map that holds the entries.
+    expect(endingOf(played)).toEqual(BLUE_KEPT);
     expect(announced(played)).toMatchObject(UNCERTAIN);
   });
 
@@ -55,13 +56,26 @@ describe('a planned switchover', () => {
 });
 
 describe('a failover after a loss of quorum', () => {
-  it.each([
+  const NOTHING_COPIED = [
     ['a wrong map name', { counts: WRONG_NAME }],
-    ['a copy that differs', { counts: { ...DIFFERENT, conflicts: 20 } }],
     ['replication that cannot reach DynamoDB', NEVER_REPORTS],
     ['replication that only reports failures', { fails: true }],
-  ])('goes on despite %s, pages, and keeps the old group', async (_, replication) => {
-    const played = await play(6, { replication }, TWO_HANG);
+  ] as const;
+
+  it.each(NOTHING_COPIED)('leaves the traffic with the remaining member after %s', async (_, replication) => {
+    const played = await play(6, { ...DROPS_HUNG, replication }, TWO_HANG);
+    expect(actionsOf(played, 'switch')).toEqual([]);
+    expect(rollbackReasonsOf(played)).toEqual([expect.stringMatching(/^healthy members still hold sessions .*: /)]);
+    expect(played.users.lostShare).toBeLessThan(0.35);
+  });
+
+  it.each([
+    ['a copy that differs', { counts: { ...DIFFERENT, conflicts: 20 } }, []],
+    ...NOTHING_COPIED.map(
+      ([name, replication]) => [`${name} if forced`, replication, [command('failover')(30)]] as const,
+    ),
+  ] as const)('goes on despite %s, pages, and keeps the old group', async (_, replication, commands) => {
+    const played = await play(6, { ...DROPS_HUNG, replication }, [...TWO_HANG, ...commands]);
     expect(played.state).toMatchObject({ active: 'green', retained: { side: 'blue' } });
     expect(played.truth.groups.blue.desired).toBe(3);
     expect(announced(played)).toMatchObject(UNCERTAIN);
@@ -76,8 +90,8 @@ describe('a failover after a loss of quorum', () => {
     [30, 'requests fail', [{ ...FOR_GOOD, what: 'application', seenBy: 'everyone', side: 'blue' }]],
     [120, 'the remaining member serves', []],
   ])('waits %i s for a report while %s', async (seconds, _, troubles) => {
-    const played = await play(4, { replication: NEVER_REPORTS }, [...TWO_HANG, ...troubles]);
-    const waitedS = secondOf(played, 'switch')! - secondOf(played, 'carry')!;
+    const played = await play(4, { ...DROPS_HUNG, replication: NEVER_REPORTS }, [...TWO_HANG, ...troubles]);
+    const waitedS = secondOf(played, 'endCarry')! - secondOf(played, 'carry')!;
     expect(waitedS).toBeGreaterThanOrEqual(seconds - 1);
     expect(waitedS).toBeLessThan(seconds + 5);
   });

@@ -13,6 +13,7 @@ import { story } from '../stories/story.ts';
 import { drive, type Played, type Script } from '../world/drive.ts';
 import { at, type Trouble } from '../world/faults.ts';
 import type { Stage } from '../world/stage.ts';
+import { BLUE_KEPT, FULL_COPIES } from './common.ts';
 
 const { hang, crash } = FAULTS;
 const TWO_HANG = [hang(2), hang(3)];
@@ -21,13 +22,8 @@ const SWITCHOVER = command('move')(0);
 const NO_DISCOVERY: Trouble = { at: at(), what: 'discovery', side: 'green', lastsMs: Infinity };
 
 const STORIES: readonly (readonly [string, Partial<Script>, readonly Trouble[], 'blue' | 'green'])[] = [
-  ['two of three hang', {}, TWO_HANG, 'green'],
-  [
-    'two of three hang, and their group is kept',
-    { policy: { prefer: 'data' }, heartbeatMs: 90_000 },
-    TWO_HANG,
-    'green',
-  ],
+  ['two of three hang', FULL_COPIES, TWO_HANG, 'green'],
+  ['two of three hang, and their group is kept', { heartbeatMs: 90_000 }, TWO_HANG, 'green'],
   ['all crash', {}, ALL_CRASH, 'green'],
   [
     'a total loss of a fleet with snapshots',
@@ -65,7 +61,7 @@ describe.each(STORIES)('%s: the result is the same if the controller crashes', (
     const progress: string[] = [];
     const adapt = aroundWrites(async (write, stage) => await write().finally(() => progress.push(progressOf(stage))));
     const whole = outcomeOf(await play(15, { ...fleet, adapt }, troubles));
-    const left = fleet.policy?.prefer === 'data' ? ['processes are suspended', 'both groups run'] : [];
+    const left = fleet.heartbeatMs === undefined ? [] : BLUE_KEPT.left;
     expect(whole).toMatchObject({ active, serving: 3, left });
 
     const crashes = progress.flatMap((each, n): Crash[] =>
@@ -83,7 +79,7 @@ it.each(['act', 'settle'] as const)(
   'copies the sessions although the first request is refused, and the controller crashes at "%s"',
   async (when) => {
     const dies = inPhase('copy', { at: at(), what: 'die', when });
-    const played = await playCrashed({}, [...TWO_HANG, failingAction('carry', 'deferred', 1), dies]);
+    const played = await playCrashed(FULL_COPIES, [...TWO_HANG, failingAction('carry', 'deferred', 1), dies]);
     expect(actionsOf(played, 'carry', 'switch')).toEqual(['carry green', 'carry green', 'switch green']);
     expect(outcomeOf(played)).toEqual({ active: 'green', serving: 3, left: [], killed: 2, wrongs: [] });
   },

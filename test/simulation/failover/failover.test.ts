@@ -8,7 +8,10 @@ import { at, type Trouble } from '../world/faults.ts';
 import { DEFAULT_CHECK } from '../world/fleet.ts';
 import {
   ALL_CRASH,
+  BLUE_KEPT,
+  DROPS_HUNG,
   FOR_GOOD,
+  FULL_COPIES,
   MUTE_STANDBY,
   ON_BLUE,
   ON_GREEN,
@@ -24,14 +27,14 @@ const { hang, crash } = FAULTS;
 describe('the failover after two of three hang', () => {
   let played: Played;
   beforeAll(async () => {
-    played = await play(3, {}, TWO_HANG);
+    played = await play(3, DROPS_HUNG, TWO_HANG);
   });
 
-  it('moves the sessions and the traffic to the standby, and reverts all temporary changes', () => {
-    // There is no `isolate` phase, because the unhealthy members were killed at the start. There is no `verify` phase,
+  it('moves the sessions and the traffic to the standby, and keeps the old group', () => {
+    // There is no `isolate` phase, because Hazelcast has dropped the unhealthy members. There is no `verify` phase,
     // because verification completes before the first copy pass ends.
-    expect(phasesOf(played)).toEqual(['launch', 'form', 'copy', 'switch', 'drain', 'retire']);
-    expect(endingOf(played)).toEqual(ON_GREEN);
+    expect(phasesOf(played)).toEqual(['launch', 'form', 'copy', 'switch', 'drain', 'settle']);
+    expect(endingOf(played)).toEqual(BLUE_KEPT);
   });
 
   it('reports how long it waits for quorum to return, and what session replication has copied', () => {
@@ -71,13 +74,13 @@ describe('when two of three hang', () => {
   });
 
   it('has the load balancer check the new group only once that can be healthy', async () => {
-    const played = await play(4, { standby: { bootMs: 60_000, healthCheck: DEFAULT_CHECK } }, TWO_HANG);
+    const played = await play(4, { ...FULL_COPIES, standby: { bootMs: 60_000, healthCheck: DEFAULT_CHECK } }, TWO_HANG);
     expect(secondOf(played, 'preview')).toBeGreaterThan(secondOf(played, 'scale green')! + 60);
     expect(endingOf(played)).toEqual(ON_GREEN);
   });
 
-  it('kills the unhealthy members at once', async () => {
-    const { reports } = await play(2, {}, TWO_HANG);
+  it('kills the unhealthy members at once if their data is elsewhere', async () => {
+    const { reports } = await play(2, FULL_COPIES, TWO_HANG);
     const killing = reports.find(({ plan }) => plan.kind === 'act' && plan.acts.some(({ kind }) => kind === 'kill'));
     expect(killing?.failover?.phase).toBe('launch');
   });
@@ -118,7 +121,10 @@ describe('when two of three hang', () => {
   });
 
   it('continues with the new group when the routing is unreadable for a while after the switch', async () => {
-    const played = await play(4, {}, [...TWO_HANG, onceSwitched({ at: at(), what: 'routingError', lastsMs: 60_000 })]);
+    const played = await play(4, FULL_COPIES, [
+      ...TWO_HANG,
+      onceSwitched({ at: at(), what: 'routingError', lastsMs: 60_000 }),
+    ]);
     expect(rollbackReasonsOf(played)).toEqual([]);
     expect(endingOf(played)).toEqual(ON_GREEN);
   });

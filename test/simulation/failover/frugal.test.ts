@@ -6,14 +6,14 @@ import { expect, it } from 'vitest';
 import { event, inPhase } from '../stories/faults.ts';
 import { endingOf, play, rollbackReasonsOf } from '../stories/play.ts';
 import { at } from '../world/faults.ts';
-import { ALL_CRASH, ON_GREEN, switchover, TWO_HANG } from './common.ts';
+import { ALL_CRASH, FULL_COPIES, ON_GREEN, switchover, TWO_HANG } from './common.ts';
 
 it.each([
   ['a switchover', [switchover(0)]],
   ['a failover with sessions', TWO_HANG],
   ['a failover without members', ALL_CRASH],
 ])('a fleet that is probed once a minute completes %s', async (_, troubles) => {
-  const played = await play(30, { ticksRarely: true, startAtMs: at(-300), calmMs: 180_000 }, troubles);
+  const played = await play(30, { ...FULL_COPIES, ticksRarely: true, startAtMs: at(-300), calmMs: 180_000 }, troubles);
   expect(rollbackReasonsOf(played)).toEqual([]);
   expect(endingOf(played)).toEqual(ON_GREEN);
 });

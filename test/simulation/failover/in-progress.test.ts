@@ -39,7 +39,7 @@ describe('an eviction that a failover takes over', () => {
 it('removes a member in Standby from the old group', async () => {
   const played = await play(6, { bootMs: 40_000 }, [
     command('replace')(0, 3),
-    afterAction('enterStandby', hang(1), hang(2)),
+    afterAction('enterStandby', hang(1), hang(2), command('failover')(30)),
   ]);
   expect(actionsOf(played, 'dismiss')).toContain('dismiss i-3');
   expect(played.truth.find('i-3')?.terminatedAtMs).toBeLessThan(played.truth.nowMs);

@@ -54,15 +54,17 @@ describe.each([
   ['rebuild', 'replace'],
 ] as const)('the recovery by %s', (failover, firstAction) => {
   it.each([300_000, 30_000])(
-    'begins and pages when the wait ends, with a heartbeat timeout of %i ms',
+    'begins when the wait ends, and pages when sessions are lost, with a heartbeat timeout of %i ms',
     async (heartbeatMs) => {
-      const played = await play(4, { failover, heartbeatMs, healthCheck: FASTEST_CHECK }, TWO_HANG);
+      const played = await play(6, { failover, heartbeatMs, healthCheck: FASTEST_CHECK }, TWO_HANG);
       expect(secondOf(played, firstAction)).toBeGreaterThan(WAIT_S);
       expect(secondOf(played, firstAction)).toBeLessThan(WAIT_END_S);
       const lossPage = played.messages
         .filter(({ kind }) => kind === 'page')
         .findIndex(({ subject }) => /were lost/.test(subject));
-      expect(sentAt(played, 'page')[lossPage]).toBeLessThan(WAIT_END_S + 5);
+      // A failover kills no last copy, so its sessions are lost only when Hazelcast drops the members.
+      const lostAtS = Math.max(WAIT_END_S, failover === 'standby' ? heartbeatMs / 1_000 : 0);
+      expect(sentAt(played, 'page')[lossPage]).toBeLessThan(lostAtS + 5);
     },
   );
 
@@ -74,4 +76,9 @@ describe.each([
     );
     expect(secondOf(played, firstAction)).toBeLessThan(WAIT_S / 2);
   });
+});
+
+it('a failover that waits for the heartbeat timeout says so, and how to end the wait', async () => {
+  const { messages } = await play(2, { healthCheck: FASTEST_CHECK }, TWO_HANG);
+  expect(messages.at(-1)?.text).toMatch(/until Hazelcast drops the failed members.*\n.*quorate failover/);
 });

@@ -6,6 +6,7 @@ import { actionsOf, endingOf, phasesOf, play, rollbackReasonsOf, secondOf } from
 import { behind, type Listener } from '../stories/reporting.ts';
 import type { Played } from '../world/drive.ts';
 import { at, type Trouble } from '../world/faults.ts';
+import { FULL_COPIES } from './common.ts';
 
 const TWO_HANG = [FAULTS.hang(2), FAULTS.hang(3)];
 const SWITCHOVER = [command('move')(0)];
@@ -17,7 +18,7 @@ const INTERCEPTED = { obstacle: { cause: 'request', reason: 'a rule matches firs
 const OTHER_PORT = { obstacle: { cause: 'path', reason: 'it is another port' } } as const;
 
 const playBehind = async (listener: Listener, troubles: readonly Trouble[], minutes = 20): Promise<Played> =>
-  await play(minutes, behind(listener), troubles);
+  await play(minutes, { ...FULL_COPIES, ...behind(listener) }, troubles);
 
 const standbyBlocked = (lastsMs = Infinity): Trouble => ({ at: at(), what: 'targetsBlocked', side: 'green', lastsMs });
 
@@ -127,7 +128,7 @@ describe('a change that AWS refuses', () => {
   });
 
   it('does not stop an emergency failover if it is only the verification rule', async () => {
-    const played = await play(4, {}, [refused('preview'), ...TWO_HANG]);
+    const played = await play(4, FULL_COPIES, [refused('preview'), ...TWO_HANG]);
     expect(actionsOf(played, 'preview')).toHaveLength(1);
     expect(becauseOf(played)).toContain('directly, because the verification rule cannot be created');
     expect(endingOf(played)).toEqual(MOVED);
@@ -141,14 +142,14 @@ describe('the members that a failover kills', () => {
 
   it('are registered again when they restart before the switch', async () => {
     const restarts = afterAction('kill', started('i-2', 10), started('i-3', 50));
-    const played = await play(6, { bootMs: 120_000 }, [...TWO_HANG, restarts]);
+    const played = await play(6, { ...FULL_COPIES, bootMs: 120_000 }, [...TWO_HANG, restarts]);
     expect(actionsOf(played, 'register')).toEqual(['register i-2', 'register i-3']);
     expect(endingOf(played)).toEqual(STAYED);
   });
 
   it('are registered again for a failback', async () => {
     const restarts = inPhase('drain', started('i-2', 0), started('i-3', 0), command('abort')(45));
-    const played = await play(6, { policy: { drainMs: 60_000 } }, [...TWO_HANG, restarts]);
+    const played = await play(6, { ...FULL_COPIES, policy: { drainMs: 60_000 } }, [...TWO_HANG, restarts]);
     expect(played.acts.map(({ act }) => act).filter(({ kind }) => kind === 'register')).toMatchObject(
       ['i-2', 'i-3'].map((instanceId) => ({ side: 'blue', target: { instanceId } })),
     );

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { FAULTS, inPhase } from '../stories/faults.ts';
 import { actionsOf, endingOf, play, secondOf } from '../stories/play.ts';
-import { abort, ON_BLUE, ON_GREEN, recovers, switchover } from './common.ts';
+import { abort, BLUE_KEPT, ON_BLUE, ON_GREEN, recovers, switchover } from './common.ts';
 
 const GREEN_HANGS = [4, 5, 6].map((member) => FAULTS.hang(member));
 
@@ -17,8 +17,8 @@ describe('a new group that loses quorum', () => {
   it("fails back on an operator's command", async () => {
     const played = await play(5, {}, [switchover(0), inPhase('drain', ...GREEN_HANGS, abort(60))]);
     // The replication worker runs until its time limit. No other worker takes its place, because the new group has no
-    // member left to read.
-    expect(endingOf(played)).toEqual({ ...ON_BLUE, left: ['session replication runs'] });
+    // member left to read. For the same reason that group is kept: its hung members hold what users wrote there.
+    expect(endingOf(played)).toEqual({ ...ON_BLUE, left: [...BLUE_KEPT.left, 'session replication runs'] });
   });
 
   it('recovers, and only then is the old group retired', async () => {

@@ -5,6 +5,7 @@ import { POLICY } from '../../support/core/observations.ts';
 import { afterAction, command, event, FAULTS, failingAction, once, processFault } from '../stories/faults.ts';
 import { actionsOf, endingOf, play, rollbackReasonsOf, secondOf } from '../stories/play.ts';
 import { at } from '../world/faults.ts';
+import { BLUE_KEPT, DROPS_HUNG, FULL_COPIES } from './common.ts';
 
 const { hang, crash } = FAULTS;
 const TWO_HANG = [hang(2), hang(3)];
@@ -33,7 +34,7 @@ describe('a replication worker', () => {
       const read = aws.inventory.bind(aws);
       aws.inventory = (side) => JSON.parse(JSON.stringify(read(side)).replace('10.0.0.101', '10.0.0.99'));
     });
-    const played = await play(5, {}, [...TWO_HANG, afterAction('carry', dies, readdressed)]);
+    const played = await play(5, FULL_COPIES, [...TWO_HANG, afterAction('carry', dies, readdressed)]);
     const told = played.acts.flatMap(({ act }) => (act.kind === 'carry' ? [act.to.map(({ address }) => address)] : []));
     expect(told).toEqual([
       ['10.0.0.101', '10.0.0.102', '10.0.0.103'],
@@ -43,7 +44,7 @@ describe('a replication worker', () => {
   });
 
   it('that was not started is requested again at once', async () => {
-    const played = await play(4, {}, [...TWO_HANG, failingAction('carry', 'deferred', 2)]);
+    const played = await play(4, FULL_COPIES, [...TWO_HANG, failingAction('carry', 'deferred', 2)]);
     const times = played.acts.filter(({ act }) => act.kind === 'carry').map(({ atMs }) => atMs);
     expect(times).toHaveLength(3);
     expect(times[2]! - times[0]!).toBeLessThan(POLICY.courierSilenceMs);
@@ -86,7 +87,7 @@ it('replaces an isolated member of the new group instead of routing traffic to i
     nodes: [3],
     lastsMs: Infinity,
   });
-  const played = await play(12, { standby: { heartbeatMs: 0 } }, [...TWO_HANG, isolated]);
+  const played = await play(12, { ...FULL_COPIES, standby: { heartbeatMs: 0 } }, [...TWO_HANG, isolated]);
   expect([...new Set(actionsOf(played, 'dismiss', 'switch'))]).toEqual(['dismiss i-101', 'switch green']);
   expect(endingOf(played)).toEqual(MOVED);
 });
@@ -98,7 +99,7 @@ it('replaces a newcomer that never came up, although the two others are too few 
 });
 
 it('copies the sessions of a member that recovers before the traffic switch', async () => {
-  const played = await play(5, {}, [
+  const played = await play(5, DROPS_HUNG, [
     processFault({ kind: 'pause', lastsMs: 45_000 })(1),
     ...TWO_HANG,
     // The standby fails verification until after the member has recovered.
@@ -106,14 +107,14 @@ it('copies the sessions of a member that recovers before the traffic switch', as
   ]);
   expect(secondOf(played, 'carry')).toBeGreaterThan(45);
   expect(actionsOf(played, 'carry', 'switch')).toEqual(['carry green', 'switch green']);
-  expect(endingOf(played)).toEqual(MOVED);
+  expect(endingOf(played)).toEqual(BLUE_KEPT);
 });
 
 it("gives the standby the boot time that it needs, regardless of the old group's", async () => {
   const bootedFast = event(-10, ({ store, state }) =>
     store.put('api', { state: withGroupState(state!, 'blue', { boots: Array(5).fill(20_000) }), lease: null }),
   );
-  const played = await play(6, { standby: { bootMs: 100_000 } }, [bootedFast, ...TWO_HANG]);
+  const played = await play(6, { ...FULL_COPIES, standby: { bootMs: 100_000 } }, [bootedFast, ...TWO_HANG]);
   expect(rollbackReasonsOf(played)).toEqual([]);
   expect(endingOf(played)).toEqual(MOVED);
   expect(activeGroupState(played.state!).boots.map((ms) => ms >= 100_000)).toEqual([true, true, true]);

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { event, FAULTS, paused } from '../stories/faults.ts';
 import { actionsOf, endingOf, play, rollbackReasonsOf } from '../stories/play.ts';
-import { ALL_CRASH, minutesIn, ON_BLUE, ON_GREEN, switchover, TWO_HANG } from './common.ts';
+import { ALL_CRASH, DROPS_HUNG, FOR_GOOD, minutesIn, ON_BLUE, ON_GREEN, switchover, TWO_HANG } from './common.ts';
 
 const MINUTE_MS = 60_000;
 const copyDeadlineMs = MINUTE_MS;
@@ -31,9 +31,21 @@ describe('a planned switchover', () => {
   });
 });
 
-it('a failover after a loss of quorum waits no longer than the deadline, even for a copy that advances', async () => {
-  const played = await play(5, { policy: { copyDeadlineMs }, replication: { copyMs: 9 * MINUTE_MS } }, TWO_HANG);
-  expect([minutesIn(played, 'copy'), endingOf(played).active]).toEqual([1, 'green']);
+describe('a failover after a loss of quorum waits no longer than the deadline, even for a copy that advances', () => {
+  const fleet = { ...DROPS_HUNG, policy: { copyDeadlineMs }, replication: { copyMs: 9 * MINUTE_MS } };
+
+  it('and switches if requests fail', async () => {
+    const played = await play(5, fleet, [
+      ...TWO_HANG,
+      { ...FOR_GOOD, what: 'application', seenBy: 'everyone', side: 'blue' },
+    ]);
+    expect([minutesIn(played, 'copy'), endingOf(played).active]).toEqual([1, 'green']);
+  });
+
+  it('and is rolled back if the remaining member serves', async () => {
+    const played = await play(5, fleet, TWO_HANG);
+    expect([minutesIn(played, 'copy'), endingOf(played).active]).toEqual([1, 'blue']);
+  });
 });
 
 it('a failover with prefer: data waits beyond the deadline', async () => {
@@ -45,7 +57,7 @@ it('a failover with prefer: data waits beyond the deadline', async () => {
 it('a failover with prefer: data stops waiting for a copy that stalls after the deadline', async () => {
   const replication = { copyMs: 9 * MINUTE_MS, stallsAfterMs: 2 * MINUTE_MS };
   const played = await play(8, { policy: { copyDeadlineMs, prefer: 'data' }, replication }, TWO_HANG);
-  expect(rollbackReasonsOf(played)).toEqual(['session replication has not caught up']);
+  expect(rollbackReasonsOf(played)).toEqual(['healthy members still hold sessions that were not copied']);
 });
 
 it('the successor of a worker gets as long to start as the first worker', async () => {

@@ -6,6 +6,7 @@ import { afterAction, command, event, FAULTS, inPhase } from '../stories/faults.
 import { actionsOf, endingOf, phasesOf, play, rollbackReasonsOf, secondOf } from '../stories/play.ts';
 import type { Script } from '../world/drive.ts';
 import { at, type Trouble } from '../world/faults.ts';
+import { DROPS_HUNG, FULL_COPIES } from './common.ts';
 
 const { hang, crash } = FAULTS;
 const TWO_HANG = [hang(2), hang(3)];
@@ -15,7 +16,7 @@ const ALWAYS = { at: at(), lastsMs: Infinity };
 
 it('evicts a hung member of the new group while the old one drains, and replaces a dead replication worker', async () => {
   const workerDies = event(0, ({ truth }) => Object.assign(truth.sessions.worker!, { diedAtMs: truth.nowMs }));
-  const played = await play(8, { policy: { drainMs: 120_000 } }, [
+  const played = await play(8, { ...FULL_COPIES, policy: { drainMs: 120_000 } }, [
     ...TWO_HANG,
     afterAction('switch', hang(4), workerDies),
   ]);
@@ -44,7 +45,7 @@ describe('a planned switchover of a healthy cluster', () => {
   });
 
   it('becomes an emergency failover when quorum is lost', async () => {
-    const played = await play(6, FIVE_UNREAD, [SWITCHOVER, inPhase('copy', ...TWO_HANG)]);
+    const played = await play(6, { ...DROPS_HUNG, ...FIVE_UNREAD }, [SWITCHOVER, inPhase('copy', ...TWO_HANG)]);
     expect(rollbackReasonsOf(played)).toEqual([]);
     expect(phasesOf(played)).toContain('isolate');
     expect(played.reports.map(({ sentence }) => sentence).join()).toContain('by ops: test; since then QuorumLost: ');
@@ -70,7 +71,7 @@ describe('a planned switchover of a healthy cluster', () => {
 describe('a failover that cannot read the remaining member, after the others were dropped', () => {
   /** @returns how long after the copy began the traffic was switched */
   const switchedAfterMs = async (counts: { unreachable: number }, ...troubles: readonly Trouble[]): Promise<number> => {
-    const played = await play(4, { replication: { counts } }, [...TWO_HANG, ...troubles]);
+    const played = await play(4, { ...DROPS_HUNG, replication: { counts } }, [...TWO_HANG, ...troubles]);
     return 1_000 * (secondOf(played, 'switch')! - secondOf(played, 'carry')!);
   };
 

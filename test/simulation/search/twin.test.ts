@@ -103,6 +103,20 @@ describe('without Quorate', () => {
     });
   });
 
+  it('members that pause and merge back destroy nothing, but log users out, undo logouts and discard writes', () => {
+    const pause = processFault({ kind: 'pause', lastsMs: 100_000 });
+    const { users } = playTwin(scriptOf({ mergeMs: 180_000 }, [pause(2), pause(3)]));
+    expect([users.destroyedShare, users.mergeShares.undoneLogouts]).toEqual([0, 1]);
+    expect(users.loggedOutShare).toBeGreaterThan(0.33);
+    // The two find each other first, and then outnumber the survivor.
+    expect(users.mergeShares.lostWrites).toBeGreaterThan(0.66);
+  });
+
+  it('one member that merges back undoes the logouts of its partitions, and the larger side keeps its writes', () => {
+    const { users } = playTwin(scriptOf({}, [processFault({ kind: 'pause', lastsMs: 100_000 })(2)]));
+    expect(users.mergeShares).toEqual({ undoneLogouts: expect.closeTo(0.67, 1), lostWrites: 0 });
+  });
+
   it('a lone member has no peers to be cut from', () => {
     const severed: Trouble = { at: at(), what: 'severed', nodes: [0], lastsMs: 20_000 };
     expect(alone({ nodes: 1, heartbeatMs: 10_000 }, severed).failedS).toBe(0);

@@ -7,6 +7,7 @@ export type HarmRule =
   // guarantee.ts
   | 'last-copy'
   | 'prefer-data'
+  | 'uncopied'
   | 'one-kill'
   | 'restart-grace'
   // operator-control.ts

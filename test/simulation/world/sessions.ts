@@ -10,6 +10,8 @@ export interface ReplicationOptions {
   readonly fails?: boolean;
   /** Overrides for the worker's report, from its first pass on. By default it reports a correct copy. */
   readonly counts?: Partial<ReplicationReport>;
+  /** The old cluster does not list its maps when the job ends. */
+  readonly listsNoMaps?: boolean;
   /** The time from the start request until the worker claims its row in the state table; default 0. */
   readonly coldStartMs?: number;
   /** The duration of the first pass, during which the worker reports its progress. By default it reports none. */
@@ -51,6 +53,12 @@ export class Sessions {
     this.#options = options;
   }
 
+  get hasUnnamedData(): boolean {
+    return (this.#options.counts?.maps ?? []).some(
+      ({ size, isNamed, isDiscarded }) => size && !isNamed && !isDiscarded,
+    );
+  }
+
   obey(act: Extract<GroupAction, { kind: 'carry' | 'restore' | 'endCarry' | 'keep' }>): void {
     const { nowMs } = this.#truth;
     if (act.kind === 'keep') {
@@ -78,7 +86,7 @@ export class Sessions {
     const { nowMs, groups } = this.#truth;
     if (worker === null || nowMs < worker.startedAtMs) return null;
     const { job, isRestoring, startedAtMs, endAtMs, diedAtMs } = worker;
-    const { fails = false, counts, snapshot = 'whole', copyMs, stallsAfterMs = NEVER } = this.#options;
+    const { fails = false, counts, listsNoMaps, snapshot = 'whole', copyMs, stallsAfterMs = NEVER } = this.#options;
     const nothing = { job, passes: 0, lagMs: null, moved: 0, expired: 0, unreachable: 0, conflicts: 0, detail: '' };
     if (fails || (isRestoring && snapshot !== 'whole')) {
       const phase = snapshot === 'absent' ? 'ended' : 'failed';
@@ -103,7 +111,10 @@ export class Sessions {
       beat: Math.floor(ranMs / 1_000),
       phase: isOver ? 'ended' : passes > 0 ? 'level' : 'copying',
       unreachable: this.#unreachable,
-      ...(passes === 0 && copyMs !== undefined && { progress }),
+      ...(passes === 0 && copyMs !== undefined && { progress, moved: progress.done }),
+      ...(isOver &&
+        !isRestoring &&
+        !listsNoMaps && { maps: [{ name: 'sessions', size: 100 * passes, isNamed: true }] }),
       ...(passes > 0 && { passes, lagMs: 200, moved: 100 * passes, ...counts }),
     };
   }

@@ -246,7 +246,8 @@ export class Stage {
       const byStop = target && isAutomaticStop(act, this.state) ? this.#guarantee.checkStop(target) : null;
       const wrong = byStop ?? harmOf(this.truth, act, this.state, this.#remedies);
       const own = wrong === null ? [] : [{ ...wrong, ...(target && { member: { ...target } }) }];
-      for (const each of [...this.#guarantee.check(act), ...own]) this.harms.push({ ...each, atMs: startedAtMs, act });
+      for (const each of [...this.#guarantee.check(act, this.state?.failover ?? null), ...own])
+        this.harms.push({ ...each, atMs: startedAtMs, act });
       this.acts.push({ atMs: startedAtMs, act });
     }
     const results = await this.#call(acts);

@@ -105,6 +105,15 @@ describe('quorate init', () => {
     ]);
   });
 
+  it('does not recommend it for a standby without session maps', async () => {
+    const folder = newFolder();
+
+    const { asked } = await init(folder, { ...STANDBY, 'Session maps': 'none' });
+
+    expect(asked.find((question) => question.includes('may Quorate'))).toMatch(/without its sessions.* \[no\]: $/);
+    expect(readFleetsFile(join(folder, 'fleets.yml'))).toMatchObject([{ policy: { failover: 'tell' } }]);
+  });
+
   it('configures manual failover when the user chooses it', async () => {
     const folder = newFolder();
 

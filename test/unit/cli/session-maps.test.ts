@@ -25,19 +25,21 @@ const choose = async (typed: string | null) => {
       signal: new AbortController().signal,
     },
   );
-  const maps = await askSessionMaps(dialogue, parseHostReport(REPORT).maps);
-  return { maps, shown: shown.join('\n').split('\n'), notes: dialogue.notes };
+  const choice = await askSessionMaps(dialogue, parseHostReport(REPORT).maps);
+  return { ...choice, shown: shown.join('\n').split('\n'), notes: dialogue.notes };
 };
 
 describe('the session maps', () => {
   it('are listed with their sizes before the question', async () => {
     expect(await choose('ticketGrantingTicketsCache')).toEqual({
       maps: ['ticketGrantingTicketsCache'],
+      discard: ['transientSessionTicketsCache', 'a, b'],
       shown: [
         "The cluster's maps:",
         '  "ticketGrantingTicketsCache" (40 entries)',
         '  "transientSessionTicketsCache" (0 entries)',
         '  "a, b" (size unknown)',
+        'A failover discards the entries of those that you do not choose.',
       ],
       notes: [],
     });
@@ -46,6 +48,7 @@ describe('the session maps', () => {
   it('are all copied if nobody can be asked, and a note lists them', async () => {
     expect(await choose(null)).toMatchObject({
       maps: ['ticketGrantingTicketsCache', 'transientSessionTicketsCache', 'a, b'],
+      discard: [],
       notes: [expect.stringContaining('every map found: "ticketGrantingTicketsCache" (40 entries), ')],
     });
   });

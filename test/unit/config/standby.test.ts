@@ -99,6 +99,13 @@ describe('a fleet with a standby', () => {
   });
 });
 
+it('a map cannot be both copied and discarded', () => {
+  expect(problemsOf(textWith({ sessions: '{ maps: [a], discard: [b] }' }))).toEqual([]);
+  expect(problemsOf(textWith({ sessions: '{ maps: [a], discard: [b, a] }' }))).toEqual([
+    expect.stringContaining('api.sessions.discard: found "a", which is in maps too'),
+  ]);
+});
+
 describe('an invalid snapshot setting is reported at its field', () => {
   it.each([
     ['{ bucket: b-1 }', 'vault.key: is missing'],

@@ -149,6 +149,7 @@ const worstState = (): State => {
         detail: outputs[at] ?? '',
       })),
     })),
+    failover: { ...state.failover!, oldMembers: { healthy: [], uncopied: many(NODES, (n) => idOf(n, 'blue')) } },
     orders: refused.slice(-20),
     incident: {
       sinceMs: T0,

@@ -61,7 +61,7 @@ const STORIES: Readonly<Record<string, readonly [Partial<Script>, readonly Troub
   'a failover': [{}, [hang(2), hang(3)]],
   'a restore': [{ policy: { vault: { everyMs: 60_000, maxAgeMs: 3_600_000 } } }, ALL_CRASH],
   'a rebuild': [{ failover: 'rebuild' }, ALL_CRASH],
-  'a rollback': [{ policy: { verifyDeadlineMs: 5_000 } }, [SILENT_STANDBY, hang(2), hang(3)]],
+  'a rollback': [{ heartbeatMs: 60_000, policy: { verifyDeadlineMs: 5_000 } }, [SILENT_STANDBY, hang(2), hang(3)]],
   'a failback': [{}, [command('move')(0), inPhase('drain', command('abort')(0))]],
 };
 

@@ -1,4 +1,4 @@
-/** Tests that doctor does not take a bucket that can be listed for a snapshot that can be restored. */
+/** Tests what doctor says about snapshots that cannot be restored, and about data that would keep the old group. */
 import { expect, it } from 'vitest';
 import type { CheckContext } from '../../../src/doctor/context.ts';
 import { checkSessions } from '../../../src/doctor/sessions.ts';
@@ -24,4 +24,23 @@ it.each([
   const check = checks.find(({ id }) => id === 'restore' || id === 'snapshot');
 
   expect(check?.isShadow ? 'shadow' : check?.status).toBe(expected);
+});
+
+it.each([
+  ['a queue with entries', { kind: 'queue', size: 4 }, [expect.stringContaining('queue "orders" (4 entries)')]],
+  ['a map of unknown size', { size: null }, [expect.stringContaining('"orders" (size unknown)')]],
+  ['no empty map', { size: 0 }, []],
+  ['no discarded map', { size: 4, isDiscarded: true }, []],
+])('a warning names %s', async (_, orders, expected) => {
+  const maps = { ok: true, value: [{ name: 'orders', isNamed: false, ...orders }] };
+  const checks = await checkSessions({
+    fleet: { policy: { mode: 'act' } },
+    row: {},
+    deps: { checkReplication: async () => ({ ok: true, value: { row: OK, maps } }) },
+    members: [],
+  } as unknown as CheckContext);
+
+  expect(
+    checks.filter(({ id }) => id === 'unnamed-maps').map((each) => JSON.stringify(each).replaceAll('\\', '')),
+  ).toEqual(expected);
 });

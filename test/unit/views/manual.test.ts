@@ -145,7 +145,7 @@ describe('the manual plan', () => {
     const routing = { ok: true, value: { side: 'blue', preview: null } };
     const move = { other, routing, previews: [], courier: { ok: true, value: null } };
     const scene = { ...LOST, more: { move } } as Scene;
-    const manual = await manualOf(scene, { policy: { standby: true } });
+    const manual = await manualOf(scene, { policy: { standby: true, sessions: true } });
     expect(manual).toMatchObject({ steps: [], summary: expect.stringContaining('Set mode: act') });
   });
 });

@@ -20,8 +20,15 @@ export const addField = (document: Document, path: readonly string[], [name, val
   block.add(pair);
 };
 
-export const standbyFields = ({ standby, routing, maps }: StandbyAnswers): readonly Field[] => {
-  const sessions: Field = ['sessions', { maps }, 'Maps that are copied to the new cluster.'];
+export const standbyFields = ({ standby, routing, maps, discard }: StandbyAnswers): readonly Field[] => {
+  const sessions: Field =
+    discard.length === 0
+      ? ['sessions', { maps }, 'Maps that are copied to the new cluster.']
+      : [
+          'sessions',
+          { maps, discard },
+          'Maps that are copied to the new cluster, and those whose entries a failover may destroy.',
+        ];
   return [
     ['standby', standby, 'The failover target: an empty group whose members use a different cluster name.'],
     ['routing', routing, 'The listener or rule that routes traffic to the active group.'],

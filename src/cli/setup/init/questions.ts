@@ -148,7 +148,7 @@ const askAnswers = async (dialogue: Dialogue, found: Discovered, host: Discovere
     application,
     memory,
     side,
-    failover: options.failover ?? (await askFailover(dialogue, side !== null)),
+    failover: options.failover ?? (await askFailover(dialogue, side)),
     ...(await askDeploySettings(dialogue, found, { member, side })),
     prefer: options.prefer ?? (await askPrefer(dialogue)),
   };
@@ -272,12 +272,15 @@ const askPrefer = async ({ ask }: Dialogue): Promise<Answers['prefer']> => {
   return /^y/i.test(evicts) ? 'mitigation' : 'data';
 };
 
-const askFailover = async ({ ask }: Dialogue, hasStandby: boolean): Promise<'tell' | 'act'> => {
-  const recovery = hasStandby ? 'fail over' : 'rebuild the cluster in place';
+const askFailover = async ({ ask }: Dialogue, standby: StandbyAnswers | null): Promise<'tell' | 'act'> => {
+  const copiesSessions = standby !== null && standby.maps.length > 0;
+  const withoutCopy =
+    standby === null ? 'rebuild the cluster in place' : 'rebuild the cluster, or fail over without its sessions,';
+  const recovery = copiesSessions ? 'fail over' : withoutCopy;
   const begins = await ask(
     undefined,
     `When quorum is lost, may Quorate ${recovery} automatically? Otherwise it pages and waits for an operator`,
-    hasStandby ? 'yes, recommended' : 'no',
+    copiesSessions ? 'yes, recommended' : 'no',
   );
   return /^y/i.test(begins) ? 'act' : 'tell';
 };

@@ -12,6 +12,8 @@ export interface StandbyAnswers {
   readonly route: string;
   readonly routing: object;
   readonly maps: readonly string[];
+  /** The maps that the user was shown, and has not chosen. */
+  readonly discard: readonly string[];
 }
 
 interface StandbyQuestionContext {
@@ -40,13 +42,14 @@ export const askStandby = async (
     routes[0]?.arn ?? '',
   );
   const canCopy = line !== '2.x' && line !== '3.x';
-  const maps = canCopy ? await askSessionMaps(dialogue, host.maps) : [];
+  const { maps, discard } = canCopy ? await askSessionMaps(dialogue, host.maps) : { maps: [], discard: [] };
   if (maps.length === 0) notes.push('no session map is copied: a failover logs all users out');
   return {
     standby: { group, cluster: standbyCluster },
     route,
     routing: routingEntry(route, routes),
     maps,
+    discard,
   };
 };
 

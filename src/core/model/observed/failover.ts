@@ -89,7 +89,7 @@ export const ReplicationReport = v.looseObject({
   conflicts: Count,
   /** The results of reading copied entries back, summed over all samples that this job has taken. */
   readBack: v.exactOptional(ReadBack),
-  /** The old cluster's maps, listed only while the job has found no entry. */
+  /** The old cluster's maps and queues, listed while the job has found no entry, and when it ends. */
   maps: v.exactOptional(v.array(MapSize)),
   /** Present while a readable partition remains to be read. */
   progress: v.exactOptional(CopyProgress),

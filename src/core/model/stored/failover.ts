@@ -1,7 +1,7 @@
 /** The stored records of a failover, of session snapshots, and of the group that a failover retains. */
 import * as v from 'valibot';
 import { SnapshotReport } from '../observed/failover.ts';
-import { GroupColor, InstanceRef } from '../observed/identity.ts';
+import { GroupColor, InstanceId, InstanceRef } from '../observed/identity.ts';
 import { type DataOf, Integer, Ms, OptionalTrue } from './fields.ts';
 import { ReplicationHeartbeat } from './replication-heartbeat.ts';
 
@@ -28,6 +28,8 @@ const FORWARD_PHASES = ['launch', 'replace', ...PREPARING_PHASES, 'switch', 'dra
 export type ForwardPhase = (typeof FORWARD_PHASES)[number];
 export const FAILOVER_PHASES = [...FORWARD_PHASES, 'undo'] as const;
 export type FailoverPhase = (typeof FAILOVER_PHASES)[number];
+
+export const PHASES_BEFORE_SWITCH: readonly FailoverPhase[] = ['launch', ...PREPARING_PHASES];
 
 /** In these phases a working group serves the traffic. Evictions there take priority over the failover's steps. */
 export const PHASES_ALLOWING_EVICTION: readonly FailoverPhase[] = ['drain', 'retire', 'settle', 'undo'];
@@ -94,7 +96,7 @@ const inEveryPhase = {
   orderId: v.nullable(v.string()),
   /** An operator gave the command `failover`, which overrides the gate for destructive actions (safety/gate.ts). */
   isForced: v.exactOptional(v.boolean()),
-  /** Present in a failback after an `abort`: whether the original failover had copied every session. */
+  /** Present in a failback after an `abort`. With `false`, the original group is kept if the failback fails. */
   wasCopied: v.exactOptional(v.boolean()),
   /** The operator confirmed that the named maps may be empty while other maps are not. */
   allowsEmptyMaps: OptionalTrue,
@@ -119,6 +121,11 @@ const inEveryPhase = {
   ),
   /** Members that Quorate had deregistered when their group lost the traffic. A failback registers them again. */
   deregistered: v.exactOptional(v.array(InstanceRef)),
+  /**
+   * The members of the old group that may hold entries, as last seen before the switch: the healthy ones, and the others
+   * that may hold entries which those lack (failover/holdings.ts).
+   */
+  oldMembers: v.exactOptional(v.looseObject({ healthy: v.array(InstanceId), uncopied: v.array(InstanceId) })),
 };
 
 /**
@@ -146,6 +153,9 @@ export const Failover = v.variant('phase', [
 export type Failover = DataOf<typeof Failover>;
 type Undoing = Extract<Failover, { phase: 'undo' }>;
 
+/** Whether Quorate has decided on the failover, and no operator has confirmed it. */
+export const isAutomatic = ({ begunBy, isForced }: Failover): boolean => begunBy === 'loss' && isForced !== true;
+
 /** Why the failover is being rolled back; `null` if it is not. */
 export const reasonToUndo = (failover: Failover): string | null =>
   failover.phase === 'undo' ? failover.undoneFor : null;
@@ -166,10 +176,14 @@ export const SnapshotState = v.looseObject({
 });
 export type SnapshotState = DataOf<typeof SnapshotState>;
 
-/** The previous group, left running after a failover without a verified copy of its sessions (failover/retained.ts). */
+/** The previous group, left running after a failover because it may hold data that the new one lacks (failover/retained.ts). */
 export const Retained = v.looseObject({
   side: GroupColor,
   sinceMs: Ms,
+  /** What the group may hold, for display. */
+  holds: v.exactOptional(v.string()),
+  /** How many of its instances run, as last read. */
+  instances: v.exactOptional(v.number()),
   /** The Auto Scaling processes that Quorate keeps suspended there. */
   processes: v.array(v.string()),
   /** When a schedule resumes those processes, unless Quorate postpones it. */
@@ -184,3 +198,7 @@ export const Retained = v.looseObject({
   retiring: v.exactOptional(v.looseObject({ orderId: v.string(), sinceMs: Ms })),
 });
 export type Retained = DataOf<typeof Retained>;
+
+/** An earlier version did not store what the group holds. */
+export const describeRetained = ({ side, holds = 'sessions that were not copied' }: Retained): string =>
+  `the ${side} group is kept, because it may hold ${holds}`;

@@ -70,7 +70,7 @@ const claimsOf = (tick: PlanContext, protection: Protection, ledger: readonly Su
       ({ side }): Claim => ({
         owner: 'retained',
         side,
-        processes: processesIn(ledger.filter((each) => each.side === side)),
+        processes: isScaledIn(tick, side) ? [] : processesIn(ledger.filter((each) => each.side === side)),
         retryAfterMs: RENEW_AFTER_MS,
         reason: 'Auto Scaling must not replace the members of the retained group',
       }),
@@ -90,6 +90,12 @@ const claimsOf = (tick: PlanContext, protection: Protection, ledger: readonly Su
       reason: 'the instance refresh must wait until its new member serves',
     },
   ];
+};
+
+/** Whether the retained group is being emptied, so that it has no member left to protect while its instances drain. */
+const isScaledIn = (tick: PlanContext, side: GroupColor): boolean => {
+  const group = inventoryOf(tick, side);
+  return tick.state.retained?.retiring !== undefined && group.ok && group.value.desired === 0;
 };
 
 /**

@@ -4,6 +4,7 @@
  */
 import type { GenericRecord, IMap } from 'hazelcast-client';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { describeMapSize } from '../../../../src/core/model/map-sizes.ts';
 import {
   checkClusterMaps,
   connectClusters,
@@ -97,6 +98,31 @@ describe.skipIf(isMissing)('between two real clusters', () => {
     await large.setAll(keysOf('large').map((key) => [key, 'x'.repeat(10_000)]));
     const { bytes = 0 } = await checkClusterMaps(connectionTo(clusters.old, 'old'), ['large']);
     expect(bytes / (ENTRIES_PER_KIND * 10_000)).toBeCloseTo(1, 1);
+  });
+
+  it('the check counts the entries of every kind of collection', async () => {
+    const { oldUsers: client } = clusters;
+    await (await client.getQueue<string>('c-queue@eu')).addAll(['a', 'b']);
+    await (await client.getList<string>('c-list')).addAll(['a', 'b', 'c']);
+    await (await client.getSet<string>('c-set')).add('a');
+    await (await client.getMultiMap<string, string>('c-multi')).putAll([['a', ['a', 'b', 'c', 'd']]]);
+    await (await client.getReplicatedMap<string, string>('c-replicated')).put('a', 'a');
+    // A queue is not copied, even if a copied map has its name.
+    await (await client.getQueue<string>('sessions')).add('a');
+    await eventually(SOON_MS, 'the replicated map has reached every member', async () => {
+      const { maps } = await checkClusterMaps(connectionTo(clusters.old, 'old'), ['sessions']);
+      return maps.ok && maps.value.some(({ name, size }) => name === 'c-replicated' && size === 1);
+    });
+
+    const { maps } = await checkClusterMaps(connectionTo(clusters.old, 'old'), ['sessions']);
+    expect(maps.ok && maps.value.filter(({ kind }) => kind !== undefined).map(describeMapSize)).toEqual([
+      'list "c-list" (3 entries)',
+      'multimap "c-multi" (4 entries)',
+      'queue "c-queue@eu" (2 entries)',
+      'replicated map "c-replicated" (1 entry)',
+      'set "c-set" (1 entry)',
+      'queue "sessions" (1 entry)',
+    ]);
   });
 
   it('replication copies the schemas of records, including nested ones', async () => {

@@ -40,7 +40,7 @@ it('an aborted failback retains the group with the uncopied sessions, and a furt
   const retained = { side: 'green', sinceMs: T0, processes: [], untilMs: 0, standingBy } as const;
   const failback = failoverTo({ wasCopied: false, changed: [{ what: 'standby', side: 'green', node: standingBy }] });
 
-  expect(aborted(failback)?.retained).toEqual(retained);
+  expect(aborted(failback)?.retained).toMatchObject(retained);
   expect(aborted(undoing(true, null, { wasCopied: false }), state({ retained }))?.retained).toEqual(retained);
 });
 
@@ -56,16 +56,8 @@ describe('a failback', () => {
   };
   const withoutMaps: Change = (each) => ({ ...each, policy: { ...each.policy, sessions: false } });
 
-  it.each<[string, boolean, Partial<Failover>, Change]>([
-    ['every session was copied', true, {}, reporting()],
-    ['the sessions came from a snapshot', false, { changed: [{ ...JOB, isRestoring: true }] }, reporting()],
-    ['the copy had a problem', false, { copyProblem: 'sessions differ' }, reporting()],
-    ['some partitions could not be read', false, {}, reporting({ unreachable: 7 })],
-    ['the first pass did not end', false, {}, reporting({ phase: 'copying', passes: 0, lagMs: null })],
-    ['the fleet has no session maps', true, { changed: [] }, withoutMaps],
-  ])('that fails may remove the original group when %s: %s', (_, mayRemove, failover, change) => {
-    const changed = mayRemove ? [{ what: 'size', side: 'green', min: 0, desired: 0 }] : [];
-    expect(aborted(draining(failover), change)?.failover).toMatchObject({ wasCopied: mayRemove, changed });
+  it('that fails keeps the original group, which may hold data that nobody has named', () => {
+    expect(aborted(draining({}), reporting())?.failover).toMatchObject({ wasCopied: false, changed: [] });
   });
 
   it.each<[string, string, Failover['changed'], Change]>([

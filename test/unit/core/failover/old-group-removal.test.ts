@@ -1,6 +1,6 @@
 /** What becomes of the old group after the traffic switch. Traffic has moved from green (11-13) to blue (1-3). */
 import { describe, expect, it } from 'vitest';
-import { mayRetireGroup } from '../../../../src/core/failover/old-group.ts';
+import { holdingsOf } from '../../../../src/core/failover/holdings.ts';
 import { blocksOf } from '../../../../src/core/model/actions.ts';
 import type { ReplicationReport, Routing } from '../../../../src/core/model/observed/failover.ts';
 import type { Fallible } from '../../../../src/core/model/observed/fallible.ts';
@@ -54,7 +54,7 @@ interface Case {
 const stepIn = (phase: 'drain' | 'retire' | 'settle', given: Case) => {
   const { afterMs = POLICY.drainMs, active = NEW_HEALTHY, target = 'healthy', old = OLD_HEALTHY } = given;
   const { inventory = sized(3), routing = routed({}), changed = [] } = given;
-  const begun = failoverTo({ from: 'green', to: 'blue', phaseSinceMs: NOW_MS - afterMs, changed });
+  const begun = failoverTo({ from: 'green', to: 'blue', isForced: true, phaseSinceMs: NOW_MS - afterMs, changed });
   const sides = { ...active.state.sides, green: old.state.sides.blue };
   const other = { inventory, rounds: [w.round('probe-a', old.sights), w.round('probe-b', old.sights)] };
   const move = { other, routing, previews: [], courier: { ok: true, value: given.report ?? null } } as const;
@@ -147,14 +147,15 @@ describe('the removal of the old group', () => {
   });
 });
 
-describe('an old group without a verified copy may be retired', () => {
+describe("after an operator's failover, an old group without a verified copy may be retired", () => {
   const { situation: healthy } = decide({ nodes: {}, untilS: 2 });
   const { situation: stalled } = decide({ nodes: { 3: { 1: STALLED } }, untilS: 2 });
   const restarted = all(...[1, 2, 3].map((n) => memory(n, { uuidSinceMs: NOW_MS, refusedAtMs: NOW_MS })));
   const mayRetire = (change: Change, sessions: boolean, failover: Partial<Failover> = {}): boolean => {
     const { facts, nodes, cluster, state } = change(healthy);
     const old = { facts, nodes, cluster, memory: state.sides.blue };
-    return mayRetireGroup({ ...healthy, policy: { ...POLICY, sessions } }, failoverTo(failover), old);
+    const commanded = failoverTo({ isForced: true, ...failover });
+    return holdingsOf({ ...healthy, policy: { ...POLICY, sessions } }, commanded, old).length === 0;
   };
 
   it.each<[string, boolean, Change]>([
@@ -186,7 +187,7 @@ describe('an old group without a verified copy may be retired', () => {
 it.each<[string, string, boolean, Partial<ReplicationReport>]>([
   ['has caught up', 'draining', true, {}],
   ['is behind', 'draining', false, { lagMs: POLICY.lagMaxMs }],
-  ['has ended', 'being retired', false, { phase: 'ended' }],
+  ['has ended', 'being retired', false, { phase: 'ended', maps: [] }],
 ])(
   'when replication %s at the end of the drain, the old group is %s, and the worker is told to end: %s',
   (_, fate, isTold, change) => {

@@ -28,6 +28,7 @@ const assessmentOf = (nodes: Timeline['nodes']): Assessment => decide({ nodes, u
 const [DOWN, HUNG] = [{ 1: 'down' }, { 1: 'hung' }] as const;
 const SERVING = assessmentOf({ 2: DOWN, 3: DOWN });
 const BLOCKED = assessmentOf({ 2: HUNG, 3: HUNG });
+const ONE_HUNG = assessmentOf({ 3: HUNG });
 const ALL_HUNG = assessmentOf({ 1: HUNG, 2: HUNG, 3: HUNG });
 
 const MEMBER = w.works(11, 12, 13);
@@ -141,7 +142,15 @@ describe('after a loss of quorum', () => {
     ],
     ['verify', 'replication is behind with `prefer: data`', 'verify', { answers: true, policy: DATA }],
     ['verify', 'it is, but no old member is left', 'switch', { answers: true, policy: DATA, old: ALL_HUNG }],
-    ['verify', 'replication is behind with `prefer: mitigation`', 'switch', { answers: true }],
+    ['verify', 'replication is behind while requests wait', 'switch', { answers: true, old: BLOCKED }],
+    [
+      'verify',
+      'nothing is copied yet while requests wait',
+      'undo',
+      { answers: true, old: BLOCKED, report: { moved: 0 } },
+    ],
+    ['verify', 'the first copy is incomplete while the old group serves', 'undo', { answers: true }],
+    ['verify', 'replication is behind after a full pass', 'switch', { answers: true, report: { passes: 1 } }],
     ['verify', 'it has caught up with `prefer: data`', 'switch', { answers: true, policy: DATA, report: CAUGHT_UP }],
   ])('in the phase %s, when %s, the next phase is %s', (phase, _, next, given) => {
     const restoring = {
@@ -201,14 +210,20 @@ describe('before replication catches up, a failover kills', () => {
   const tolerated = decide({ ...hung, from: { s: 14, state: beforeGap }, untilS: 15 }).situation;
 
   it.each<[string, number, string, Case]>([
-    ['the members that the survivor waits for', 2, 'isolate', { old: BLOCKED }],
+    ['no member that may hold a last copy, but waits for its drop', 0, 'isolate', { old: BLOCKED }],
+    ['a member whose data is elsewhere', 1, 'isolate', { old: ONE_HUNG, failover: ORDERED }],
     [
       'none again right after their kill, but waits for it',
       0,
       'isolate',
-      { old: BLOCKED, failover: { isolatedAtMs: NOW_MS } },
+      { old: BLOCKED, failover: { isForced: true, isolatedAtMs: NOW_MS } },
     ],
-    ['only those members in a forced failover', 2, 'isolate', { old: BLOCKED, failover: { isForced: true } }],
+    [
+      'the members that the survivor waits for in a forced failover',
+      2,
+      'isolate',
+      { old: BLOCKED, failover: { isForced: true } },
+    ],
     [
       'a stalled member too in a forced failover',
       1,
@@ -260,9 +275,10 @@ it('the old group is not given up while some partitions of its last member answe
 });
 
 it.each<[string, boolean, Case]>([
-  ['after a loss of quorum', true, {}],
-  ['with `prefer: data`', false, { policy: DATA }],
-  ['in a commanded failover', false, { failover: ORDERED }],
+  ['after a loss of quorum', false, {}],
+  ['if an operator forces it', true, { failover: { isForced: true } }],
+  ['even then not with `prefer: data`', false, { policy: DATA, failover: { isForced: true } }],
+  ['nor in a cluster with quorum', false, { failover: { ...ORDERED, isForced: true } }],
 ])('hung members are killed while the standby is still launching %s: %s', (_, areKilled, given) => {
   const other = { inventory: { ok: true, value: w.inventoryOf([]) }, rounds: [] } as const;
   const change: Change = (each) => observed({ move: { ...each.observation.move!, other } })(each);

@@ -144,8 +144,8 @@ describe('a failover kills an unreachable dropped member to protect an unstable 
 
   it.each<[string, string[], Change]>([
     ['the fleet prefers mitigation', [], all()],
-    ['the fleet prefers data', ['I15'], withPolicy({ prefer: 'data' })],
-    ['the member responds', ['I13'], node(3, { isResponsive: true })],
+    ['the fleet prefers data', ['I15', 'I13'], withPolicy({ prefer: 'data' })],
+    ['the member responds', ['I13', 'I13'], node(3, { isResponsive: true })],
   ])('when %s, unless blocked by %j', (_, rules, change) => {
     const blocks = blocksFor(withFacts(change(base)), { kind: 'kill', purpose: 'failover', instanceId: 'i-3' });
     expect(blocks.map(({ rail }) => rail)).toEqual(rules);

@@ -3,7 +3,7 @@
  * an old group may be removed.
  */
 import { describe, expect, it } from 'vitest';
-import { mayRetireGroup } from '../../../../src/core/failover/old-group.ts';
+import { holdingsOf } from '../../../../src/core/failover/holdings.ts';
 import { type Action, type Assessment, actionPlan, blocksOf } from '../../../../src/core/model/actions.ts';
 import type { ReplicationReport } from '../../../../src/core/model/observed/failover.ts';
 import { activeGroupState, type State, withNode } from '../../../../src/core/model/state.ts';
@@ -101,8 +101,12 @@ describe('a plan against a member that may hold the last copy', () => {
 
   it.each<[string, Partial<Failover>, readonly string[]]>([
     ["an operator's failover", { isForced: true }, []],
-    ['an automatic failover', {}, ['I13']],
-    ["an operator's failover that has switched to this group", { isForced: true, from: 'green', to: 'blue' }, ['I13']],
+    ['an automatic failover', {}, ['I13', 'I13']],
+    [
+      "an operator's failover that has switched to this group",
+      { isForced: true, from: 'green', to: 'blue' },
+      ['I13', 'I13'],
+    ],
   ])('within %s', (_, change, rails) => {
     expect(railsAgainst(spared, [kill(3)], { failover: failoverTo(change) })).toEqual(rails);
   });
@@ -134,7 +138,7 @@ it('a spare that is not running is removed immediately; as a member it would hav
   expect([railsAgainst(down, [replace(3, true)]), railsAgainst(down, [replace(3, false)])]).toEqual([[], ['I15']]);
 });
 
-describe('the old group after a failover', () => {
+describe("the old group after an operator's failover", () => {
   const VERIFIED: ReplicationReport = {
     job: 1,
     beat: 9,
@@ -145,6 +149,7 @@ describe('the old group after a failover', () => {
     expired: 0,
     unreachable: 0,
     conflicts: 0,
+    maps: [],
     detail: '',
   };
   const responsive = situationOf({ nodes: { 2: { 1: 'hung' }, 3: { 1: STALLED } }, untilS: 12 });
@@ -165,11 +170,26 @@ describe('the old group after a failover', () => {
       policy: { ...responsive.policy, sessions },
       observation: { ...responsive.observation, move },
     };
-    return mayRetireGroup(situation, failoverTo(change), old && { ...old, memory: activeGroupState(old.state) });
+    const group = old && { ...old, memory: activeGroupState(old.state) };
+    return holdingsOf(situation, failoverTo({ isForced: true, ...change }), group).length === 0;
   };
 
   it('may be removed after a verified copy', () => {
     expect([mayGo({}, responsive), mayGo({}, null)]).toEqual([true, true]);
+  });
+
+  it('stays after an automatic failover while a member may hold what was not copied', () => {
+    const automatic = (healthy: readonly string[], uncopied: readonly string[]) => ({
+      isForced: false,
+      oldMembers: { healthy, uncopied },
+    });
+    expect(mayGo({}, silent, automatic(['i-1'], ['i-2']))).toBe(false);
+    expect(mayGo({}, null, automatic([], ['i-3']))).toBe(false);
+    expect(mayGo({ passes: 0 }, silent, automatic(['i-1'], []))).toBe(false);
+    // The process of i-3 has ended.
+    expect(mayGo({}, silent, automatic(['i-1'], ['i-3']))).toBe(true);
+    // An earlier version has switched the traffic, and recorded no member.
+    expect(mayGo({}, silent, { isForced: false })).toBe(false);
   });
 
   it('stays when the copy had a problem before the switch', () => {

@@ -6,11 +6,11 @@ import { entryOf } from './world.ts';
 const HOUR = { ttlMs: 3_600_000, endsInMs: 3_600_000 };
 
 /** Runs one replication job, and calls `meanwhile` after its first pass. */
-const copy = async (bench: Bench, meanwhile: () => void = () => {}): Promise<void> => {
+const copy = async (bench: Bench, meanwhile: () => void = () => {}, job = {}): Promise<void> => {
   const end = (): void => {
     bench.memory.instruction = { endJob: 7 };
   };
-  await bench.clock.run(Promise.all([bench.invoke(), bench.later(10_000, meanwhile), bench.later(20_000, end)]));
+  await bench.clock.run(Promise.all([bench.invoke(job), bench.later(10_000, meanwhile), bench.later(20_000, end)]));
 };
 
 describe('a map in OBJECT format, which returns other bytes than it was given', () => {
@@ -104,6 +104,18 @@ describe('a MapStore that both groups share', () => {
     await copy(bench);
     expect([newGroupValue(world, 'a'), bench.word().conflicts]).toEqual(['theirs', 1]);
   });
+});
+
+it('a job ends with a list of what it has not copied, the unnamed data first', async () => {
+  const bench = benchOf();
+  const [named, cache, orders] = [
+    { name: 'sessions', size: 1, isNamed: true },
+    { name: 'cache', size: 900, isNamed: false },
+    { name: 'orders', size: 3, isNamed: false },
+  ];
+  bench.world.source.mapSizes = async () => ({ ok: true, value: [named, cache, orders] });
+  await copy(bench, () => {}, { discard: ['cache'] });
+  expect(bench.word().maps).toEqual([named, orders, { ...cache, isDiscarded: true }]);
 });
 
 describe('a job that finds nothing to copy', () => {

@@ -206,6 +206,13 @@ it('the renewal for a retained group is recorded', () => {
   expect(after.retained?.untilMs).toBeGreaterThan(DUE_MS);
 });
 
+it('a retained group has its processes resumed once `retire` has scaled it in', () => {
+  const retiring = { orderId: 'a', sinceMs: T0 };
+  const retained = { side: 'green', sinceMs: T0, processes: FAILOVER_PROCESSES, untilMs: FRESH_MS, retiring } as const;
+
+  expect(callsOf(planned(all(state({ retained }), greenWith(FAILOVER_PROCESSES))).acts)).toEqual(['unsuspend green']);
+});
+
 it('processes that an ended failover could not resume stay suspended while a target is unhealthy', () => {
   const tick = tickOf(all(rollback(failover(FRESH_MS)), inAws(FAILOVER_PROCESSES, { target: 'unhealthy' }))(healthy));
   const { acts, state: after } = planSuspensions(tick, idlePlan(tick, healthy.state));
