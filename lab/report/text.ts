@@ -1,19 +1,12 @@
 /** Plain text: wrapping, numbers, bars. Pure. */
+import { Help } from 'commander';
+
+const HELP = Object.assign(new Help(), { minWidthToWrap: 0 });
 
 /**
  * Wraps text into lines of at most `width` characters. A longer word gets a line of its own. Returns at least one line.
  */
-export const wrap = (text: string, width: number): readonly string[] => {
-  const lines: string[] = [];
-  let line = '';
-  for (const word of text.split(/\s+/).filter(Boolean)) {
-    if (line !== '' && line.length + 1 + word.length > width) {
-      lines.push(line);
-      line = word;
-    } else line = line === '' ? word : `${line} ${word}`;
-  }
-  return [...lines, line];
-};
+export const wrap = (text: string, width: number): readonly string[] => HELP.boxWrap(text, width).split('\n');
 
 /** `12.3 s` */
 export const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;

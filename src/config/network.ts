@@ -3,6 +3,7 @@
  * third-party hosts.
  */
 import { BlockList, isIPv4 } from 'node:net';
+import ipaddr from 'ipaddr.js';
 
 /**
  * Ranges that cannot contain a member: this host, link-local (the instance metadata service), multicast and reserved.
@@ -30,19 +31,9 @@ export const networkProblem = (text: string): string | null => {
     return `must be ${NETWORK_ALLOWED}`;
   }
   if (prefix < WIDEST_PREFIX || prefix > 32) return `must be ${NETWORK_ALLOWED}`;
-  const first = firstAddress(address, prefix);
+  const first = ipaddr.IPv4.networkAddressFromCIDR(text).toString();
   if (first !== address) return `must begin at its first address: ${first}/${prefix}`;
   const reserved = new BlockList();
   for (const [net, bits] of RESERVED_RANGES) reserved.addSubnet(net, bits);
   return reserved.check(address) ? 'no member can be in this block (it is reserved)' : null;
-};
-
-const firstAddress = (address: string, prefix: number): string => {
-  const octets = address.split('.').map(Number);
-  return octets
-    .map((octet, i) => {
-      const kept = Math.min(8, Math.max(0, prefix - 8 * i));
-      return octet - (octet % 2 ** (8 - kept));
-    })
-    .join('.');
 };

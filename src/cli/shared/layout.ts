@@ -1,17 +1,10 @@
 /** Text layout for the terminal: at most 80 columns. */
-import { stripVTControlCharacters } from 'node:util';
+import stringWidth from 'string-width';
 
 export const COLUMNS = 80;
 
-/** East Asian wide characters and emoji, which occupy two terminal columns. */
-const WIDE =
-  /[\u1100-\u115f\u2e80-\ua4cf\uac00-\ud7a3\uf900-\ufaff\ufe30-\ufe6f\uff00-\uff60\uffe0-\uffe6\u{20000}-\u{3fffd}]|\p{Emoji_Presentation}/u;
-
-/** The width in columns, ignoring colour codes. */
-const widthOf = (text: string): number =>
-  Array.from(stripVTControlCharacters(text)).reduce((sum, each) => sum + (WIDE.test(each) ? 2 : 1), 0);
-
-export const padded = (text: string, width: number): string => text + ' '.repeat(Math.max(0, width - widthOf(text)));
+export const padded = (text: string, width: number): string =>
+  text + ' '.repeat(Math.max(0, width - stringWidth(text)));
 
 /** Prints a label and its text, with continuation lines aligned under the text. */
 export const labelled = (label: string, text: string, indent = 11): readonly string[] =>
@@ -65,19 +58,19 @@ const LABEL = /^ *(?:\S.{0,24}? {2,})?/;
 
 /** Wraps a line that is already laid out, and keeps its columns. */
 export const fitted = (line: string): readonly string[] => {
-  if (widthOf(line) <= COLUMNS) return [line];
+  if (stringWidth(line) <= COLUMNS) return [line];
   const [label = ''] = LABEL.exec(line) ?? [];
-  return labelled(label, line.slice(label.length), widthOf(label));
+  return labelled(label, line.slice(label.length), stringWidth(label));
 };
 
 /** Breaks a command before its flags. A flag whose words do not fit on one line is broken between them. */
 export const wrappedCommand = (command: string, width = COLUMNS, indent = ''): readonly string[] => {
-  if (widthOf(command) <= width) return [command];
+  if (stringWidth(command) <= width) return [command];
   const parts: string[] = [];
   for (const word of command.match(SHELL_WORD) ?? []) {
     parts.push(parts.length === 0 || /^(--(?!no-install)|\|\|)/.test(word) ? word : `${parts.pop()} ${word}`);
   }
-  const fits = (line: string): boolean => widthOf(`${line}${CONTINUED}`) <= width;
+  const fits = (line: string): boolean => stringWidth(`${line}${CONTINUED}`) <= width;
   const pieces = parts.flatMap((part) => (fits(`${indent}${part}`) ? [part] : (part.match(SHELL_WORD) ?? [])));
   const lines = pieces.slice(0, 1);
   for (const piece of pieces.slice(1)) {
@@ -92,9 +85,9 @@ const wrappedProse = (text: string, width: number): readonly string[] => {
   let line = '';
   for (const word of text.split(BETWEEN_WORDS)) {
     const longer = line === '' ? word : `${line} ${word}`;
-    if (widthOf(longer) <= width) {
+    if (stringWidth(longer) <= width) {
       line = longer;
-    } else if (widthOf(word) <= width || /[:/]/.test(word)) {
+    } else if (stringWidth(word) <= width || /[:/]/.test(word)) {
       if (line !== '') lines.push(line);
       line = word;
     } else {
@@ -110,7 +103,7 @@ const piecesOf = (text: string, width: number): readonly string[] => {
   const pieces = [''];
   for (const each of text) {
     const piece = pieces.at(-1) ?? '';
-    if (widthOf(piece + each) > width) pieces.push(each);
+    if (stringWidth(piece + each) > width) pieces.push(each);
     else pieces[pieces.length - 1] = piece + each;
   }
   return pieces;
@@ -129,7 +122,7 @@ export const withVerdictInView = (
   rows = 0,
 ): readonly string[] => {
   const fits = (some: readonly string[]): boolean =>
-    some.reduce((sum, line) => sum + Math.max(1, Math.ceil(widthOf(line) / COLUMNS)), PROMPT_ROWS) <= rows;
+    some.reduce((sum, line) => sum + Math.max(1, Math.ceil(stringWidth(line) / COLUMNS)), PROMPT_ROWS) <= rows;
   if (rows === 0 || fits(lines)) return lines;
   return [...lines, '', ...(fits(summary) ? summary : [...summary.slice(1), ...summary.slice(0, 1)])];
 };

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { fitted, wrapped } from '../../../src/cli/shared/layout.ts';
+import { fitted, padded, wrapped } from '../../../src/cli/shared/layout.ts';
 import { awsCommand, quorateCommand, shell } from '../../../src/core/shell.ts';
 
 const ARN = 'arn:aws:elasticloadbalancing:eu-central-1:123456789012:targetgroup/shop-api/0123456789abcdef';
@@ -39,4 +39,13 @@ it.each([
 
   expect([first.startsWith(`${label}word`), second.startsWith(`${indent}word`), others]).toEqual([true, true, []]);
   expect(`${first} ${second.trim()}`).toBe(`${label}${words}`);
+});
+
+it.each([
+  ['wide letters', '日本', 4],
+  ['a combining accent', 'Zoe\u0308', 3],
+  ['a flag', '🇩🇪', 2],
+  ['colour codes', '\u001b[31mred\u001b[39m', 3],
+])('pads a text with %s by its columns', (_, text, columns) => {
+  expect(padded(text, 6)).toBe(text + ' '.repeat(6 - columns));
 });

@@ -1,5 +1,6 @@
 /** What AWS reports about a group of any size. The replies have their real length, because parsing them is a tick's work. */
 import { createHash } from 'node:crypto';
+import { XMLBuilder } from 'fast-xml-parser';
 import { LAUNCHED_AT } from '../../../test/support/aws/wire-fleet.ts';
 
 export interface Member {
@@ -20,27 +21,23 @@ export const membersOf = (count: number): readonly Member[] =>
     zone: `eu-central-1${'abc'[n % 3]}`,
   }));
 
-const xmlOf = (value: unknown): string => {
-  if (Array.isArray(value)) return value.map((item) => `<item>${xmlOf(item)}</item>`).join('');
-  if (typeof value !== 'object' || value === null) return String(value);
-  return Object.entries(value)
-    .map(([name, field]) => `<${name}>${xmlOf(field)}</${name}>`)
-    .join('');
-};
+const XML = new XMLBuilder();
 
 const RUNNING = { code: 16, name: 'running' };
-const PASSED = { status: 'ok', details: [{ name: 'reachability', status: 'passed' }] };
+const PASSED = { status: 'ok', details: { item: { name: 'reachability', status: 'passed' } } };
 
 export const statusesXml = (members: readonly Member[]): string =>
-  xmlOf({
-    instanceStatusSet: members.map(({ instanceId, zone }) => ({
-      instanceId,
-      availabilityZone: zone,
-      instanceState: RUNNING,
-      systemStatus: PASSED,
-      instanceStatus: PASSED,
-      attachedEbsStatus: PASSED,
-    })),
+  XML.build({
+    instanceStatusSet: {
+      item: members.map(({ instanceId, zone }) => ({
+        instanceId,
+        availabilityZone: zone,
+        instanceState: RUNNING,
+        systemStatus: PASSED,
+        instanceStatus: PASSED,
+        attachedEbsStatus: PASSED,
+      })),
+    },
   });
 
 /** The fields of an ordinary instance with one volume, one interface and ten tags: about 4.5 KB. */
@@ -48,29 +45,31 @@ export const describedXml = ({ instanceId, address, zone }: Member, fleet: strin
   const id = instanceId.slice(2);
   const privateDnsName = `ip-${address.replaceAll('.', '-')}.eu-central-1.compute.internal`;
   const named = { privateIpAddress: address, privateDnsName };
-  const groupSet = [{ groupId: `sg-${id}`, groupName: 'api-servers' }];
+  const groupSet = { item: { groupId: `sg-${id}`, groupName: 'api-servers' } };
   const network = { subnetId: `subnet-${id}`, vpcId: `vpc-${id}`, ...named, sourceDestCheck: true, groupSet };
   const attached = { status: 'attached', attachTime: LAUNCHED_AT, deleteOnTermination: true };
   const others = Array.from({ length: 8 }, (_, n) => ({ key: `example:tag-${n}`, value: `value-${id}` }));
-  return xmlOf({
+  return XML.build({
     instanceId,
     imageId: `ami-${id}`,
     instanceState: RUNNING,
     ...network,
     launchTime: LAUNCHED_AT,
     placement: { availabilityZone: zone, groupName: '', tenancy: 'default' },
-    blockDeviceMapping: [{ deviceName: '/dev/xvda', ebs: { volumeId: `vol-${id}`, ...attached } }],
+    blockDeviceMapping: { item: { deviceName: '/dev/xvda', ebs: { volumeId: `vol-${id}`, ...attached } } },
     clientToken: hex(id).slice(0, 36),
-    tagSet: [{ key: 'quorate:fleet', value: fleet }, { key: 'aws:autoscaling:groupName', value: group }, ...others],
-    networkInterfaceSet: [
-      {
+    tagSet: {
+      item: [{ key: 'quorate:fleet', value: fleet }, { key: 'aws:autoscaling:groupName', value: group }, ...others],
+    },
+    networkInterfaceSet: {
+      item: {
         networkInterfaceId: `eni-${id}`,
         ...network,
         ...INTERFACE_SETTINGS,
         attachment: { attachmentId: `eni-attach-${id}`, deviceIndex: 0, networkCardIndex: 0, ...attached },
-        privateIpAddressesSet: [{ ...named, primary: true }],
+        privateIpAddressesSet: { item: { ...named, primary: true } },
       },
-    ],
+    },
     ...INSTANCE_SETTINGS,
   });
 };
