@@ -6,6 +6,7 @@
  * Every request is idempotent: a repeated pause is the same pause, and a resume that identifies its pause lifts no
  * other.
  */
+import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
 import { StoreUnavailable } from '../controller/errors.ts';
 import type { Clock, Row, StateStore } from '../controller/ports.ts';
@@ -222,7 +223,7 @@ const updatePause = async (
     if (version === 0) return 'unwatched';
     const reply = next(known, state);
     const before = pauseOf(pausesInForce(known, clock.nowMs()));
-    if (!reply.ok || JSON.stringify(reply.pause) === JSON.stringify(before)) return reply;
+    if (!reply.ok || isDeepStrictEqual(reply.pause, before)) return reply;
     const signal = AbortSignal.timeout(STORE_DEADLINE_MS);
     const written = await store.setPause(fleet, reply.pause, signal, version);
     if (written !== 'conflict') return reply;

@@ -2,6 +2,7 @@
  * Keeps unread settings out of the figures. Each figure is computed twice, with good and with the worst values for the
  * unread settings. It is known only if both results are the same.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { ASSUMED_SETTINGS, type RecoverySettings } from './recovery-settings.ts';
 
 export const UNKNOWN = 'unknown';
@@ -68,11 +69,9 @@ export const doubted = (
 };
 
 export const isKnown = ({ good, worst }: Bounds, name: keyof RecoverySettings): boolean =>
-  isSame(good[name], worst[name]);
-
-export const isSame = (one: unknown, other: unknown): boolean => JSON.stringify(one) === JSON.stringify(other);
+  isDeepStrictEqual(good[name], worst[name]);
 
 export const figureOf = <T>({ good, worst }: Bounds, figure: (recovery: RecoverySettings) => T): T | typeof UNKNOWN => {
   const value = figure(good);
-  return isSame(value, figure(worst)) ? value : UNKNOWN;
+  return isDeepStrictEqual(value, figure(worst)) ? value : UNKNOWN;
 };

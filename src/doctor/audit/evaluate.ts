@@ -3,8 +3,9 @@
  * setting is fixed.
  */
 
+import { isDeepStrictEqual } from 'node:util';
 import { shell } from '../../core/shell.ts';
-import { type Bounds, figureOf, isSame, UNKNOWN } from './bounds.ts';
+import { type Bounds, figureOf, UNKNOWN } from './bounds.ts';
 import { type Cost, costsOf, isOver, WITHOUT_QUORATE_SUFFIX } from './costs.ts';
 import { type AuditRule, RULES, type Snippet, withRemedies, withRemedy } from './findings.ts';
 import type { RemedyNames, SettingDescriptions } from './part.ts';
@@ -126,7 +127,7 @@ const findingOf = (
   const { name, action, source, of, remedy, price, commands = () => [], flags = () => [] } = rule;
   const read = descriptions[of];
   const remedied = withRemedy(rule, recovery);
-  if (read === undefined || isSame(remedied[of], recovery[of])) return [];
+  if (read === undefined || isDeepStrictEqual(remedied[of], recovery[of])) return [];
   const { costs: all, isNow } = costsOfRule(rule, recovery, rules);
   const costs = rule.effect ? all : worstOf(all);
   const [first] = costs;
@@ -134,7 +135,7 @@ const findingOf = (
   const atWorst = costsOfRule(rule, worst, rules).costs;
   const isCertain = ({ when, until }: Cost): boolean => {
     const isAlike = (cost: Cost): boolean => cost.when === when && cost.until === until;
-    return isSame(all.filter(isAlike), atWorst.filter(isAlike));
+    return isDeepStrictEqual(all.filter(isAlike), atWorst.filter(isAlike));
   };
   const certain = rule.effect ? all : worstOf(all.filter(isCertain));
   const isSignificant = costs.some(({ seconds }: Cost) => seconds === undefined || isOver(seconds, SIGNIFICANT_COST_S));

@@ -1,6 +1,7 @@
 /** What each kind of fault does to the users: without Quorate, with the settings that need none, and with Quorate too. */
+import { isDeepStrictEqual } from 'node:util';
 import { MIN_MEMBERS_FOR_QUORUM } from '../../core/model/diagnosis.ts';
-import { doubted, figureOf, isKnown, isSame, UNKNOWN } from './bounds.ts';
+import { doubted, figureOf, isKnown, UNKNOWN } from './bounds.ts';
 import { type AuditRule, RULES, withRemedies } from './findings.ts';
 import type { RecoverySettings } from './recovery-settings.ts';
 import { lossesOf, lostShare } from './sessions.ts';
@@ -90,7 +91,8 @@ const tableOf = <C extends string>(input: Input, changes: Readonly<Record<C, Cha
     const bounds = { good: changes[name](good), worst: changes[name](worst) };
     // A setting is no longer in doubt once a change has set it.
     const isInDoubt = (setting: keyof RecoverySettings): boolean =>
-      isSame(bounds.good[setting], good[setting]) && (assumed.includes(setting) || !isKnown({ good, worst }, setting));
+      isDeepStrictEqual(bounds.good[setting], good[setting]) &&
+      (assumed.includes(setting) || !isKnown({ good, worst }, setting));
     return { name, bounds, ifWrong: doubted(bounds.good, isInDoubt) };
   });
   const columnsOf = <T>(figure: (recovery: RecoverySettings) => T): Columns<T, C> => {

@@ -2,13 +2,14 @@
  * Derives the recovery settings and their descriptions from the facts. Each setting has the value of the worst host or
  * target group.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { REQUIRED_PROCESSES } from '../../aws/inventory/group-settings.ts';
 import { DEFAULT_PERCENTAGES } from '../../aws/inventory/refresh-batch.ts';
 import { formatDuration } from '../../config/duration.ts';
 import { seconds } from '../../core/seconds.ts';
 import { newInstanceGraceMs } from '../launch-grace.ts';
 import { assumptionsOf } from './assumptions.ts';
-import { boundsOf, isKnown, isSame } from './bounds.ts';
+import { boundsOf, isKnown } from './bounds.ts';
 import type { AuditFacts, ControllerFacts, GroupFacts, HookFacts, OptionalRead, TargetGroupFacts } from './facts.ts';
 import { type ClientAccess, hostSettings, isRead, unreadHosts } from './host-settings.ts';
 import {
@@ -217,7 +218,7 @@ const rangeSettings = (group: GroupFacts, schedule: AuditFacts['schedule']): Set
       surplus: Math.max(0, Math.min(largest - smallest, unprotected)),
     },
     // What AWS's default percentages lose is reported with the shutdown policy.
-    descriptions: isSame(healthyPercentages, DEFAULT_PERCENTAGES)
+    descriptions: isDeepStrictEqual(healthyPercentages, DEFAULT_PERCENTAGES)
       ? {}
       : { healthyPercentages: `the instance maintenance policy is ${describePercentages(healthyPercentages)}` },
     partlyRead: schedule.ok ? [] : ['largest', 'surplus'],

@@ -2,7 +2,8 @@
  * What a change worsens, costs and requires. All three follow from the settings before and after it, so a new rule
  * cannot leave them out. A rule adds only what the forecast does not model.
  */
-import { type Bounds, isSame } from './bounds.ts';
+import { isDeepStrictEqual } from 'node:util';
+import type { Bounds } from './bounds.ts';
 import { type Cost, costsOf, describeCost, WITHOUT_QUORATE_SUFFIX } from './costs.ts';
 import { handsDataOver, type RecoverySettings } from './recovery-settings.ts';
 import { FAULT_NAMES, FAULTS, withoutQuorate, worstCase } from './worst-cases.ts';
@@ -39,7 +40,7 @@ export const tradeOffsOf = (bounds: Bounds, { apply, price, snippet, needs = [] 
   const rollout = snippet?.needsNewCluster ? ['a new cluster'] : restartsOf(before, after);
   return {
     worsens: worseningsOf(bounds, apply),
-    ...(!isSame(all, FREE) && { price: all }),
+    ...(!isDeepStrictEqual(all, FREE) && { price: all }),
     requires: [...rollout, ...needs],
   };
 };
@@ -82,7 +83,9 @@ const restartsOf = (before: RecoverySettings, after: RecoverySettings): readonly
 
 const worseningsOf = (bounds: Bounds, apply: Change['apply']): readonly Cost[] => {
   const now = worseningsIn(bounds, apply, (recovery) => recovery);
-  const alone = worseningsIn(bounds, apply, withoutQuorate).filter((cost) => !now.some((each) => isSame(each, cost)));
+  const alone = worseningsIn(bounds, apply, withoutQuorate).filter(
+    (cost) => !now.some((each) => isDeepStrictEqual(each, cost)),
+  );
   return [...merged(now, ''), ...merged(alone, WITHOUT_QUORATE_SUFFIX)];
 };
 
@@ -90,7 +93,7 @@ const worseningsOf = (bounds: Bounds, apply: Change['apply']): readonly Cost[] =
 const worseningsIn = ({ good, worst }: Bounds, apply: Change['apply'], state: Change['apply']): readonly Cost[] => {
   const [atBest = [], atWorst = []] = [good, worst].map((each) => setbacksOf(state(each), state(apply(each))));
   return [...Map.groupBy([...atBest, ...atWorst], ({ when }) => when)].map(([when, [one, other]]) => {
-    if (one !== undefined && isSame(one, other)) return one;
+    if (one !== undefined && isDeepStrictEqual(one, other)) return one;
     if (one?.seconds === null && other?.seconds === null && one.until === 'relief' && other.until === 'relief') {
       return { seconds: null, until: 'relief', when };
     }
