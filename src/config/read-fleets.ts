@@ -5,6 +5,7 @@
 import * as v from 'valibot';
 import { ConfigInvalid, type ConfigProblem } from '../controller/errors.ts';
 import { DEFAULT_POLICY, FAST, type Policy, PROFILES } from '../core/policy.ts';
+import { printable } from '../text/printable.ts';
 import { canaryMap } from './canary-field.ts';
 import { coercedValueOf, pathOf } from './coercion.ts';
 import { type DeployConfig, deployField } from './deploy-field.ts';
@@ -72,11 +73,18 @@ export const readFleets = (text: string, file: string, options: ReadFleetsOption
   return fleets;
 };
 
+/** A pasted blob may stand in place of any name or value. These limits are above every name and every usual message. */
+const NAME_MAX = 130;
+const MESSAGE_MAX = 1_500;
+const OVERLONG_WORD = /\S{300,}/g;
+
+const shortened = (name: string | number): string => printable(String(name), NAME_MAX);
+
 const configProblemOf = (file: string, { line, path, message }: YamlProblem): ConfigProblem => ({
   file,
   line,
-  path: path.length > 0 ? path.join('.') : null,
-  message,
+  path: path.length > 0 ? path.map(shortened).join('.') : null,
+  message: printable(message.replace(OVERLONG_WORD, shortened), MESSAGE_MAX),
 });
 
 const check = (

@@ -11,7 +11,6 @@ import { field } from './field.ts';
 import { readFleetsText } from './fleets-text.ts';
 import { nearest } from './nearest.ts';
 import { readFleets } from './read-fleets.ts';
-import { normalizedText } from './typed-text.ts';
 import { readYaml, type YamlSource } from './yaml-source.ts';
 
 const SELECTORS = ['account', 'region', 'stage'] as const;
@@ -27,7 +26,7 @@ const SETTINGS = Object.keys(settingsSchema.entries);
 export const readDeploymentSelector = (path: string): DeploymentSelector => {
   const text = readFleetsText(path);
   // A fleets file without these keywords refers to the default deployment, whatever else is wrong in it.
-  if (/^\W*fleets\W/m.test(text) && !/deploy|stage|region|account/i.test(text)) return {};
+  if (/^[^\w\n]*fleets\W/m.test(text) && !/deploy|stage|region|account/i.test(text)) return {};
   const source = readLeniently(text);
   const selector = source.problems.length > 0 ? selectorInInvalidYaml(text) : selectorIn(source);
   return selector ?? refuse(text, path, 'does not say which deployment it describes');
@@ -62,8 +61,8 @@ const readLeniently = (text: string): YamlSource => {
   return source.problems.length === 0 ? source : readYaml(withoutSettings(text));
 };
 
-const withoutSettings = (typed: string): string =>
-  normalizedText(typed).replace(DEPLOY_BLOCK, (block) =>
+const withoutSettings = (text: string): string =>
+  text.replace(DEPLOY_BLOCK, (block) =>
     block.replaceAll(NESTED_FIELD, (lines, _indent, name: string) =>
       SETTINGS.includes(name) && !SELECTOR_KEY.test(lines) ? '' : lines,
     ),
@@ -104,8 +103,12 @@ const mayHide = (value: unknown, deploy: object, selector: Selector): boolean =>
   // another deployment, so every name counts that is not plainly meant to be another.
   return selector === 'account'
     ? strays.some(([name]) => nearest(name, [selector]) !== null)
-    : fleets === undefined || strays.some(([name]) => nearest(name, SETTINGS) === null);
+    : fleets === undefined || strays.some(([name]) => !isMisspeltSetting(name));
 };
+
+/** `stag` resembles the setting `tags`, but it is nearer to `stage`. */
+const isMisspeltSetting = (name: string): boolean =>
+  SETTINGS.includes(nearest(name, [...SELECTORS, ...SETTINGS]) ?? '');
 
 /** Whether the selector occurs as a field with a plain value, or inside a text that has swallowed the next line. */
 const mentions = (value: unknown, selector: Selector): boolean =>

@@ -10,7 +10,10 @@ export interface YamlSyntaxProblem {
 }
 
 export const syntaxProblemsIn = (document: Document, text: string): readonly YamlSyntaxProblem[] => {
-  if (isNotPlainText(text)) return [{ offset: 0, message: 'found no plain text; allowed: a text file with YAML' }];
+  if (text.startsWith(RTF_START))
+    return [{ offset: 0, message: 'found no plain text; allowed: a text file with YAML' }];
+  const stray = strayCharacterIn(text);
+  if (stray !== null) return [stray];
   const problems = [...independent(document.errors), ...document.warnings].map((error) => {
     const offset = startOf(error, document);
     return { offset, message: messageOf(error, offset, text) };
@@ -18,8 +21,30 @@ export const syntaxProblemsIn = (document: Document, text: string): readonly Yam
   return problems.length > 0 ? problems : unreportedProblems(document);
 };
 
-/** Detects binary files, and the RTF format of some word processors. */
-const isNotPlainText = (text: string): boolean => text.includes('\0') || text.startsWith('{\\rtf');
+/** The start of a document in the RTF format of some word processors. */
+const RTF_START = '{\\rtf';
+
+/** Characters that word processors, web pages and other encodings introduce. YAML would take them for part of a name. */
+const STRAY_CHARACTERS: readonly (readonly [pattern: RegExp, name: string, remedy: string])[] = [
+  [/\uFFFD/, 'a character in another encoding', 'UTF-8: save the file as UTF-8'],
+  [/[‘-‟]/, 'a typographic quote', `straight quotes (" or '), or none`],
+  [/[–—•](?<=^ *.) /, 'a dash or bullet', 'a hyphen (-) before each list item'],
+  [/[^\P{Z} ]/u, 'a no-break or other special space', 'ordinary spaces'],
+  [/\p{Cf}/u, 'an invisible character', 'the line without it: type it again'],
+];
+const COMMENT = /(?:^|[ \t])#.*/s;
+
+/** Reports the first line with a stray character. A comment may contain any character. */
+const strayCharacterIn = (text: string): YamlSyntaxProblem | null => {
+  for (const { 0: line, index: offset } of text.matchAll(/[^\n]+/g)) {
+    const content = line.replace(COMMENT, '');
+    for (const [pattern, name, remedy] of STRAY_CHARACTERS) {
+      const column = content.search(pattern) + 1;
+      if (column > 0) return { offset, message: `found ${name} in column ${column}; allowed: ${remedy}` };
+    }
+  }
+  return null;
+};
 
 const UNCLOSED = 'Missing closing';
 
@@ -73,6 +98,7 @@ const ONE_A_LINE = 'one field a line, as in name: value, as far in as the fields
 /** Each pattern is matched against the parser's error code followed by the line. */
 const REMEDIES: readonly (readonly [when: RegExp, remedy: string])[] = [
   [/^\w+ (<{7}|={7}|>{7})/, 'one of the two versions between which git could not choose'],
+  [/^\w+ +```/, 'YAML without the code fence: delete this line'],
   [/^TAB_AS_INDENT/, 'blanks before a field, not tabs'],
   [/^TAG_RESOLVE_FAILED/, NO_VARIABLES],
   [/^UNEXPECTED_TOKEN [^:]+: - /, 'a list as in [one, another]'],
@@ -81,7 +107,8 @@ const REMEDIES: readonly (readonly [when: RegExp, remedy: string])[] = [
   [/^UNEXPECTED_TOKEN .*[\]}"'],$/, 'the same without the comma at its end'],
 ];
 
-const VARIABLE = /\$\{[^}]*\}|\{\{.*?\}\}|\{%.*?%\}|%\w+%/;
+/** The lengths are limited, because a long line of opening braces would otherwise take quadratic time. */
+const VARIABLE = /\$\{[^}]{0,200}\}|\{\{.{0,200}?\}\}|\{%.{0,200}?%\}|%\w+%/;
 
 /** The line at `offset`, without its comment. */
 const lineAround = (text: string, offset: number): string => {

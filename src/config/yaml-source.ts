@@ -1,6 +1,5 @@
 /** A parsed YAML text with the position and source text of each field. */
 import { isScalar, Lexer, LineCounter, Parser, parseDocument } from 'yaml';
-import { normalizedText } from './typed-text.ts';
 import { find, type Path } from './yaml-place.ts';
 import { syntaxProblemsIn } from './yaml-slips.ts';
 
@@ -56,8 +55,7 @@ const excessIn = (text: string): YamlProblem | null => {
   return null;
 };
 
-export const readYaml = (typed: string): YamlSource => {
-  const text = normalizedText(typed);
+export const readYaml = (text: string): YamlSource => {
   const excess = excessIn(text);
   return excess === null ? parseYaml(text) : { ...parseYaml(''), value: null, problems: [excess] };
 };

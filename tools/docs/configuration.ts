@@ -73,6 +73,7 @@ fleets:                   # the clusters that it monitors
 [fleets.example.yml](../fleets.example.yml) is a longer example with comments. Editors can complete the fields from [fleets.schema.json](fleets.schema.json).`;
 
 const SYNTAX = `- A duration needs a unit, as in \`500ms\`, \`10s\`, \`5m\` or \`2h\`. Its range is ${USUAL_RANGE}, unless the table shows another.
+- Save the file as UTF-8. A byte order mark and Windows line endings are fine. Outside comments, typographic quotes, no-break spaces and invisible characters are errors.
 - An unknown field is an error.
 - A *required* field inside an optional block is required only if you write that block.
 - The file has no variables. \`\${...}\` and \`{{...}}\` are rejected, because the Serverless Framework or CloudFormation would expand them.

@@ -1,13 +1,10 @@
 /** The command line of `quorate audit`, which audits either a fleet of the fleets file, or any group without one. */
 import { existsSync } from 'node:fs';
 import { type Command, Option } from 'commander';
-import { misnamed } from '../../config/fleets-text.ts';
 import type { Run } from '../operate/action-commands.ts';
 import { DEFAULT_FLEETS, type GivenOptions, WrongUsage } from '../shared/options.ts';
 import { findFleetsFile } from '../shared/target.ts';
 import type { FirstLookFlags } from './options.ts';
-
-const hasFleetsFile = (): boolean => existsSync(findFleetsFile()) || misnamed(findFleetsFile()) !== undefined;
 
 export const addAudit = (program: Command, { terminal, setExit, optionsOf }: Run): void => {
   program
@@ -32,7 +29,7 @@ export const addAudit = (program: Command, { terminal, setExit, optionsOf }: Run
       if (hasOwnFlags && namesFleet) {
         throw new WrongUsage('--group and its options use no fleets file: leave out --fleet and --fleets');
       }
-      if (hasOwnFlags || !(namesFleet || hasFleetsFile())) {
+      if (hasOwnFlags || !(namesFleet || existsSync(findFleetsFile()))) {
         const { firstLook } = await import('./first-look.ts');
         setExit(await firstLook({ ...given, ...own }, terminal));
         return;

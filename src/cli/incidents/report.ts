@@ -29,7 +29,7 @@ export const report = async (options: ReportOptions, terminal: Terminal): Promis
   const source = await openRecording(options, terminal.nowMs());
   const segments: Uint8Array[] = [];
   if (format === 'recording') for await (const segment of source) segments.push(segment);
-  const entries = readRecording(format === 'recording' ? segments : source, { isForReport: true });
+  const entries = readRecording(format === 'recording' ? segments : source);
   const data = await reportOf(entries);
   if (terminal.isJson === true && out === undefined && format !== 'recording') {
     printResult(data, terminal);

@@ -191,7 +191,7 @@ const lateCounts = async (
   const source: Uint8Array[] = [Buffer.from(textOf(headerOf(fleet)))];
   for await (const segment of segmentsIn(readers, fleet, later)) source.push(segment);
   const minutes: Counts['minutes'] = [];
-  for await (const entry of readRecording(source, { isForReport: true })) {
+  for await (const entry of readRecording(source)) {
     minutes.push(...countsIn(entry));
   }
   return minutes.length === 0 ? [] : [{ type: 'counts', minutes }];

@@ -2,12 +2,13 @@
  * Tests fleets files with the quirks that users, editors and web pages introduce. Each file is either read as intended
  * or rejected with a one-line error.
  */
-import { globSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { spawnSync } from 'node:child_process';
+import { appendFileSync, globSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { readFleets, readFleetsFile } from '../../../src/config/read-fleets.ts';
+import { readDeploymentSelector } from '../../../src/config/read-place.ts';
 import { ConfigInvalid } from '../../../src/controller/errors.ts';
+import { newFile } from '../../support/cli/cli.ts';
 
 const FOLDER = 'test/fixtures/fleets';
 
@@ -59,8 +60,7 @@ describe('a canary', () => {
 describe('values that YAML would misinterpret', () => {
   it.each<[string, string, object]>([
     ['a number in quotes', 'member: { service: a.service, port: "5702" }', { member: { port: 5702 } }],
-    ['typographic quotes', 'group: “api-servers”', { group: 'api-servers' }],
-    ['a list with the dashes of a word processor', 'networks:\n      – 10.77.0.0/16', { networks: ['10.77.0.0/16'] }],
+    ['any character in a comment', 'group: api-servers # “a”\u00a0– b\u200b', { group: 'api-servers' }],
     ['a yes', 'application: { port: 8443, path: /health, https: yes }', { application: { https: true } }],
     ['a no', 'application: { port: 8443, path: /health, https: "No" }', { application: { https: false } }],
     ['a block that is all comments', 'application:\n      # port: 8080', { application: null }],
@@ -273,12 +273,107 @@ describe('is refused in one line', () => {
   });
 });
 
-it('a file that was saved under another name is named', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'quorate-typed-'));
-  writeFileSync(join(folder, 'fleets.yaml'), withLines());
+describe('a character that YAML would take for part of a name', () => {
+  const QUOTES = `allowed: straight quotes (" or '), or none`;
 
-  expect(() => readFleetsFile(join(folder, 'fleets.yml'))).toThrow(
-    `fleets.yml: no such file, but there is ${join(folder, 'fleets.yaml')}: rename it`,
-  );
-  rmSync(folder, { recursive: true });
+  it.each([
+    ['group: “api-servers”', `f.yml:3: found a typographic quote in column 12; ${QUOTES}`],
+    ['member: { service: a.service, cluster: ‘api’ }', `f.yml:3: found a typographic quote in column 44; ${QUOTES}`],
+    [
+      'networks:\n      – 10.77.0.0/16',
+      'f.yml:4: found a dash or bullet in column 7; allowed: a hyphen (-) before each list item',
+    ],
+    [
+      'group: api\u00a0# ours',
+      'f.yml:3: found a no-break or other special space in column 15; allowed: ordinary spaces',
+    ],
+    [
+      'group: api\u200b',
+      'f.yml:3: found an invisible character in column 15; allowed: the line without it: type it again',
+    ],
+  ])('is refused with its place and the remedy: %j', (line, problem) => {
+    expect(problemsOf(withLines(line))).toEqual([problem]);
+  });
+
+  it.each([
+    'deploy:\n  region: eu-west-1\n\u00a0\u00a0stage: staging\n',
+    'deploy:\n  stage:\u00a0staging\n',
+    'deploy:\n  sta\u200bge: staging\n',
+    'deploy:\n  stage: “staging”\n',
+  ])('never leads to the default stage: %j', (deploy) => {
+    expect(() => readDeploymentSelector(newFile(`${deploy}${withLines()}`))).toThrow(/:\d: found .* in column /);
+  });
+
+  it('does not prevent a pause if the deployment is clear', () => {
+    const file = newFile(`deploy:\n  stage: staging\n  email: [“a@example.com”]\n${withLines('group: “api”')}`);
+
+    expect(readDeploymentSelector(file)).toEqual({ stage: 'staging' });
+  });
+});
+
+describe('a file that is not YAML in UTF-8', () => {
+  const NOT_UTF_8 = ': has NUL bytes, as UTF-16 and binary files do: save it as UTF-8';
+
+  it.each([
+    ['utf-16-little.yml', NOT_UTF_8],
+    ['utf-16-big-without-mark.yml', NOT_UTF_8],
+    ['markdown-fence.yml', ':2: found "```yml"; allowed: YAML without the code fence: delete this line'],
+    ['web-page-spaces.yml', ':4: found a no-break or other special space in column 11; allowed: ordinary spaces'],
+  ])('is refused with the remedy: %s', (name, problem) => {
+    expect(() => readFleetsFile(`${FOLDER}/refused/${name}`)).toThrow(`${name}${problem}`);
+  });
+
+  it('is refused if only its end is UTF-16, as after >> in Windows PowerShell', () => {
+    const file = newFile(withLines());
+    appendFileSync(file, 'deploy: { stage: staging }\r\n', 'utf16le');
+
+    expect(() => readDeploymentSelector(file)).toThrow(NOT_UTF_8);
+  });
+
+  it('is refused at a value in Latin-1', () => {
+    const file = newFile('');
+    appendFileSync(file, withLines('member: { service: a.service, cluster: zürich }'), 'latin1');
+
+    expect(() => readFleetsFile(file)).toThrow(
+      ':3: found a character in another encoding in column 45; allowed: UTF-8: save the file as UTF-8',
+    );
+  });
+});
+
+it.each(['stag', 'stages', 'stgae'])('does not take deploy.%s for a misspelt tags', (name) => {
+  const file = newFile(`deploy: { region: eu-west-1, ${name}: staging }\n${withLines()}`);
+
+  expect(() => readDeploymentSelector(file)).toThrow('(did you mean stage?)');
+});
+
+describe('a pasted blob', () => {
+  const BLOB = 'k'.repeat(900_000);
+  const HALF = BLOB.slice(450_000);
+
+  it.each([
+    ['an unknown field', `${withLines()}? ${BLOB}\n: 1\n`, /^f.yml:6: k+\.{3}: unknown field; allowed here: /],
+    ['the name of a fleet', `${withLines()}  ? ${BLOB}\n  : {}\n`, /^f.yml:6: fleets\.k+\.{3}: found /],
+    ['a repeated field', `? ${HALF}\n: 1\n? ${HALF}\n: 1\n`, /^f.yml:3: k+\.{3} stands here for the second time/],
+    ['an option', withLines(`mode: ${BLOB}`), /^f.yml:3: fleets.api.mode: found "k+\.{3}; allowed: shadow, act$/],
+    ['an alias', withLines(`mode: *${BLOB}`), /^f.yml:3: found \*k+\.{3} allowed: what ends above it/],
+    ['a network', withLines(`networks: [${BLOB}]`), /^f.yml:3: fleets.api.networks.0: .* must be an IPv4 block/],
+    ['an unclosed variable', `${withLines()}${'${'.repeat(50_000)}\n`, /^f.yml:6: /],
+  ])('is refused briefly as %s', (_, text, problem) => {
+    const before = process.cpuUsage();
+
+    const problems = problemsOf(text);
+
+    expect(process.cpuUsage(before).user / 1000).toBeLessThan(2_000);
+    expect(problems.join('\n').length).toBeLessThan(2_000);
+    expect(problems[0]).toMatch(problem);
+  });
+
+  it('needs no more than a heap of 256 MB', () => {
+    const file = newFile(`${withLines()}? ${BLOB}\n: 1\n`);
+    const script = `import('./src/config/read-fleets.ts').then((it) => it.readFleetsFile(process.argv[1]))`;
+
+    const { status, stderr } = spawnSync(process.execPath, ['--max-old-space-size=256', '-e', script, file]);
+
+    expect([status, stderr.toString()]).toEqual([1, expect.stringContaining('unknown field')]);
+  });
 });
