@@ -45,9 +45,10 @@ const isPlain = (value: unknown): value is object =>
 /**
  * JSON that is safe to display: the data is unchanged, but the unprintable characters that `JSON.stringify` leaves are
  * escaped.
+ * @param indent 0 gives one line
  */
-export const printableJson = (data: unknown): string =>
-  JSON.stringify(data, null, 2).replace(
+export const printableJson = (data: unknown, indent: number = 2): string =>
+  JSON.stringify(data, null, indent).replace(
     /[^\P{Cc}\n]|[\p{Cs}\p{Zl}\p{Zp}\p{Cf}\p{Default_Ignorable_Code_Point}]/gu,
     (hidden) =>
       hidden

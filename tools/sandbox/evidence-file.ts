@@ -5,6 +5,7 @@
 import { textOf } from '../../src/incidents/recording/format.ts';
 import { headerOf } from '../../src/incidents/recording/recorder.ts';
 import { parseJson } from '../../src/text/parse-json.ts';
+import { printableJson } from '../../src/text/printable.ts';
 import type { Evidence } from './evidence.ts';
 import { createJsonRedactor } from './redact.ts';
 
@@ -14,5 +15,5 @@ export const evidenceText = (fleet: string, { excerpts, recording }: Omit<Eviden
     (lines.length === 0 ? ['none'] : lines).map((text) => ({ type: 'sandbox', source, text })),
   );
   const lines = [...own, ...recording.map((line) => parseJson(line) ?? line)];
-  return textOf(headerOf(fleet)) + lines.map((line) => `${JSON.stringify(redactJson(line))}\n`).join('');
+  return textOf(headerOf(fleet)) + lines.map((line) => `${printableJson(redactJson(line), 0)}\n`).join('');
 };

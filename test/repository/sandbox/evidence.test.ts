@@ -19,11 +19,26 @@ describe('the evidence file', () => {
     expect(text).not.toMatch(/123456789012|user\/ann|\b\d+\.\d+\.\d+\.\d+\b/);
     expect(text).toContain('{"type":"sandbox","source":"output","text":"paused by USER"}\n');
     const [before, after] = await Promise.all(
-      [original, Buffer.from(text)].map(async (bytes) => await reportOf(readRecording([bytes], { isForReport: true }))),
+      [original, Buffer.from(text)].map(async (bytes) => await reportOf(readRecording([bytes]))),
     );
     const unnumbered = (summary: unknown): string => JSON.stringify(summary).replaceAll(/ADDRESS-\d+/g, 'ADDRESS');
     expect(before?.summary.causes).not.toEqual([]);
     expect(unnumbered(after?.summary)).toBe(unnumbered(createJsonRedactor()(before?.summary)));
+  });
+
+  it('escapes what a terminal would obey or hide, in excerpts and in the recording', () => {
+    const hostile = 'BOOT FAILED \u001b[2J \u009b2J \u007f \u202eavaJ on\u2028\u200b';
+    const recording = [JSON.stringify({ [hostile]: hostile }), hostile];
+
+    const text = evidenceText('api', { excerpts: [{ source: 'warnings', lines: [hostile] }], recording });
+
+    expect(text).toMatch(/^[ -~\n]+$/);
+    const [, ...lines] = text.trimEnd().split('\n');
+    expect(lines.map((line): unknown => JSON.parse(line))).toEqual([
+      { type: 'sandbox', source: 'warnings', text: hostile },
+      { [hostile]: hostile },
+      hostile,
+    ]);
   });
 
   it('tells addresses apart, also as keys, and changes no number', () => {
