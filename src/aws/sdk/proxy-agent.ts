@@ -1,4 +1,8 @@
-/** Connects to AWS through the operator's proxy and trusts their CA bundle. Node's own support needs version 22.21. */
+/**
+ * Connects to AWS through the operator's proxy and trusts their CA bundle. Node's own `proxyEnv` does not fit (24.21):
+ * it prints the password of an invalid URL, silently bypasses a SOCKS proxy, and does not apply `NO_PROXY=amazonaws.com`
+ * to subdomains.
+ */
 import { readFile } from 'node:fs/promises';
 import type { ClientRequest } from 'node:http';
 import type { Socket } from 'node:net';
