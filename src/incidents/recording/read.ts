@@ -44,24 +44,12 @@ const Envelope = v.object({
 
 interface ReadRecordingOptions {
   readonly maxBytes?: number;
-  /** Skips the members' lists of their peers, which only a replay needs. This makes reading faster. */
-  readonly isForReport?: boolean;
 }
-
-/**
- * Matches a member's list of cluster members in a tick's JSON text. Every member lists every other one, in both the
- * observation and the state, so where they are written in full they are most of a tick. Removing them from the text is faster
- * than parsing them. The pattern cannot match inside a JSON string, because quotes are escaped there.
- */
-const MEMBER_LISTS =
-  /([{,]"(?:members|view|lastView)":)\[(?:(?:\{"address":"[\w.-]*","uuid":"[\w-]*"\}|"[\w.-]*"),?)+\]/g;
-
-const withoutLists = (text: string): string => text.replace(MEMBER_LISTS, '$1null');
 
 /** @throws RecordingRefused, and what the source throws. */
 export async function* readRecording(
   source: RecordingSource,
-  { maxBytes = UNPACKED_MAX_BYTES, isForReport = false }: ReadRecordingOptions = {},
+  { maxBytes = UNPACKED_MAX_BYTES }: ReadRecordingOptions = {},
 ): AsyncGenerator<RecordingEntry> {
   let unpackedBytes = 0;
   const count = (bytes: number): void => {
@@ -74,7 +62,7 @@ export async function* readRecording(
   let hasHeader = false;
   for await (const bytes of source) {
     for await (const text of linesOf(bytes, count)) {
-      const entry = text === null ? DAMAGE : entryOf(isForReport ? withoutLists(text) : text);
+      const entry = text === null ? DAMAGE : entryOf(text);
       hasHeader ||= entry?.type === 'header';
       // The rest of a file or segment cannot be interpreted without a header.
       if (!hasHeader) break;

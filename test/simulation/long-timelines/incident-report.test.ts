@@ -145,12 +145,6 @@ describe('the summary', () => {
   });
 });
 
-it('gives the same report when the reader leaves out the member lists', async () => {
-  const bytes = withHostileText(eviction.bytes);
-  const trimmed = await reportOf(readRecording([bytes], { isForReport: true }));
-  expect(trimmed).toEqual(await reportFrom(bytes));
-});
-
 describe('an incomplete recording', () => {
   it('shows missing ticks as a gap that no lane covers', async () => {
     const lines = linesIn(eviction.bytes);

@@ -123,13 +123,13 @@ describe('the recording of a large fleet', () => {
   });
 
   it('gives the same report in both layouts', async () => {
-    const reportFrom = async (bytes: Buffer) => await reportOf(readRecording([bytes], { isForReport: true }));
+    const reportFrom = async (bytes: Buffer) => await reportOf(readRecording([bytes]));
     expect(await reportFrom(recorded.bytes)).toEqual(await reportFrom(await inFull()));
   });
 
   it.skipIf(!hasFirstVersion)('gives 0.4.0 the same report, and ticks that its replay skips', async () => {
     const old = await readerOfLastRelease(inject('scratch'));
-    const reportFrom = async (bytes: Buffer) => await old.reportOf(old.readRecording([bytes], { isForReport: true }));
+    const reportFrom = async (bytes: Buffer) => await old.reportOf(old.readRecording([bytes]));
     expect(await reportFrom(recorded.bytes)).toEqual(await reportFrom(await inFull()));
     const { length } = recorded.reports;
     const replayed = await old.replay(old.readRecording([recorded.bytes]));

@@ -68,7 +68,7 @@ it('a hang, repeated pauses, restart --all, and a hang during a pause', async ()
 
 it('a recording of version 0.6 from real members blames no operator for what Quorate decided', async () => {
   const bytes = await readFile(new URL('../../fixtures/several-events.jsonl.gz', import.meta.url));
-  const report = await reportOf(readRecording([bytes], { isForReport: true }));
+  const report = await reportOf(readRecording([bytes]));
   const text = renderMarkdown(report);
 
   expect(
