@@ -12,7 +12,6 @@ const RETAINED_SNAPSHOTS = 2;
 
 export const standbyProblems = (name: string, entry: FleetEntry): readonly UnlocatedProblem[] => {
   const { standby, routing, sessions, member } = entry;
-  const twice = sessions?.discard?.find((each) => sessions.maps.includes(each));
   const rules: readonly ValidationRule[] = [
     [
       standby !== undefined && entry.group === BY_TAG,
@@ -53,11 +52,6 @@ export const standbyProblems = (name: string, entry: FleetEntry): readonly Unloc
       sessions !== undefined && (member.version === '2.x' || member.version === '3.x'),
       ['sessions'],
       `found member version ${member.version}; allowed: 4.x or 5.x, whose sessions can be copied`,
-    ],
-    [
-      twice !== undefined,
-      ['sessions', 'discard'],
-      `found "${twice}", which is in maps too; allowed: each name in one list, because a map is either copied or discarded`,
     ],
     [
       (sessions?.vault?.maxAge ?? Infinity) < RETAINED_SNAPSHOTS * (sessions?.vault?.every ?? 0),

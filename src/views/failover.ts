@@ -135,6 +135,9 @@ export const failoverReport = (
       ...(automaticRecovery?.path === 'repair'
         ? [`by itself Quorate would repair it in place: ${automaticRecovery.because}`]
         : []),
+      ...(automaticRecovery?.path === 'rebuild' && path === 'move'
+        ? automaticRecovery.against.map(({ reason }) => `by itself Quorate would rebuild it in place: ${reason}`)
+        : []),
       ...forecast.caveats,
       ...(copy?.problems ?? []).map(({ problem, remedy }) => `${problem}: ${remedy}`),
       ...verificationCaveats(verification),

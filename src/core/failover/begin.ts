@@ -42,8 +42,10 @@ import { untagged } from '../safety/ownership.ts';
 import { failedRemedy } from '../safety/remedy.ts';
 import { blocksDuringRestart } from '../safety/restart-grace.ts';
 import { blocksFailoverOfLastCopy } from '../safety/silent-member.ts';
+import { hasMembersToStayWith } from './copy-problems.ts';
 import { type Forecast, forecastLoss } from './forecast.ts';
 import { backToIsolate } from './isolate.ts';
+import { overtakenAt } from './transitions.ts';
 
 /** Begins an automatic failover when quorum is lost and evictions cannot restore it; `null`: no failover is needed. */
 export const planQuorumLoss = (tick: PlanContext): PlanAndState | null => {
@@ -333,7 +335,7 @@ const blocksUsingStandby = (
   const { seats } = activeGroupState(state);
   const copiesNothing = !policy.sessions || describeUnreplicated(seats.length) !== null;
   // With `failover: tell`, the page describes what the operator's command would do, and that may still use the standby.
-  if (kind === 'loss' && policy.failover === 'act' && copiesNothing && cluster.core.length > 0)
+  if (kind === 'loss' && policy.failover === 'act' && copiesNothing && hasMembersToStayWith(cluster))
     hold('I13', 'a failover would copy no session, and healthy members still hold some');
   if (kind === 'loss' && nowMs < state.standbyAfterMs) {
     hold('I9', 'the last failover to the standby failed', state.standbyAfterMs);
@@ -398,8 +400,7 @@ export const begin = (
     if (policy.verifyBy === 'balancer') changed.push({ what: 'preview', side: to });
   }
   const failover = { ...bare, changed };
-  const end = { status: 'refused', detail: 'a failover took over', atMs: nowMs } as const;
-  const orders = withCommandResult(state.orders, inFlightOf(state)?.orderId ?? null, end);
+  const orders = withCommandResult(state.orders, inFlightOf(state)?.orderId ?? null, overtakenAt(nowMs));
   const evictions = interrupted(state);
   return idlePlan(tick, { ...state, fence: failover.fence, failover, evictions, orders });
 };
@@ -411,8 +412,7 @@ export const canBeForced = ({ failover }: State): boolean =>
 /** An operator accepts the loss of an automatic failover, which then no longer waits for last copies or keeps them. */
 export const force = (tick: PlanContext, failover: Failover, orderId: string): PlanAndState => {
   const { state, observation } = tick;
-  const end = { status: 'refused', detail: 'a failover took over', atMs: observation.nowMs } as const;
-  const orders = withCommandResult(state.orders, failover.orderId, end);
+  const orders = withCommandResult(state.orders, failover.orderId, overtakenAt(observation.nowMs));
   const forced = { ...backToIsolate(failover, observation.nowMs), isForced: true, orderId };
   return idlePlan(tick, { ...state, orders, failover: forced });
 };

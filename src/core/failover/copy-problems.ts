@@ -125,19 +125,27 @@ export const reasonToStopSwitchover = (tick: PlanContext, failover: Failover): s
 };
 
 /**
+ * Whether the cluster can be repaired around its healthy members. A stalled one cannot: it is never rebuilt, and their
+ * requests wait for the stalled members.
+ */
+export const hasMembersToStayWith = ({ core, isStalled }: PlanContext['cluster']): boolean =>
+  core.length > 0 && isStalled !== true;
+
+/**
  * Why an automatic failover must leave the traffic with the old group's healthy members; `null` if it may switch. Any
  * copy is better than a cluster that fails requests, but one that serves is given up only for a complete copy.
  */
 export const reasonToStay = (tick: PlanContext, failover: Failover): string | null => {
-  const holders = tick.cluster.core.filter(
-    (id) => !hasStartedInFailover(tick, failover, activeGroupState(tick.state), id),
-  );
-  if (!isAutomatic(failover) || holders.length === 0) return null;
-  const { moved = 0, passes = 0, unreachable = 0 } = reportOf(tick.observation, failover) ?? {};
+  if (!isAutomatic(failover) || !hasMembersToStayWith(tick.cluster)) return null;
+  if (tick.cluster.core.every((id) => hasStartedInFailover(tick, failover, activeGroupState(tick.state), id)))
+    return null;
+  const { moved = 0, passes = 0, unreachable = 0, readBack } = reportOf(tick.observation, failover) ?? {};
+  const { equal = 0, different = 0, missing = 0 } = readBack ?? {};
   const { copyProblem } = failover;
   const isComplete = passes > 0 && !isRestoring(failover) && !isReplicationAbandoned(tick, failover);
   const hasNothingToCopy = isComplete && unreachable === 0 && copyProblem === undefined;
-  const isEnough = moved === 0 ? hasNothingToCopy : isComplete || !isOldGroupServing(tick);
+  const hasArrived = moved > 0 && (equal > 0 || different + missing === 0);
+  const isEnough = hasArrived ? isComplete || !isOldGroupServing(tick) : hasNothingToCopy;
   return isEnough
     ? null
     : `healthy members still hold sessions that were not copied${copyProblem ? `: ${copyProblem}` : ''}`;

@@ -9,8 +9,9 @@ import type { GroupDiagnosis } from '../model/diagnosis.ts';
 import { describeUnnamed } from '../model/map-sizes.ts';
 import { inventoryOf } from '../model/observation.ts';
 import { type InstanceId, isSame } from '../model/observed/identity.ts';
+import { activeGroupState } from '../model/state.ts';
 import type { Failover } from '../model/stored/failover.ts';
-import type { GroupState } from '../model/stored/group.ts';
+import type { GroupState, MemberState } from '../model/stored/group.ts';
 import { mayHoldEntries, mayHoldUncopied } from '../safety/uncopied.ts';
 import { isCopyVerified, reportOf } from './sessions.ts';
 
@@ -22,21 +23,24 @@ export const withOldMembers = (situation: Assessment, failover: Failover): Failo
   if (situation.state.active !== failover.from) return failover;
   const members = [...situation.facts.members.values()];
   const healthy = members.filter((each) => each.isHealthy && mayHoldEntries(each));
-  const uncopied = members.filter((each) => mayHoldUncopied(situation, each));
-  return {
-    ...failover,
-    oldMembers: {
-      healthy: healthy.map(({ instanceId }) => instanceId),
-      uncopied: uncopied.map(({ instanceId }) => instanceId),
-    },
-  };
+  const { nodes } = activeGroupState(situation.state);
+  const uncopied = Object.keys(nodes).filter((id) => {
+    const member = situation.facts.members.get(id);
+    return member === undefined || isMissing(nodes[id])
+      ? nodes[id]?.hasWorked === true
+      : mayHoldUncopied(situation, member);
+  });
+  return { ...failover, oldMembers: { healthy: healthy.map(({ instanceId }) => instanceId), uncopied } };
 };
+
+/** One inventory may be stale, so an instance that it leaves out may still run until Quorate forgets it (diagnosis/gone.ts). */
+const isMissing = (member: MemberState | undefined): boolean => typeof member?.missingSinceMs === 'number';
 
 /**
  * Whether an operator has accepted the loss of the sessions that cannot be copied. With `prefer: data`, the command
- * `failover` does not give them up after a loss of quorum.
+ * `failover` after a loss of quorum gives up only the members that it must kill to copy the others' backups.
  */
-export const isLossAccepted = ({ policy }: Pick<Assessment, 'policy'>, { isForced, begunBy }: Failover): boolean =>
+const isLossAccepted = ({ policy }: Pick<Assessment, 'policy'>, { isForced, begunBy }: Failover): boolean =>
   isForced === true && !(policy.prefer === 'data' && begunBy === 'loss');
 
 /**
@@ -75,6 +79,7 @@ export const describeUncopied = (holders: readonly InstanceId[]): string =>
 
 /** Whether the process that ran when the failover began may still run. */
 const isSameProcess = (situation: Assessment, failover: Failover, old: GroupDiagnosis, id: InstanceId): boolean => {
+  if (isMissing(old.memory.nodes[id])) return true;
   const process = old.facts.members.get(id)?.process;
   return (
     process !== undefined && !isCertainlyLost(process) && !hasStartedInFailover(situation, failover, old.memory, id)

@@ -37,7 +37,15 @@ import { blocksUntilDropped, isWaitingForKills, withKills, withUrgentKills } fro
 import { drain, retire, terminateLeftoverInstances } from './old-group.ts';
 import { dropUnreachableUndo, withChange } from './rollback.ts';
 import { ensureReplication, hasReplicationCaughtUp, isReplicationRequested, reportOf, withReport } from './sessions.ts';
-import { beginFailback, beginUndo, isLate, nextPhase, planFailoverActions, planUndo } from './transitions.ts';
+import {
+  beginFailback,
+  beginUndo,
+  isLate,
+  nextPhase,
+  overtakenAt,
+  planFailoverActions,
+  planUndo,
+} from './transitions.ts';
 import {
   areUp,
   escalateOnQuorumLoss,
@@ -150,7 +158,7 @@ const completeSwitch = (tick: PlanContext, { refused: _over, ...switched }: Fail
 
 /** Ends the accepted commands about instances, because the switch drops the operations that they began. */
 const withCommandsOvertaken = (state: State, atMs: number): State => {
-  const end = { status: 'refused', detail: 'a failover took over', atMs } as const;
+  const end = overtakenAt(atMs);
   const overtaken = state.orders.filter(({ instanceId }) => instanceId !== null);
   return { ...state, orders: overtaken.reduce((all, { id }) => withCommandResult(all, id, end), state.orders) };
 };

@@ -12,7 +12,14 @@ import {
 import type { Diagnosis } from '../model/diagnosis.ts';
 import { interrupted } from '../model/evictions.ts';
 import { oppositeGroup, targetOf } from '../model/observed/identity.ts';
-import { activeGroupState, INITIAL_STATE, type State, withCommandResult, withGroupState } from '../model/state.ts';
+import {
+  activeGroupState,
+  INITIAL_STATE,
+  type OperatorCommandRecord,
+  type State,
+  withCommandResult,
+  withGroupState,
+} from '../model/state.ts';
 import {
   describeRetained,
   type Failover,
@@ -70,6 +77,13 @@ export const planFailoverActions = (
   if (acts.length === 0) return idlePlan(tick, state);
   return actionPlan(tick, state, acts, `failover: ${reason}`);
 };
+
+/** The result of a command whose operation a failover has ended. */
+export const overtakenAt = (atMs: number): Pick<OperatorCommandRecord, 'status' | 'detail' | 'atMs'> => ({
+  status: 'refused',
+  detail: 'a failover took over',
+  atMs,
+});
 
 /** Why a failover may not remove this member. */
 export const blocksInFailover = (

@@ -36,7 +36,7 @@ export const otherMapsInUse = (maps: readonly MapSize[]): readonly MapSize[] =>
     );
 
 /** What may hold entries, and is in neither `sessions.maps` nor `sessions.discard`. It keeps the old group after a failover. */
-export const unnamedInUse = (maps: readonly MapSize[]): readonly MapSize[] =>
+const unnamedInUse = (maps: readonly MapSize[]): readonly MapSize[] =>
   otherMapsInUse(maps).filter(({ isDiscarded }) => isDiscarded !== true);
 
 export const describeUnnamed = (maps: readonly MapSize[]): string | null => {
@@ -49,10 +49,10 @@ export const describeUnnamed = (maps: readonly MapSize[]): string | null => {
 export const UNNAMED_REMEDY =
   'Add a name to sessions.discard if its entries may be lost, or to sessions.maps if it is a map that may be copied';
 
-/** Says that the named maps are empty while other maps are not, which suggests a wrong name; `null` if that is not the case. */
+/** Says that the named maps are empty while maps that nobody has named are not, which suggests a wrong name; `null` if that is not the case. */
 export const describeWrongMapNames = (maps: readonly MapSize[]): string | null => {
   const named = maps.filter(({ isNamed }) => isNamed);
-  const others = otherMapsInUse(maps).filter(({ kind }) => kind === undefined);
+  const others = unnamedInUse(maps).filter(({ kind }) => kind === undefined);
   if (others.length === 0 || named.some(({ size }) => size !== 0)) return null;
   const names = named.map(({ name }) => `"${name}"`).join(', ');
   return `sessions.maps names only empty maps (${names}), but the cluster also has ${listSizes(others)}`;

@@ -70,7 +70,7 @@ describe('a failover after a loss of quorum', () => {
   });
 
   it.each([
-    ['a copy that differs', { counts: { ...DIFFERENT, conflicts: 20 } }, []],
+    ['a copy that differs', { counts: { readBack: { ...DIFFERENT.readBack, equal: 70 }, conflicts: 20 } }, []],
     ...NOTHING_COPIED.map(
       ([name, replication]) => [`${name} if forced`, replication, [command('failover')(30)]] as const,
     ),

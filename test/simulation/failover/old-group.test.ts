@@ -1,9 +1,10 @@
 /** A failover destroys nothing that it has not copied, and moves no traffic away from sessions that it cannot copy. */
 import { describe, expect, it } from 'vitest';
 import type { MapSize } from '../../../src/core/model/map-sizes.ts';
-import { command, FAULTS, inPhase, processFault } from '../stories/faults.ts';
+import { command, FAULTS, inPhase, processFault, threadFault } from '../stories/faults.ts';
 import { actionsOf, endingOf, play, rollbackReasonsOf, secondOf } from '../stories/play.ts';
 import type { Played } from '../world/drive.ts';
+import { at, type Trouble } from '../world/faults.ts';
 import { DEFAULT_CHECK, PRODUCTION } from '../world/fleet.ts';
 import { ALL_CRASH, BLUE_KEPT, ON_BLUE, ON_GREEN, switchover, TWO_HANG } from './common.ts';
 
@@ -35,6 +36,17 @@ describe('an automatic failover', () => {
     for (const text of [page, closingOf(played)])
       expect(text).toMatch(/entries that exist only on i-1, i-2, i-3.*you pay for its 3 instances.*quorate retire/s);
   });
+
+  it.each(['switch', 'drain'] as const)(
+    'keeps paused members that the inventory leaves out at the end of %s',
+    async (phase) => {
+      const stale = [0, 1, 2].map(
+        (node): Trouble => ({ at: at(phase === 'drain' ? 13 : 0), what: 'leftOut', node, lastsMs: 4_000 }),
+      );
+      const played = await play(3, { heartbeatMs: 60_000 }, [...pause([1, 2, 3], 400), inPhase(phase, ...stale)]);
+      expect([endsOf(played), endingOf(played)]).toEqual([[], BLUE_KEPT]);
+    },
+  );
 
   it('keeps the group of a host that vanished, because the host may return', async () => {
     const played = await play(5, DEFAULTS, [FAULTS.crash(2), FAULTS['host-gone'](3), FAULTS.crash(1, 70)]);
@@ -75,6 +87,7 @@ describe('an automatic failover', () => {
   it('leaves the end of the kept group to `retire`', async () => {
     const played = await play(7, DEFAULTS, [...TWO_HANG, command('retire')(260)]);
     expect(secondOf(played, 'scale blue')).toBeGreaterThan(260);
+    expect(played.users.destroyedShare).toBeCloseTo(1 / 3, 1);
   });
 });
 
@@ -88,10 +101,25 @@ describe('traffic stays with a healthy member', () => {
     ['the fleet has no `sessions`', { policy: { sessions: false } }],
     ['session replication fails', { replication: { fails: true } }],
     ['the fleets file names the wrong map', { replication: { counts: { moved: 0, maps: misnamed } } }],
+    [
+      'no copied session can be read back',
+      { replication: { counts: { readBack: { equal: 0, different: 0, missing: 9, unanswered: 0 } } } },
+    ],
   ] as const)('if %s, and the cluster is repaired in place', async (_, fleet) => {
     const played = await play(10, { heartbeatMs: 60_000, ...fleet }, TWO_HANG);
     expect([actionsOf(played, 'switch'), endingOf(played)]).toEqual([[], ON_BLUE]);
     expect(played.users.loggedOutShare).toBeLessThan(0.35);
+  });
+
+  it('unless the others are stalled, which no repair in place ends', async () => {
+    const played = await play(7, { policy: { sessions: false } }, [threadFault({})(2), threadFault({})(3)]);
+    expect([endsOf(played), endingOf(played)]).toEqual([[], BLUE_KEPT]);
+  });
+
+  it('unless it holds only discarded entries', async () => {
+    const maps = misnamed.map((each) => (each.isNamed ? each : { ...each, isDiscarded: true as const }));
+    const played = await play(3, { heartbeatMs: 60_000, replication: { counts: { moved: 0, maps } } }, TWO_HANG);
+    expect([endsOf(played), endingOf(played)]).toEqual([[], BLUE_KEPT]);
   });
 
   it('unless an operator fails over', async () => {
@@ -129,6 +157,7 @@ describe('data that the fleets file does not name', () => {
     ['is empty', { ...orders, size: 0 }],
     ['is discarded', { ...orders, isDiscarded: true }],
   ])('does not keep it if it %s', async (_, other) => {
-    expect(endingOf(await play(2, holding(other), [switchover(0)]))).toEqual(ON_GREEN);
+    const played = await play(3, holding(other), [switchover(0)]);
+    expect([endingOf(played), played.users.destroyedShare]).toEqual([ON_GREEN, 0]);
   });
 });

@@ -57,9 +57,10 @@ describe('the session maps', () => {
     expect((await choose('none')).maps).toEqual([]);
   });
 
-  it('may include a map that was not found, with a note', async () => {
+  it('may include a map that was not found, with a note, and then none is discarded', async () => {
     expect(await choose('tickets')).toMatchObject({
       maps: ['tickets'],
+      discard: [],
       notes: [expect.stringContaining('"tickets", which is not among the maps found')],
     });
   });

@@ -99,11 +99,9 @@ describe('a fleet with a standby', () => {
   });
 });
 
-it('a map cannot be both copied and discarded', () => {
-  expect(problemsOf(textWith({ sessions: '{ maps: [a], discard: [b] }' }))).toEqual([]);
-  expect(problemsOf(textWith({ sessions: '{ maps: [a], discard: [b, a] }' }))).toEqual([
-    expect.stringContaining('api.sessions.discard: found "a", which is in maps too'),
-  ]);
+it('any name can be discarded, also that of a copied map, which a queue may share', () => {
+  const [fleet] = readFleets(textWith({ sessions: '{ maps: [a], discard: [a, aufträge] }' }), 'f.yml');
+  expect(fleet?.sessions).toMatchObject({ maps: ['a'], discard: ['a', 'aufträge'] });
 });
 
 describe('an invalid snapshot setting is reported at its field', () => {

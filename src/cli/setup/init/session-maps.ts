@@ -34,6 +34,9 @@ export const askSessionMaps = async (
   const chosen = answer === NONE ? [] : splitNames(answer);
   const unknown = found.length === 0 ? [] : chosen.filter((name) => !names.includes(name));
   for (const name of unknown) notes.push(`sessions.maps names "${name}", which is not among the maps found`);
-  // With `--maps`, nobody has seen the other maps, so nobody has given them up.
-  return { maps: chosen, discard: isAsked ? names.filter((name) => !chosen.includes(name)) : [] };
+  // With `--maps`, nobody has seen the other maps. And an unknown name may be one of them, misspelled.
+  return {
+    maps: chosen,
+    discard: isAsked && unknown.length === 0 ? names.filter((name) => !chosen.includes(name)) : [],
+  };
 };
