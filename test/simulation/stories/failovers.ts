@@ -1,6 +1,15 @@
 /** Failovers with an unusual setup, and failovers that are disturbed in one of their phases. */
 import type { FailoverPhase } from '../../../src/core/model/stored/failover.ts';
-import { ALL_CRASH, abort, deleted, FOR_GOOD, MUTE_STANDBY, switchover, TWO_HANG } from '../failover/common.ts';
+import {
+  ALL_CRASH,
+  abort,
+  DROPS_HUNG,
+  deleted,
+  FOR_GOOD,
+  MUTE_STANDBY,
+  switchover,
+  TWO_HANG,
+} from '../failover/common.ts';
 import type { Script } from '../world/drive.ts';
 import { at, type Trouble } from '../world/faults.ts';
 import { FAULTS, failingAction, inPhase } from './faults.ts';
@@ -15,7 +24,7 @@ const FOR_A_WHILE = { at: at(), lastsMs: 40_000 };
 
 const BEGINNINGS = {
   switchover: [{}, switchover(0)],
-  'two hang': [{}, ...TWO_HANG],
+  'two hang': [DROPS_HUNG, ...TWO_HANG],
   'two hang, prefer data': [{ policy: { prefer: 'data' } }, ...TWO_HANG],
   'all crash, snapshots': [{ policy: SNAPSHOTS }, ...ALL_CRASH],
   'two stall': [{ policy: { stallFailoverMs: 30_000 } }, stall(1), stall(2)],

@@ -40,7 +40,12 @@ const COMMANDS: readonly Story[] = [
   story('replace, and the member hangs', 4, { bootMs: 30_000 }, [replace(0, 2), hang(2, 10)]),
   story('replace, and a peer stalls', 4, { bootMs: 30_000 }, [replace(0, 2), stall(3, 45)]),
   story('replace, and no spare starts', 13, {}, [{ at: at(), what: 'badRelease' }, replace(1, 2)]),
-  story('replace, then quorum is lost (dismiss)', 6, { bootMs: 60_000 }, [replace(0, 2), hang(1, 10), hang(3, 10)]),
+  story('replace, then quorum is lost (dismiss)', 6, { bootMs: 60_000 }, [
+    replace(0, 2),
+    hang(1, 10),
+    hang(3, 10),
+    command('failover')(87),
+  ]),
   story('move', 9, PRODUCTION, [switchover(0)]),
   story('move, abort before the switch', 4, { bootMs: 30_000 }, [switchover(0), abort(20)]),
   story('move, abort after the switch', 5, {}, [switchover(0), abort(32)]),
@@ -92,7 +97,8 @@ const VARIANTS: Readonly<Record<string, Partial<Fleet>>> = {
 
 const POLICIES: readonly Story[] = Object.entries(SEVERE).flatMap(([name, [nodes, ...troubles]]) =>
   Object.entries(VARIANTS).map(([variant, fleet]) =>
-    story(`${name}, ${variant}`, fleet.ticksRarely ? 15 : 4, { ...fleet, nodes }, troubles),
+    // A failover from two hung members waits for the heartbeat timeout of five minutes.
+    story(`${name}, ${variant}`, fleet.ticksRarely ? 15 : name === 'two hang' ? 7 : 4, { ...fleet, nodes }, troubles),
   ),
 );
 

@@ -1,4 +1,5 @@
 /** Stories of untidy production: slow hosts, operators at work, other backup counts, tags and half-finished changes. */
+import { DROPS_HUNG, FULL_COPIES } from '../failover/common.ts';
 import { at, type Trouble } from '../world/faults.ts';
 import { DEFAULT_CHECK, FASTEST_CHECK, PRODUCTION, UNTIDY } from '../world/fleet.ts';
 import {
@@ -121,7 +122,7 @@ const OPERATORS: readonly Story[] = [
   ...(['untagged', 'kept'] as const).flatMap((what) => [
     story(`hang, ${what} for a minute`, 4, {}, [{ at: at(-20), what, nodes: [1], lastsMs: 80_000 }, hang(2)]),
     story(`hang, ${what} after the kill`, 3, {}, [hang(2), afterAction('kill', { ...ALWAYS, what, nodes: [1] })]),
-    story(`two hang, one ${what}`, 4, {}, [{ ...ALWAYS, what, nodes: [1] }, hang(1), hang(2)]),
+    story(`two hang, one ${what}`, 4, FULL_COPIES, [{ ...ALWAYS, what, nodes: [1] }, hang(1), hang(2)]),
   ]),
   story('hang, the group is untagged', 3, {}, [{ ...ALWAYS, what: 'groupUntagged' }, hang(2)]),
 ];
@@ -134,8 +135,8 @@ const TRAFFIC: readonly Story[] = [
     switchover(0),
     inPhase('drain', { at: at(), what: 'listener', side: 'blue', isHalf: true }),
   ]),
-  story('move, and two old members hang', 3, {}, [switchover(0), inPhase('copy', hang(2), hang(3))]),
-  story('two hang, and two of the unreachable standby', 4, { policy: { verifyBy: 'nodes' } }, [
+  story('move, and two old members hang', 3, DROPS_HUNG, [switchover(0), inPhase('copy', hang(2), hang(3))]),
+  story('two hang, and two of the unreachable standby', 4, { ...DROPS_HUNG, policy: { verifyBy: 'nodes' } }, [
     { ...ALWAYS, what: 'targetsBlocked', side: 'green' },
     hang(2),
     hang(3),
