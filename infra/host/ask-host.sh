@@ -1,5 +1,4 @@
 # Reports the state of the member, and records its owner. Run by the SSM agent as root, after the scripts that ask-host.yml lists.
-# Older controllers read only the first word.
 #
 #   running             it runs or is stopping; followed by its JVM's memory usage, its age in seconds, restarts, and "stopping"
 #   exhausted           it runs, and its JVM has no memory left

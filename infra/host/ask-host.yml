@@ -16,7 +16,7 @@ parameters:
     interpolationType: ENV_VAR
   Port:
     type: String
-    description: The port on which the probers last reached the member, or else member.port. Older controllers do not send it.
+    description: The port on which the probers last reached the member, or else member.port.
     default: '0'
     allowedPattern: '^[0-9]{1,5}$'
     interpolationType: ENV_VAR

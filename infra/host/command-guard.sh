@@ -26,14 +26,12 @@ is_number() { case $1 in '' | *[!0-9]*) return 1 ;; *) [ "${#1}" -le 15 ] ;; esa
 
 # Seconds and nanoseconds are read separately, because only GNU date takes a width for %N. uutils 0.8 (Ubuntu 26.04) ignores the
 # width, and BusyBox may not support %N at all.
-date_ms() { # options of date
-  set -- $(date "$@" '+%s %N') 0
+now_ms() {
+  set -- $(date '+%s %N') 0
   [ $# -gt 1 ] || return 1
   is_number "$2" || set -- "$1" 0
   echo $(($1 * 1000 + 10#$2 / 1000000))
 }
-
-now_ms() { date_ms; }
 
 # Repeats the document's patterns, because an agent may be old and a document may be edited.
 require_numbers() { # names of parameters

@@ -65,18 +65,6 @@ is_container_removed() {
 
 container_last_start() { inspect '[.State.StartedAt]' "$container" || is_container_removed; }
 
-# Podman ends the time with the name of the zone, which date refuses after an offset.
-container_time_ms() { # event
-  local time
-  time=$(inspect "[.State.$1At]" "$container") && [ -n "$time" ] && date_ms -d "${time% [A-Z]*}"
-}
-
-container_down_since() {
-  local started finished
-  started=$(container_time_ms Started) && finished=$(container_time_ms Finished) &&
-    ((started < $1 && finished < $1 + takedown_within_ms))
-}
-
 # Docker counts a restart as soon as it is pending.
 container_restarts() { inspect '[.RestartCount]' "$container"; }
 

@@ -9,8 +9,6 @@ process_restarts() { :; }
 
 process_last_start() { :; }
 
-process_down_since() { return 1; }
-
 process_kill() { kill_pids; }
 
 process_stop() {

@@ -147,11 +147,9 @@ unit_last_job() { # further matches
 
 # Prints what systemd has logged about a unit in this boot, as one word for each event. Fails if the journal cannot be read.
 # The ids are those of `journalctl --list-catalog`. A start job without an invocation was skipped, or has lost a dependency.
-journal_events() ( # unit, options of journalctl
+journal_events() ( # unit
   set -o pipefail
-  unit=$1
-  shift
-  timeout -s KILL 2 journalctl -qb -o export _PID=1 "UNIT=$unit" "$@" 9>&- | awk -v RS= '
+  timeout -s KILL 2 journalctl -qb -o export _PID=1 "UNIT=$1" 9>&- | awk -v RS= '
     /\nMESSAGE_ID=(de5b426a|9d1aaa27)| on client request/ { printf " stop"; next }
     /\nJOB_TYPE=start/ && !/\nINVOCATION_ID=[0-9a-f]/ { next }
     /\nMESSAGE_ID=(7d4958e8|39f53479)/ { printf " start" }
@@ -231,21 +229,6 @@ unit_last_start() {
     echo "$(unit_time InactiveExit)/$(unit_property InvocationID)"
   else
     unit_last_job | sed -n 's/^INVOCATION_ID=//p'
-  fi
-}
-
-unit_down_since() {
-  if is_container_detached; then container_down_since "$1"; return; fi
-  [ -z "$unit_problem" ] || return 1
-  local up boot_ms events id=$(unit_property Id) from=@$(($1 / 1000)) to=@$((($1 + takedown_within_ms) / 1000))
-  if [ "$(unit_time InactiveExit)" -gt 0 ]; then
-    read -r up _ </proc/uptime
-    boot_ms=$(($(now_ms) - 10#${up/./} * 10))
-    ((boot_ms + $(unit_time InactiveExit) / 1000 < $1 && boot_ms + $(unit_time ActiveExit) / 1000 < $1 + takedown_within_ms))
-  else
-    # A journal that still holds the stop would also hold a later start.
-    events=$(journal_events "$id" --since "$from") && [[ $events != *start* ]] &&
-      [[ $(journal_events "$id" --since "$from" --until "$to") == *stop* ]]
   fi
 }
 

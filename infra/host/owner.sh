@@ -5,7 +5,6 @@
 #   state       prints a state of ask-host.sh, or "empty" if the owner is active but has lost the member's process
 #   restarts    prints how often the owner has restarted the member by itself, or nothing if it has no exact count
 #   last_start  prints what identifies the member's latest start, or nothing if it is forgotten; fails without a response
-#   down_since  succeeds only if the member went down at a time (milliseconds since the epoch), and has not been started since
 #   kill        kills the member, so that no restart policy revives it
 #   stop        begins a graceful stop, and does not wait for it
 #   keep_down   runs after the member has ended; fails if something may still start it
@@ -89,7 +88,7 @@ record_owner() {
   set -- $listeners
   [ $# -gt 0 ] && [ -z "$unseen" ] && own_folder "$record_folder" || return 0
   local record=$record_folder/owner up
-  # The uptime, in clock ticks of 10 ms, has a file of its own, because earlier versions would read a new field as the container.
+  # The uptime, in clock ticks of 10 ms, has a file of its own, because the last field of the record is the container.
   read -r up _ </proc/uptime
   echo "$1/${ticks_of[$1]} $((10#${up/./}))" >"$record.$$" && mv "$record.$$" "$record.seen"
   echo "$SSM_Port $owner $1 ${ticks_of[$1]} $engine $container" >"$record.$$" && mv "$record.$$" "$record"
@@ -172,7 +171,7 @@ take_down() { # kill or stop
 
 recorded_process() { if read_record; then echo "$was_pid/$was_ticks"; else echo none; fi; } 2>/dev/null
 
-# `down` holds only the fencing token, because the start document of 0.3 compares the whole file with its own.
+# `down` holds the fencing token, and `down.process` the process that was ended and its owner's last start.
 record_takedown() { # the owner's last start, or any
   local record=$record_folder/down
   own_folder "$record_folder" && echo "$(recorded_process) $1" >"$record.new" && mv "$record.new" "$record.process" &&
@@ -189,18 +188,6 @@ is_taken_down() {
     [ "$process" = "$(recorded_process)" ] && latest=$(owner last_start) && [[ $start == any || $start == *"$latest" ]]
 } 2>/dev/null
 
-# Version 0.3 keeps its record even if it then gives the kill up, so a stop that comes later than this is an operator's.
-takedown_within_ms=15000
-
-# Version 0.3 writes only `down`, so a `down.process` is missing or was left by an earlier takedown. The time of the file then shows
-# whether the member is still down because of that takedown.
-is_taken_down_by_old_version() {
-  local record=$record_folder/down at_ms
-  [ -O "$record" ] && at_ms=$(date_ms -r "$record") || return 1
-  [ ! -e "$record.process" ] || ((at_ms > $(date_ms -r "$record.process") + 1000)) || return 1
-  owner down_since "$at_ms"
-} 2>/dev/null
-
 # The owner's state, corrected by what the owner cannot know: whether Quorate or the host's shutdown has requested a stop.
 member_state() {
   local state
@@ -209,7 +196,7 @@ member_state() {
   # The host is asked after the owner, so that it reports every shutdown whose effect the owner has seen.
   if [ "$(system_state)" = stopping ]; then
     state=unknown
-  elif [ "$state" != 'running stopping' ] && { is_taken_down || is_taken_down_by_old_version; }; then
+  elif [ "$state" != 'running stopping' ] && is_taken_down; then
     state='inactive own'
   elif [ "$state" = empty ]; then
     state=unknown

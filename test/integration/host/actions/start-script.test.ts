@@ -123,7 +123,7 @@ describe.skipIf(!canRun)('the start script (needs Linux, ss and flock)', () => {
     expect((await start()).exitCode).toBe(26);
   });
 
-  it('leaves the record of a kill in the form that the start document of 0.3 reads', async () => {
+  it('leaves the record of a kill in the form that the previous release reads', async () => {
     await host.run();
     expect(await readFile(join(host.root, 'run/quorate/down'), 'utf8')).toBe('7\n');
   });
