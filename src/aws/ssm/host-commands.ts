@@ -42,10 +42,7 @@ const fencedCommandOf = (fleet: Fleet, act: HostAction): LabeledHostCommand => {
 };
 
 export const sendHostCommand = async (parts: FleetParts, act: HostAction, abortSignal: AbortSignal): Promise<Result> =>
-  await sendCompatibly(parts, withOtherAddresses(parts.fleet, act), newerParametersOf(act), abortSignal);
-
-const newerParametersOf = ({ kind }: HostAction): readonly string[] =>
-  kind === 'stop' ? ['CaptureMs', 'Reached'] : ['OtherAddresses', 'Reached'];
+  await send(parts, withOtherAddresses(parts.fleet, act), abortSignal);
 
 const otherAddressesOf = (act: HostAction): readonly string[] =>
   act.kind === 'fence' ? (act.otherAddresses ?? []) : [];
@@ -60,8 +57,7 @@ const withOtherAddresses = (fleet: Fleet, act: HostAction): LabeledHostCommand =
 };
 
 /**
- * Sets or lifts several fences with one command, because a host runs only one fence command at a time. A document that
- * is too old for that gets one command for each fence.
+ * Sets or lifts several fences with one command, because a host runs only one fence command at a time.
  *
  * @returns the result of each action
  */
@@ -76,10 +72,7 @@ export const sendFenceCommand = async (
     .map((act) => [act.target.instanceId, act.fence, act.target.address, ...otherAddressesOf(act)].join(','))
     .join('/');
   const result = await send(parts, { ...hostCommand, parameters: { ...parameters, MorePeers } }, abortSignal);
-  if (result.refusal?.code !== 'InvalidParameters') return acts.map(() => result);
-  const results: Result[] = [];
-  for (const act of acts) results.push(await sendHostCommand(parts, act, abortSignal));
-  return results;
+  return acts.map(() => result);
 };
 
 /** The host's response is one word, on the last line of the command's output. */
@@ -94,26 +87,7 @@ export const askHost = async (
     ...(about === 'backups' && { Cluster: parts.fleet.member.cluster }),
   };
   const hostCommand = { document: 'ask-host', hosts: [instanceId], parameters, words: [kind] } as const;
-  return await sendCompatibly(parts, hostCommand, ['Port', 'Reached'], abortSignal);
-};
-
-/**
- * Sends a command. SSM rejects the whole command if the deployed document is too old to know one of the parameters, so
- * the command is then sent again without the newer parameters.
- * @param newer the names of the parameters that an older document may lack
- */
-const sendCompatibly = async (
-  parts: FleetParts,
-  hostCommand: LabeledHostCommand,
-  newer: readonly string[],
-  abortSignal: AbortSignal,
-): Promise<Result> => {
-  const result = await send(parts, hostCommand, abortSignal);
-  const all = Object.entries(hostCommand.parameters);
-  const older = all.filter(([name]) => !newer.includes(name));
-  return result.refusal?.code === 'InvalidParameters' && older.length < all.length
-    ? await send(parts, { ...hostCommand, parameters: Object.fromEntries(older) }, abortSignal)
-    : result;
+  return await send(parts, hostCommand, abortSignal);
 };
 
 const inputOf = (
@@ -158,9 +132,7 @@ const commandSpecOf = (fleet: Fleet, act: HostAction): HostCommandSpec => {
           InstanceId: act.target.instanceId,
           StartedBefore: Math.floor(act.startedBeforeMs),
           CaptureMs: Math.floor(fleet.policy.captureMs),
-          // `IfSilentAt` makes the host kill the process only if it is unresponsive at that time. An older document
-          // rejects the parameter. The command must then never be resent without it, because the kill would be
-          // unconditional.
+          // `IfSilentAt` makes the host kill the process only if it is unresponsive at that time.
           ...(act.ifSilentAtMs !== undefined && { IfSilentAt: Math.ceil(act.ifSilentAtMs) }),
           ...(act.sentAtMs !== undefined && { SentAt: Math.floor(act.sentAtMs) }),
           ...(act.evenIfBusy && { EvenIfBusy: 'yes' }),

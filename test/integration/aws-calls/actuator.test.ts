@@ -49,19 +49,12 @@ describe('kill', () => {
     expect(inputsOf('SendCommand')).toMatchObject([{ Parameters: parameters }]);
   });
 
-  it('still passes that port to the document of an older version', async () => {
-    answer({ SendCommand: jsonError('InvalidParameters', '') });
-    await perform({ ...KILL, port: 5703 });
-    expect(inputsOf('SendCommand')).toMatchObject([{}, { Parameters: { Port: ['5703'] } }]);
-    expect(inputsOf('SendCommand')).not.toHaveProperty('1.Parameters.Reached');
-  });
-
-  it('never drops the condition of a kill, even for the document of an older version', async () => {
+  it('sends a kill once, even if the document rejects its parameters', async () => {
     answer({ SendCommand: jsonError('InvalidParameters', '') });
     const outcome = await perform({ ...KILL, port: 5703, ifSilentAtMs: 1_795_000_003_000 });
     expect(outcome).toMatchObject({ outcome: 'failed' });
     const sent = { Parameters: { IfSilentAt: ['1795000003000'] } };
-    expect(inputsOf('SendCommand')).toMatchObject([sent, sent]);
+    expect(inputsOf('SendCommand')).toMatchObject([sent]);
   });
 
   it("ignores a port outside Hazelcast's range", async () => {
@@ -108,19 +101,6 @@ describe('fence', () => {
     expect(inputsOf('SendCommand')).toMatchObject([
       { Parameters: { MorePeers: ['i-0cccccccccccccccc,8,10.0.0.9,10.9.0.4,54.1.2.3'] } },
     ]);
-  });
-
-  it('sends one command for each member when the document is of an older version', async () => {
-    const taken = (CommandId: string) => json({ Command: { CommandId } });
-    answer({ SendCommand: [jsonError('InvalidParameters', 'not defined'), taken('first'), taken('second')] });
-    expect(await performBoth()).toMatchObject([{ commandId: 'first' }, { commandId: 'second' }]);
-  });
-
-  it('omits the other addresses when the document is of an older version', async () => {
-    const taken = json({ Command: { CommandId: 'command-2' } });
-    answer({ SendCommand: [jsonError('InvalidParameters', 'not defined'), taken] });
-    expect(await perform(fence)).toMatchObject({ outcome: 'done', commandId: 'command-2' });
-    expect(others()).toEqual([['10.9.0.4,54.1.2.3'], null]);
   });
 });
 
