@@ -201,6 +201,8 @@ export const textOfState = (state: State): string =>
     typeof value === 'string' ? truncated(value, TEXT_MAX) : name === MEMORY_TREND_FIELD ? undefined : value,
   );
 
+export const textOfCommands = (commands: readonly OperatorCommand[]): string => JSON.stringify(commands);
+
 /**
  * The most hosts of all fences whose last output is stored. The loss of a zone among 200 members has 67 fences on 133
  * hosts each, and their output would not fit into the row.

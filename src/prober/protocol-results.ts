@@ -22,7 +22,7 @@ import { sharedList } from './shared-lists.ts';
 
 type ResultsByMember = Readonly<Record<InstanceId, ProbeResult>>;
 
-export interface EvaluatedReply extends Omit<Extract<ProbeReply, { sighted: boolean }>, 'sights' | 'judges'> {
+export interface EvaluatedReply extends Omit<Extract<ProbeReply, { sighted: boolean }>, 'sights'> {
   readonly findings: ResultsByMember;
 }
 

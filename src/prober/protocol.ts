@@ -17,7 +17,7 @@ import {
   MEMBERS_MAX,
   Milliseconds,
   Partition,
-  ProbeResponses,
+  type ProbeResponses,
 } from './evaluate/responses.ts';
 
 /**
@@ -36,6 +36,7 @@ export interface ProberFailure {
   readonly failed: string;
 }
 
+/** A round before its evaluation. Only the evaluated round leaves the prober (protocol-results.ts). */
 export type ProbeReply =
   | {
       readonly sighted: boolean;
@@ -48,8 +49,6 @@ export type ProbeReply =
        * absent from `sights`.
        */
       readonly refused: readonly InstanceId[];
-      /** The prober can evaluate its rounds itself (protocol-results.ts). */
-      readonly judges?: true;
     }
   | ProberFailure;
 
@@ -81,9 +80,7 @@ export const Answered = v.object({
 
 const Request = v.strictObject({
   fleet: Fleet,
-  // During a Quorate deployment, an older controller may send no `side` because it does not know blue/green groups. Its
-  // only group is treated as blue.
-  side: v.optional(v.picklist(['blue', 'green']), 'blue'),
+  side: v.picklist(['blue', 'green']),
   nodes: v.pipe(v.array(InstanceRefSchema), v.maxLength(SLICE_MEMBERS_MAX)),
   balancerAddresses: BalancerAddresses,
   probeDeadlineMs: Milliseconds,
@@ -103,7 +100,7 @@ const Request = v.strictObject({
       Instance,
       v.object({
         answered: Answered,
-        hasWorked: v.exactOptional(v.boolean()),
+        hasWorked: v.boolean(),
         processMs: v.nullable(v.number()),
         listedAs: v.exactOptional(Host),
         skipsMetrics: v.exactOptional(v.boolean()),
@@ -152,14 +149,7 @@ export const CommonReplyFields = {
   refused: v.pipe(v.array(Instance), v.maxLength(SLICE_MEMBERS_MAX)),
 };
 
-const ReplySchema = v.union([
-  v.object({ failed: DetailText }),
-  v.object({
-    ...CommonReplyFields,
-    sights: v.record(Instance, ProbeResponses),
-    judges: v.exactOptional(v.literal(true)),
-  }),
-]);
+const Failure = v.object({ failed: DetailText });
 
 const PreviewSchema = v.object({
   answer: v.picklist(['ok', 'wrong', 'silent']),
@@ -167,15 +157,12 @@ const PreviewSchema = v.object({
   status: v.exactOptional(Count),
 });
 
-/**
- * The prefix of a prober's error for a request that it does not understand, as when an older prober gets a newer
- * controller's request.
- */
+/** The prefix of a prober's error for a request that it does not understand. */
 export const REFUSED = 'it refused the request';
 
 /**
  * A verification request with the token that the load balancer's verification rule requires. The token is absent if
- * there is no such rule, or if an older Quorate version created the rule.
+ * there is no such rule, or if the rule requires none.
  */
 export interface TokenRequest extends PreviewRequest {
   readonly token?: string;
@@ -193,7 +180,8 @@ export const failedPreview = (reason: string): Omit<Preview, 'observer'> => ({
 });
 
 export const readPreview = (value: unknown): Fallible<PreviewReply> => read(PreviewSchema, value);
-export const readReply = (value: unknown): Fallible<ProbeReply> => read(ReplySchema, value);
+export const readFailure = (value: unknown): ProberFailure | null =>
+  v.is(Failure, value) ? { failed: value.failed } : null;
 
 /** Tells the kind of request before validation, so that a validation error refers to the right schema. */
 const isPreview = (value: unknown): boolean => typeof value === 'object' && value !== null && 'preview' in value;

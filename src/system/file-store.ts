@@ -7,7 +7,7 @@ import { withQueuedCommand } from '../controller/command-queue.ts';
 import { StoreUnavailable } from '../controller/errors.ts';
 import { actionEntryIn, incidentIn } from '../controller/incident-text.ts';
 import type { Row, StateStore, StateWrite, Successor } from '../controller/ports.ts';
-import { EMPTY_ROW, type RowColumns, rowOf, textOfState } from '../controller/state-row.ts';
+import { EMPTY_ROW, type RowColumns, rowOf, textOfCommands, textOfState } from '../controller/state-row.ts';
 
 /** How long to wait for another process's write, which takes about a millisecond. The wait blocks this process. */
 const BUSY_TIMEOUT_MS = 1_000;
@@ -180,7 +180,7 @@ export const createFileStore = (path: string): FileStore => {
         const { version: expectedVersion, orders: known } = await load(fleet);
         const orders = withQueuedCommand(known, command);
         if (orders === null) return;
-        const values = { fleet, orders: JSON.stringify(orders), expectedVersion };
+        const values = { fleet, orders: textOfCommands(orders), expectedVersion };
         if ((await run(SET_COMMANDS, values)) === 1) return;
       }
       throw new StoreUnavailable('the row is written all the time: ask again');

@@ -138,16 +138,6 @@ const CI: readonly Job[] = [
   },
 ];
 
-/** Each release adds minutes to this job, so `test:release` takes only the last one. */
-const ALL_RELEASES: VitestJob = {
-  name: 'all-releases',
-  title: 'the CLI and the functions mixed with those of every earlier release, and the oldest IAM policies',
-  tier: 'full',
-  needs: ['moto', 'functions'],
-  paths: ['test/integration/releases'],
-  reads: ['docs'],
-};
-
 const RELEASE: readonly Job[] = [
   {
     name: 'simulations',
@@ -199,12 +189,11 @@ const RELEASE: readonly Job[] = [
     reads: ['docs'],
   },
   {
-    ...ALL_RELEASES,
     name: 'last-release',
-    title: 'the CLI and the functions mixed with those of the last release, and the oldest IAM policies',
+    title: 'the CLI and the functions mixed with those of the previous release',
     tier: 'release',
-    environment: { RELEASES: 'last' },
-    isSample: true,
+    needs: ['moto', 'functions'],
+    paths: ['test/integration/releases'],
   },
   {
     name: 'faulty-evictions',
@@ -294,7 +283,7 @@ export const ALL_CASES: readonly VitestJob[] = [
   },
 ];
 
-export const JOBS: readonly Job[] = [...EARLIER, ALL_RELEASES, ...ALL_CASES];
+export const JOBS: readonly Job[] = [...EARLIER, ...ALL_CASES];
 
 export const jobsUpTo = (last: Tier, jobs: readonly Job[] = JOBS): readonly Job[] =>
   jobs.filter(({ tier, isSample }) => TIERS.indexOf(tier) <= TIERS.indexOf(last) && !(isSample && last === 'full'));

@@ -9,17 +9,14 @@ import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { InstanceId, InstanceRef } from '../../core/model/observed/identity.ts';
 import type { ExtraProbes, Round, UnservedData } from '../../core/model/observed/probes.ts';
 import { entryCountsOf } from '../../prober/entries/sums.ts';
-import type { RawRound, ResponsesByMember } from '../../prober/evaluate/responses.ts';
-import { probeResultsOf } from '../../prober/evaluate/results.ts';
 import {
   BALANCER_ADDRESSES_MAX,
   failedPreview,
   PEER_CHECKS_MAX,
-  type ProbeReply,
+  type ProberFailure,
   type ProberRequest,
-  REFUSED,
+  readFailure,
   readPreview,
-  readReply,
   SLICE_MEMBERS_MAX,
 } from '../../prober/protocol.ts';
 import { type EvaluatedReply, readEvaluatedReply } from '../../prober/protocol-results.ts';
@@ -41,10 +38,7 @@ const WARM_MARGIN_MS = 1_500;
  * times out still warms the function for the next call.
  */
 const COLD_MARGIN_MS = 3_000;
-/**
- * Lambda's size limit for a synchronous response. For comparison, the response about 50 members needs 4 MB if each
- * returns a member list of 1,000 entries.
- */
+/** Lambda's size limit for a synchronous response. */
 const REPLY_BYTES_MAX = 6 * 1024 * 1024;
 
 interface ProberFunction {
@@ -58,56 +52,27 @@ interface ProberFunction {
  */
 export const lambdaProber = (functionName: string, client: LambdaClient): Prober => {
   let isFirst = true;
-  // Whether the prober can evaluate the members' responses itself, instead of returning them raw as older versions do.
-  // This is updated from each response, because a deploy or rollback can change the function at any time. It starts
-  // as true, because raw responses repeat the member list for every member.
-  let judges = true;
   return {
     name: functionName,
     look: async (request, signal) => {
       const marginMs = isFirst ? COLD_MARGIN_MS : WARM_MARGIN_MS;
       isFirst = false;
       const deadline = within(request.probeDeadlineMs + marginMs, signal);
-      const { known, ...plain } = request;
-      const asked = judges && known !== undefined ? request : plain;
       const replies = await Promise.all(
-        sliceRequest(asked).map(
-          async (question) => await invokeWithFallback({ client, functionName }, question, deadline),
-        ),
+        sliceRequest(request).map(async (question) => await invoke({ client, functionName }, question, deadline)),
       );
-      const seen = replies.filter((reply) => !('failed' in reply));
-      if (seen.length > 0) judges = seen.every((reply) => !('sights' in reply) || reply.judges === true);
-      return merge(functionName, replies, known ?? {});
+      return merge(functionName, replies);
     },
     preview: async (request, signal) => {
       const balancerAddresses = request.balancerAddresses.slice(0, BALANCER_ADDRESSES_MAX);
       const question = { preview: { ...request, balancerAddresses } };
       const deadline = within(request.deadlineMs + WARM_MARGIN_MS, signal);
       const answer = await invokeRaw({ client, functionName }, question, deadline);
-      const failure = answer.ok ? failureIn(answer.value) : null;
-      if ('token' in request && failure?.startsWith(REFUSED) === true)
-        return { observer: functionName, ...WITHOUT_TOKEN };
+      const failure = answer.ok ? readFailure(answer.value)?.failed : undefined;
       const reply = answer.ok ? readPreview(answer.value) : answer;
       return { observer: functionName, ...(reply.ok ? reply.value : failedPreview(failure ?? reply.error)) };
     },
   };
-};
-
-/**
- * The result that is reported when an older prober rejects a verification request because it has a `token` field. The
- * request is not repeated without the token: it would not match the load balancer's verification rule, and the old
- * group's response would be mistaken for the new group's. Reporting 403 makes the failover verify the members directly
- * instead.
- */
-const WITHOUT_TOKEN = {
-  answer: 'wrong',
-  status: 403,
-  detail: "an older prober cannot send the rule's token until the deploy has finished",
-} as const;
-
-const failureIn = (answer: unknown): string | null => {
-  const reply = readReply(answer);
-  return reply.ok && 'failed' in reply.value ? reply.value.failed : null;
 };
 
 /**
@@ -132,7 +97,7 @@ export const sliceRequest = (request: ProbeRequest): readonly ProbeRequest[] => 
     balancerAddresses: request.balancerAddresses.slice(0, BALANCER_ADDRESSES_MAX),
     probeDeadlineMs: request.probeDeadlineMs,
     questions: extraProbesFor({ ...request.questions, crossings: crossings.get(index) ?? [] }, nodes),
-    ...(request.known !== undefined && { known: pickMembers(request.known, nodes) }),
+    known: pickMembers(request.known ?? {}, nodes),
   }));
 };
 
@@ -166,37 +131,14 @@ const pickMembers = <T>(
 
 const plain = ({ instanceId, address }: InstanceRef): InstanceRef => ({ instanceId, address });
 
-type ProberResponse = ProbeReply | EvaluatedReply;
-
-/** The most peer checks that a prober of version 0.4 or older accepts. */
-const OLDER_PEER_CHECKS_MAX = 24;
-
-/** A prober that was rolled back to an older version rejects what it does not know, so the request is repeated with less. */
-const invokeWithFallback = async (
-  prober: ProberFunction,
-  question: ProbeRequest,
-  signal: AbortSignal,
-): Promise<ProberResponse> => {
-  const reply = await invoke(prober, question, signal);
-  const older = 'failed' in reply && reply.failed.startsWith(REFUSED) ? olderFormOf(question) : null;
-  return older === null ? reply : await invokeWithFallback(prober, older, signal);
-};
-
-const olderFormOf = (request: ProbeRequest): ProbeRequest | null => {
-  const { known, ...withoutKnown } = request;
-  const { entries, ...questions } = request.questions;
-  if (entries !== undefined) return { ...request, questions };
-  if (questions.crossings.length > OLDER_PEER_CHECKS_MAX)
-    return { ...request, questions: { ...questions, crossings: questions.crossings.slice(0, OLDER_PEER_CHECKS_MAX) } };
-  return known === undefined ? null : withoutKnown;
-};
+type ProberResponse = EvaluatedReply | ProberFailure;
 
 const invoke = async (prober: ProberFunction, question: ProbeRequest, signal: AbortSignal): Promise<ProberResponse> => {
   const answer = await invokeRaw(prober, question, signal);
   if (!answer.ok) return { failed: answer.error };
-  const reply: Fallible<ProberResponse> = isEvaluated(answer.value)
-    ? readEvaluatedReply(answer.value)
-    : readReply(answer.value);
+  const failure = readFailure(answer.value);
+  if (failure !== null) return failure;
+  const reply = readEvaluatedReply(answer.value);
   return reply.ok ? onlyRequested(question, reply.value) : { failed: `its answer makes no sense: ${reply.error}` };
 };
 
@@ -236,22 +178,17 @@ const replyOf = ({ FunctionError, Payload }: InvokeCommandOutput): Fallible<unkn
     : { ok: false, error: `it failed (${quoted(FunctionError)}): ${quoted(text)}` };
 };
 
-const isEvaluated = (value: unknown): boolean => typeof value === 'object' && value !== null && 'findings' in value;
-
 /**
  * Drops results for instances that the request did not name. If the prober omits a requested instance, that instance
  * has no result, which does not count as a failed probe.
  */
-const onlyRequested = ({ nodes, questions }: ProbeRequest, reply: ProberResponse): ProberResponse => {
-  if ('failed' in reply) return reply;
+const onlyRequested = ({ nodes, questions }: ProbeRequest, reply: EvaluatedReply): EvaluatedReply => {
   const crossings = reply.crossings.filter(({ via, to }) =>
     questions.crossings.some((each) => each.via.instanceId === via && each.to.instanceId === to),
   );
   const isRequested = (id: InstanceId): boolean => nodes.some(({ instanceId }) => instanceId === id);
   const entries = reply.entries?.members.every(isRequested) === true ? reply.entries : undefined;
-  return 'sights' in reply
-    ? { ...reply, sights: pickMembers(reply.sights, nodes), crossings, entries }
-    : { ...reply, findings: pickMembers(reply.findings, nodes), crossings, entries };
+  return { ...reply, findings: pickMembers(reply.findings, nodes), crossings, entries };
 };
 
 /**
@@ -274,11 +211,7 @@ const unservedIn = (slices: readonly (UnservedData | undefined)[]): UnservedData
  * environment. If one slice fails its network self-test and others pass, only the results for that slice's members are
  * dropped.
  */
-const merge = (
-  observer: string,
-  replies: readonly ProberResponse[],
-  known: NonNullable<ProbeRequest['known']>,
-): Round | RawRound => {
+const merge = (observer: string, replies: readonly ProberResponse[]): Round => {
   const rounds = replies.flatMap((reply) => ('failed' in reply ? [] : [reply]));
   const failures = replies.flatMap((reply) => ('failed' in reply ? [reply.failed] : []));
   if (rounds.length === 0) return { observer, failed: failures[0] ?? 'it was not asked' };
@@ -289,20 +222,13 @@ const merge = (
     failures[0] ?? (counted.length < rounds.length ? 'it failed its self-test for some members' : undefined);
   const unserved = unservedIn(counted.map((round) => round.unserved));
   const entries = entryCountsOf(counted);
-  const rest = {
+  return {
     observer,
     sighted,
+    findings: Object.fromEntries(counted.flatMap((round) => Object.entries(round.findings))),
     crossings,
     ...(unserved && { unserved }),
     ...(entries && { entries }),
     ...(missed !== undefined && { missed }),
   };
-  const sights: ResponsesByMember = Object.fromEntries(
-    counted.flatMap((round) => ('sights' in round ? Object.entries(round.sights) : [])),
-  );
-  const evaluated = counted.flatMap((round) => ('findings' in round ? Object.entries(round.findings) : []));
-  // During a deploy, some execution environments evaluate their probes and others return raw responses.
-  return evaluated.length === 0
-    ? { ...rest, sights }
-    : { ...rest, findings: { ...probeResultsOf(sights, known), ...Object.fromEntries(evaluated) } };
 };

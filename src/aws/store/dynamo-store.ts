@@ -18,7 +18,7 @@ import type { AttributeValue } from '@aws-sdk/client-dynamodb';
 import { withQueuedCommand } from '../../controller/command-queue.ts';
 import { StoreUnavailable } from '../../controller/errors.ts';
 import type { StateStore, StateWrite } from '../../controller/ports.ts';
-import { EMPTY_ROW, type RowColumns, rowOf, textOfState } from '../../controller/state-row.ts';
+import { EMPTY_ROW, type RowColumns, rowOf, textOfCommands, textOfState } from '../../controller/state-row.ts';
 import type { OperatorCommand, Pause } from '../../core/model/observed/commands.ts';
 import { within } from '../sdk/call.ts';
 import { createHistory } from './history-items.ts';
@@ -132,7 +132,7 @@ const pauseOf = (pause: Pause | null, expectedVersion: number | undefined): Stat
 const commandsUpdateOf = (version: number, orders: readonly OperatorCommand[]): StateRowUpdate => ({
   onlyIf: isUnchanged(version),
   update: 'SET #orders = :orders ADD #version :one',
-  values: { orders: JSON.stringify(orders), one: 1, expected: version },
+  values: { orders: textOfCommands(orders), one: 1, expected: version },
 });
 
 const columnsOf = (item: Item): Record<keyof RowColumns, unknown> => ({

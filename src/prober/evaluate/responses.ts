@@ -198,7 +198,7 @@ export type ProbeResponses = DataOf<typeof ProbeResponses>;
 
 export type ResponsesByMember = Readonly<Record<InstanceId, ProbeResponses>>;
 
-/** The round of a prober that does not evaluate its responses: an older prober, or a third-party program. */
+/** The round of a prober that does not evaluate its responses: one in the controller's own process, or a simulated one. */
 export interface RawRound {
   readonly observer: string;
   readonly sighted: boolean;

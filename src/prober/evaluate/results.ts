@@ -55,9 +55,7 @@ const probeResultOf = (
 ): ProbeResult => {
   const { canary, application, memory, safe, client } = responses;
   const answered = known?.answered ?? NO_PROBES_PASSED;
-  // An older controller does not send `hasWorked`. Any member with a probe history is then assumed to have been healthy
-  // at some time.
-  const hasWorked = known?.hasWorked ?? known !== undefined;
+  const hasWorked = known?.hasWorked === true;
   const judgement = evaluateHealth(responses, answered, hasWorked, version);
   const ifNew = evaluateHealth(responses, NO_PROBES_PASSED, hasWorked, version);
   const latency = latencyOf(canary);

@@ -16,10 +16,11 @@ import { run } from '../../../lab/namespaces/command.ts';
 import { missingTools } from '../../../lab/setup/tools.ts';
 import manifest from '../../../package.json' with { type: 'json' };
 import { type CompanyNetwork, startCompanyNetwork } from '../../support/aws/company-network.ts';
-import { RELEASE_COMMITS } from '../../support/package/releases.ts';
+import { PREVIOUS_RELEASE } from '../../support/package/releases.ts';
 import { startRegion, stopRegion, userEnvironment } from './region.ts';
 
-const PREVIOUS = { version: '0.7.0', commit: RELEASE_COMMITS['0.7.0'] };
+/** The previous release is packed under its commit, because this checkout has the same version until it is released. */
+const PREVIOUS = { version: `0.0.0-${PREVIOUS_RELEASE.commit}`, commit: PREVIOUS_RELEASE.commit };
 const TARBALL = `quorate-${manifest.version}.tgz`;
 /** The definition that docs/getting-started.md gives. */
 const QUORATE = 'quorate() { "$(npm root)/.bin/quorate" "$@"; }';
@@ -82,8 +83,7 @@ describe.skipIf(missingTools().length > 0)('a fleet of real members', () => {
     await runCommand('quorate check && quorate deploy');
     await sleep(waitMs);
     await untilHealthy();
-    // The doctor of 0.7.0 exceeds Lambda's request rate, and then exits with 3 for the reads that were throttled.
-    await runCommand(version === '0.7.0' ? 'quorate doctor || [ $? = 3 ]' : 'quorate doctor');
+    await runCommand('quorate doctor');
     expect(await runCommand('quorate rehearse hung-member --yes')).toMatch(/was evicted after/);
     await expect
       .poll(async () => await runCommand('quorate replay latest || true'), POLL)
@@ -98,7 +98,10 @@ describe.skipIf(missingTools().length > 0)('a fleet of real members', () => {
     for (const each of [folder, previous]) mkdirSync(each);
     await runCommand(`npm pack --silent --pack-destination ${base}`, '.');
     await runCommand(`git archive ${PREVIOUS.commit} | tar -x -C ${previous}`, '.');
-    await runCommand('npm ci && npm pack --silent --pack-destination ..', previous);
+    await runCommand(
+      `npm pkg set version=${PREVIOUS.version} && npm ci && npm pack --silent --pack-destination ..`,
+      previous,
+    );
     const started = await startRegion('--unprepared', '--boundary');
     ({ region } = started);
     environment['AWS_ENDPOINT_URL'] = started.told['AWS_ENDPOINT_URL'] ?? '';
@@ -127,7 +130,7 @@ describe.skipIf(missingTools().length > 0)('a fleet of real members', () => {
     expect(audit).toContain('Quorate fits this fleet');
   });
 
-  it(`is watched by version ${PREVIOUS.version}`, async () => {
+  it('is watched by the previous release', async () => {
     await install(`quorate-${PREVIOUS.version}.tgz`, folder);
     await runCommand('quorate init --staging --email ops@example.com --yes');
     // Allow two kills per member slot, because both rehearsals may pick the same slot.

@@ -6,10 +6,10 @@ import type { InstanceRef } from '../../../src/core/model/observed/identity.ts';
 import type { ExtraProbes } from '../../../src/core/model/observed/probes.ts';
 import { connectionsOf } from '../../../src/prober/connections.ts';
 import type { Canary, ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
-import { type ProbeReply, readReply } from '../../../src/prober/protocol.ts';
 import { probeRound } from '../../../src/prober/round.ts';
 import { NO_EXTRA_PROBES } from '../../support/members/extra-probes.ts';
 import { fleetAt } from '../../support/members/members.ts';
+import { acceptedRound, type RoundReply } from '../../support/members/wire.ts';
 import { CLUSTER, PORT, type Release } from './releases.ts';
 
 /**
@@ -17,8 +17,6 @@ import { CLUSTER, PORT, type Release } from './releases.ts';
  * out for an unresponsive member.
  */
 export const DEADLINE_MS = 2_000;
-
-type RoundReply = Extract<ProbeReply, { sighted: boolean }>;
 
 export interface ClusterProber {
   readonly fleet: Fleet;
@@ -56,11 +54,7 @@ export const createClusterProber = (
     fleet,
     see: async (members, questions = {}, known = {}) => {
       const request = { ...requestOf(fleet, members, questions), known };
-      const reply = await probeRound(fleet, request, new AbortController().signal);
-      const parsed = readReply(JSON.parse(JSON.stringify(reply)));
-      if (!parsed.ok) throw new Error(`the controller refuses the reply: ${parsed.error}`);
-      if ('failed' in reply) throw new Error(reply.failed);
-      return reply;
+      return acceptedRound(await probeRound(fleet, request, new AbortController().signal), request);
     },
     close: () => connectionsOf(fleet).close(),
   };

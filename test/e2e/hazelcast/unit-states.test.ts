@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { type DocumentName, scriptIn, scriptOf } from '../../support/host/documents.ts';
 import { INSTANCE } from '../../support/host/victim.ts';
-import { checkoutOf, RELEASE_COMMITS } from '../../support/package/releases.ts';
+import { checkoutOf, PREVIOUS_RELEASE } from '../../support/package/releases.ts';
 import { bootRealHost, canBoot, type RealHost } from './runtimes/host.ts';
 import { isThorough } from './selection.ts';
 
@@ -14,8 +14,7 @@ const SLEEPS = 'ExecStart=/bin/sleep 600';
 const INSTALL = '[Install]\nWantedBy=test.target';
 const CLEAR_JOURNAL = 'journalctl --rotate && journalctl -q --vacuum-size=1';
 const CRASH = 'kill -KILL $(systemctl show --value -p MainPID api)';
-/** The last commit whose documents know none of the states of this file. */
-const BEFORE_UNSTARTED = '7ec1b9a4';
+const PREVIOUS = PREVIOUS_RELEASE.commit;
 const CURRENT = 'current';
 
 let host: RealHost;
@@ -206,8 +205,6 @@ describe.skipIf(!isThorough || !canBoot)('the states of a unit on real systemd',
     ['enabled', 'systemctl enable -q api'],
     ['forgotten once it has stopped', ':'],
   ])('a unit that is %s', (_, before) => {
-    const OLD = RELEASE_COMMITS['0.3.0'];
-
     beforeEach(async () => {
       await install(`${SLEEPS}\n${INSTALL}`);
       // The journal is searched by whole seconds, so the start must be in an earlier second than the takedown.
@@ -215,33 +212,18 @@ describe.skipIf(!isThorough || !canBoot)('the states of a unit on real systemd',
     });
 
     it.each([
-      ['kill-member', OLD, CURRENT],
-      ['stop-member', OLD, CURRENT],
-      ['kill-member', BEFORE_UNSTARTED, CURRENT],
-      ['kill-member', CURRENT, OLD],
-      ['kill-member', CURRENT, BEFORE_UNSTARTED],
+      ['kill-member', PREVIOUS, CURRENT],
+      ['stop-member', PREVIOUS, CURRENT],
+      ['kill-member', CURRENT, PREVIOUS],
     ] as const)('is started after %s of version %s by version %s', async (document, takesDown, starts) => {
       expect((await run(document, takesDown)).exitCode).toBe(0);
       await untilAnswer('inactive own');
       await expectStarted(starts);
     });
 
-    it('is started after a kill of 0.3 that follows a rollback', async () => {
-      await run('kill-member');
-      await expectStarted(OLD);
-      await sh('sleep 1');
-      await run('kill-member', OLD);
-      await untilAnswer('inactive own');
-    });
-
-    it('is left down if an operator starts and stops it after a kill of 0.3', async () => {
-      await run('kill-member', OLD);
+    it('is left down if an operator starts and stops it after a kill', async () => {
+      await run('kill-member', PREVIOUS);
       await sh('systemctl unmask -q --runtime api; systemctl start api; systemctl stop api');
-      await expectLeftDown('inactive');
-    });
-
-    it('is left down if an operator stops it long after 0.3 has given up a kill', async () => {
-      await sh('mkdir -m 700 /run/quorate; echo 7 >/run/quorate/down; sleep 17; systemctl stop api');
       await expectLeftDown('inactive');
     });
   });

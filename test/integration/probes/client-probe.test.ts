@@ -9,13 +9,13 @@ import { connectionsOf } from '../../../src/prober/connections.ts';
 import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import { probeResultsOf } from '../../../src/prober/evaluate/results.ts';
 import { localProber } from '../../../src/prober/local-prober.ts';
-import { readReply } from '../../../src/prober/protocol.ts';
 import { probeRound } from '../../../src/prober/round.ts';
 import { listen } from '../../support/aws/listen.ts';
 import { makeCertificate } from '../../support/members/certificate.ts';
 import { createMember, type MemberBehavior } from '../../support/members/client-member.ts';
 import { NO_EXTRA_PROBES } from '../../support/members/extra-probes.ts';
 import { fleetAt } from '../../support/members/members.ts';
+import { acceptedRound } from '../../support/members/wire.ts';
 
 const cleanups: (() => void)[] = [];
 afterEach(() => {
@@ -75,10 +75,9 @@ const probeMember = async (
     questions: { ...NO_EXTRA_PROBES, ...questions },
     ...(known && { known }),
   };
-  const reply = readReply(JSON.parse(JSON.stringify(await probeRound(fleet, request, new AbortController().signal))));
-  if (!reply.ok) throw new Error(reply.error);
-  const responses = 'sights' in reply.value ? reply.value.sights['i-1'] : undefined;
-  if (responses === undefined) throw new Error(JSON.stringify(reply.value));
+  const reply = acceptedRound(await probeRound(fleet, request, new AbortController().signal), request);
+  const responses = reply.sights['i-1'];
+  if (responses === undefined) throw new Error(JSON.stringify(reply));
   return responses;
 };
 
@@ -137,7 +136,7 @@ describe('a member whose REST API is disabled', () => {
       const responses = await probeMember(moved, { turn }, known);
       expect(responses).toMatchObject({ port: port + 1, canary: { answer: 'ok' } });
       const { answered } = probeResultsOf({ 'i-1': responses }, known ?? {})['i-1']!;
-      known = { 'i-1': { answered: { ...answered, port: port + 1 }, processMs: null } };
+      known = { 'i-1': { answered: { ...answered, port: port + 1 }, hasWorked: true, processMs: null } };
     }
     expect(asked).toHaveLength(2);
   });

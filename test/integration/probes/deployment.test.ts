@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { ProbeResult } from '../../../src/core/model/observed/probes.ts';
-import { readReply } from '../../../src/prober/protocol.ts';
+import { readFailure } from '../../../src/prober/protocol.ts';
 import { readEvaluatedReply } from '../../../src/prober/protocol-results.ts';
 import { requestsOf, startBuiltProber } from '../../support/members/built-prober.ts';
 import { type StubOptions, startStubFleets } from '../../support/members/stub-fleets.ts';
@@ -23,8 +23,8 @@ const start = async (options: Omit<StubOptions, 'net'>, descriptors = 1_024) => 
     const failures: string[] = [];
     for (const request of stubs.fleets.flatMap((each) => requestsOf(each, { deadlineMs: 6_000, turn, ...questions }))) {
       const json: unknown = JSON.parse((await prober.invoke(request)).text);
-      const [reply, failure] = [readEvaluatedReply(json), readReply(json)];
-      if (failure.ok && 'failed' in failure.value) failures.push(failure.value.failed);
+      const [reply, failure] = [readEvaluatedReply(json), readFailure(json)];
+      if (failure !== null) failures.push(failure.failed);
       if (!reply.ok) continue;
       Object.assign(findings, reply.value.findings);
       links.push(...reply.value.crossings.map(({ answer }) => answer));

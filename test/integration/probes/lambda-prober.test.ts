@@ -2,7 +2,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { lambdaProber } from '../../../src/aws/lambda/lambda-prober.ts';
 import type { ProbeRequest } from '../../../src/controller/ports.ts';
 import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
-import { REFUSED } from '../../../src/prober/protocol.ts';
+import { probeResultsOf } from '../../../src/prober/evaluate/results.ts';
 import { type Invocation, type LambdaEndpoint, lambdaEndpoint, refuse } from '../../support/aws/lambda-endpoint.ts';
 import type { Round } from '../../support/members/evaluated.ts';
 import { NO_EXTRA_PROBES } from '../../support/members/extra-probes.ts';
@@ -34,18 +34,24 @@ const requestOf = (count: number, more: Partial<ProbeRequest> = {}): ProbeReques
   ...more,
 });
 
-const roundWith = (sights: Record<string, ProbeResponses>): Round => ({
+const roundWith = (responses: Record<string, ProbeResponses>): Round => ({
   observer: 'probe-a',
   sighted: true,
-  sights,
+  findings: probeResultsOf(responses, {}),
   crossings: [],
+});
+
+/** The members' results on the wire. These responses have no member list. */
+const resultsOf = (responses: Record<string, ProbeResponses>): object => ({
+  findings: probeResultsOf(responses, {}),
+  lists: [],
 });
 
 const responsesOf = (request: ProbeRequest): Record<string, ProbeResponses> =>
   Object.fromEntries(request.nodes.map(({ instanceId }) => [instanceId, RESPONSES]));
 
 const respondForAll = ({ request, returns }: Invocation): void =>
-  returns({ sighted: true, sights: responsesOf(request), crossings: [], refused: [] });
+  returns({ sighted: true, ...resultsOf(responsesOf(request)), crossings: [], refused: [] });
 
 let endpoint: LambdaEndpoint | null = null;
 afterEach(async () => {
@@ -75,6 +81,7 @@ describe('a prober invoked through Lambda', () => {
       balancerAddresses: ['10.0.9.1'],
       probeDeadlineMs: 1_000,
       questions: NO_EXTRA_PROBES,
+      known: {},
     });
   });
 
@@ -82,7 +89,7 @@ describe('a prober invoked through Lambda', () => {
     const round = await runRound(({ returns }) =>
       returns({
         sighted: true,
-        sights: { 'i-1': RESPONSES, 'i-666': RESPONSES },
+        ...resultsOf({ 'i-1': RESPONSES, 'i-666': RESPONSES }),
         crossings: [],
         refused: ['i-0'],
       }),
@@ -140,7 +147,13 @@ describe('a prober invoked through Lambda', () => {
           sighted: true,
           crossings: [],
           refused: [],
-          sights: { 'i-0': { ...RESPONSES, tcp: { answer: 'wrong', cause: 'magic', detail: '' } } },
+          lists: [],
+          findings: {
+            'i-0': {
+              ...probeResultsOf({ 'i-0': RESPONSES }, {})['i-0'],
+              application: { answer: 'wrong', cause: 'magic', detail: '', tookMs: 1 },
+            },
+          },
         }),
       /^its answer makes no sense/,
     ],
@@ -189,7 +202,7 @@ describe('a fleet of 120 members', () => {
       const { request, response, returns } = invocation;
       if (request.nodes[0]?.instanceId === 'i-0') respondForAll(invocation);
       else if (request.nodes[0]?.instanceId === 'i-40') response.destroy();
-      else returns({ sighted: false, sights: responsesOf(request), crossings: [], refused: [] });
+      else returns({ sighted: false, ...resultsOf(responsesOf(request)), crossings: [], refused: [] });
     }, requestOf(120));
     const missed = expect.stringContaining('lambda:InvokeFunction');
     expect(round).toEqual({ ...roundWith(responsesOf(requestOf(40))), missed });
@@ -207,31 +220,18 @@ describe('a fleet of 120 members', () => {
     expect(Object.fromEntries(asked ?? [])).toEqual({ 'i-0': ['i-999'], 'i-40': ['i-50'], 'i-80': ['i-100'] });
   });
 
-  it('asks an older prober, which accepts 24 peer checks, for the first of them', async () => {
-    const { nodes } = requestOf(30);
-    const crossings = nodes.slice(1).map((via) => ({ via, to: nodes[0]! }));
-    const round = await runRound(
-      (invocation) =>
-        invocation.request.questions.crossings.length > 24
-          ? invocation.returns({ failed: `${REFUSED}: questions.crossings is too long` })
-          : respondForAll(invocation),
-      requestOf(30, { questions: { ...NO_EXTRA_PROBES, crossings } }),
-    );
-    expect(endpoint?.invocations.at(-1)?.request.questions.crossings).toEqual(crossings.slice(0, 24));
-    expect(round).toMatchObject({ sighted: true });
-  });
-
   it('says why members have no result when only their slice fails the self-test', async () => {
     const round = await runRound(({ returns, request }) => {
       const sighted = request.nodes[0]?.instanceId === 'i-0';
-      returns({ sighted, sights: responsesOf(request), crossings: [], refused: [] });
+      returns({ sighted, ...resultsOf(responsesOf(request)), crossings: [], refused: [] });
     }, requestOf(120));
     expect(round).toEqual({ ...roundWith(responsesOf(requestOf(40))), missed: expect.stringContaining('self-test') });
   });
 
   it('fails the self-test when every slice fails it', async () => {
     const round = await runRound(
-      ({ returns, request }) => returns({ sighted: false, sights: responsesOf(request), crossings: [], refused: [] }),
+      ({ returns, request }) =>
+        returns({ sighted: false, ...resultsOf(responsesOf(request)), crossings: [], refused: [] }),
       requestOf(120),
     );
     expect(round).toMatchObject({ observer: 'probe-a', sighted: false });
@@ -241,7 +241,7 @@ describe('a fleet of 120 members', () => {
 describe('entry counts through Lambda', () => {
   const questions = { ...NO_EXTRA_PROBES, entries: true };
   const respondWith = ({ request, returns }: Invocation, entries: unknown): void =>
-    returns({ sighted: true, sights: responsesOf(request), crossings: [], refused: [], entries });
+    returns({ sighted: true, ...resultsOf(responsesOf(request)), crossings: [], refused: [], entries });
 
   it('are summed over the slices', async () => {
     const request = requestOf(200, { questions });
@@ -263,12 +263,5 @@ describe('entry counts through Lambda', () => {
   ])('are dropped if they %s', async (_what, entries) => {
     const round = await runRound((invocation) => respondWith(invocation, entries), requestOf(1, { questions }));
     expect(round).toEqual(roundWith({ 'i-0': RESPONSES }));
-  });
-
-  it('are left out of the request if an older prober refuses them', async () => {
-    const older = (invocation: Invocation): void =>
-      'entries' in invocation.request.questions ? invocation.returns({ failed: REFUSED }) : respondForAll(invocation);
-    expect(await runRound(older, requestOf(1, { questions, known: {} }))).toEqual(roundWith({ 'i-0': RESPONSES }));
-    expect(endpoint?.invocations.map(({ request }) => request.known)).toEqual([{}, {}]);
   });
 });

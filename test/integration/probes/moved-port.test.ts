@@ -74,6 +74,7 @@ describe.each([
 ] as const)('a member on another port, in a cluster that lists %s', (_name, hosts) => {
   const known = (listedAs: string): MemberProbeHistory => ({
     answered: { health: false, view: false },
+    hasWorked: true,
     processMs: 9,
     listedAs,
   });
@@ -125,7 +126,10 @@ describe.each<[string, ConnectionHandler]>([
 describe('a member that was found on the next port', () => {
   const knownFrom = (sights: ResponsesByMember): Record<string, MemberProbeHistory> =>
     Object.fromEntries(
-      Object.entries(probeResultsOf(sights, {})).map(([id, { answered }]) => [id, { answered, processMs: null }]),
+      Object.entries(probeResultsOf(sights, {})).map(([id, { answered }]) => [
+        id,
+        { answered, hasWorked: true, processMs: null },
+      ]),
     );
 
   it('may respond slowly, is probed there from then on, and is reported as silent if it hangs', async () => {
@@ -147,7 +151,7 @@ describe('a member that was found on the next port', () => {
     const { port } = await nodes.start(listing(5701, 5701), { address: FIRST });
     await nodes.start(healthy, { address: SECOND, port });
     const known = {
-      'i-2': { answered: { health: true, view: true, port: port + 1 }, processMs: 9 },
+      'i-2': { answered: { health: true, view: true, port: port + 1 }, hasWorked: true, processMs: 9 },
     };
     const sights = await probeMembers(port, { known });
     expect(sights['i-2']).toMatchObject({ health: { answer: 'ok' } });
@@ -158,7 +162,7 @@ describe('a member that was found on the next port', () => {
     const { port } = await nodes.start(listing(5701, 5701), { address: FIRST });
     const elsewhere = await nodes.start(healthy, { address: SECOND, port: port + 20 });
     const answered = { health: true, view: true, port: elsewhere.port };
-    await probeMembers(port, { known: { 'i-2': { answered, processMs: 9 } } });
+    await probeMembers(port, { known: { 'i-2': { answered, hasWorked: true, processMs: 9 } } });
     expect(elsewhere.requests.filter((each) => each.includes('hazelcast'))).toEqual([]);
   });
 });

@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { lambdaProber } from '../../../src/aws/lambda/lambda-prober.ts';
 import { putFleets } from '../../../src/deploy/watched-fleets.ts';
-import { readReply } from '../../../src/prober/protocol.ts';
+import { readEvaluatedReply } from '../../../src/prober/protocol-results.ts';
 import { type Bundle, bundle } from '../../../tools/bundle.ts';
 import { lambdaEndpoint } from '../../support/aws/lambda-endpoint.ts';
 import { NO_EXTRA_PROBES } from '../../support/members/extra-probes.ts';
@@ -48,14 +48,14 @@ const request = (more: object = {}) => ({
 });
 
 describe('the deployed prober', () => {
-  it('returns its probe responses in a form that the controller accepts', async () => {
+  it('returns its results in a form that the controller accepts', async () => {
     const reply = JSON.parse(JSON.stringify(await handler(request()))) as unknown;
     expect(reply).toMatchObject({
       sighted: true,
-      sights: { 'i-1': { health: { answer: 'ok' }, view: { answer: 'ok' } } },
+      findings: { 'i-1': { answered: { health: true, view: true } } },
       refused: [],
     });
-    expect(readReply(reply)).toEqual({ ok: true, value: reply });
+    expect(readEvaluatedReply(reply)).toMatchObject({ ok: true });
   });
 
   it('bundles no AWS client, because it has no IAM permissions to use one', () => {
@@ -96,9 +96,9 @@ describe('the deployed prober', () => {
     expect(round).toMatchObject({
       observer: 'probe-a',
       sighted: true,
-      sights: {
-        'i-1': { health: { answer: 'ok' } },
-        'i-2': { tcp: { answer: 'ok' }, health: { answer: 'wrong', cause: 'garbage' } },
+      findings: {
+        'i-1': { judgement: { says: 'works' } },
+        'i-2': { answered: { health: false, view: false }, members: null },
       },
     });
   });
@@ -106,7 +106,7 @@ describe('the deployed prober', () => {
   it('evaluates its rounds for a controller that sends the probe history', async () => {
     const lambda = await lambdaEndpoint(async ({ request: event, returns }) => returns(await handler(event)));
     const observer = lambdaProber('probe-a', lambda.client);
-    const known = { 'i-1': { answered: { health: true, view: true }, processMs: null } };
+    const known = { 'i-1': { answered: { health: true, view: true }, hasWorked: true, processMs: null } };
     const runRound = async () => await observer.look(request({ known }), new AbortController().signal);
     expect(await runRound()).toMatchObject({
       findings: { 'i-1': { judgement: { says: 'works' }, members: [{}, {}, {}] } },

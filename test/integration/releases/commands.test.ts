@@ -1,20 +1,18 @@
 /**
- * Runs the CLI of earlier releases against this version's functions, and the reverse, for every command that stores
+ * Runs the CLI of the previous release against this version's functions, and the reverse, for every command that stores
  * something. Operators upgrade their CLI and the stack at different times, and a rollback mixes them too.
  */
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { createDynamoStore } from '../../../src/aws/store/dynamo-store.ts';
 import type { Row } from '../../../src/controller/ports.ts';
 import { quorate, watched } from '../../support/cli/cli.ts';
-import { checkoutOf, RELEASE_COMMITS } from '../../support/package/releases.ts';
+import { checkoutOf, PREVIOUS_RELEASE } from '../../support/package/releases.ts';
 import { type Caller, type CliOutput, PREFIX, runQuorate } from '../../support/region/packaged-fixture.ts';
 import { type PackagedFleet, startPackagedFleet } from '../../support/region/packaged-fleet.ts';
 import { skipWithoutMoto, until } from '../../support/region/region-fixture.ts';
 
-type Version = keyof typeof RELEASE_COMMITS | 'current';
-const NEWEST_FIRST = Object.keys(RELEASE_COMMITS) as readonly Version[];
-const RELEASES = process.env['RELEASES'] === 'last' ? NEWEST_FIRST.slice(0, 1) : NEWEST_FIRST;
-const folderOf = (version: Version): string => (version === 'current' ? '.' : checkoutOf(RELEASE_COMMITS[version]));
+type Version = 'previous' | 'current';
+const folderOf = (version: Version): string => (version === 'current' ? '.' : checkoutOf(PREVIOUS_RELEASE.commit));
 
 /** Long enough, on a busy machine, to build and package a release. */
 const SETUP_MS = 900_000;
@@ -43,17 +41,15 @@ it('covers every command that stores something', async () => {
   expect(new Set(names)).toEqual(new Set(`${covered} ${others}`.split(' ')));
 });
 
-it('finds the commit of each release, and fails if one is missing', () => {
-  for (const release of RELEASES) expect(folderOf(release)).not.toBe('.');
+it('finds the commit of the previous release, and fails if it is missing', () => {
+  expect(folderOf('previous')).not.toBe('.');
   expect(() => checkoutOf('0000000')).toThrow('commit 0000000 is missing');
 });
 
-describe
-  .skipIf(skipWithoutMoto)
-  .each<[Version, readonly Version[]]>([
-    ['current', RELEASES.toReversed()],
-    ...RELEASES.map((release): [Version, readonly Version[]] => [release, ['current']]),
-  ])('the functions of version %s', (functions, clis) => {
+describe.skipIf(skipWithoutMoto).each<[Version, Version]>([
+  ['current', 'previous'],
+  ['previous', 'current'],
+])('the %s functions', (functions, cli) => {
   let fleet: PackagedFleet;
 
   beforeAll(async () => {
@@ -74,10 +70,10 @@ describe
   /** The second-oldest member, which is not the master. */
   const member = (): string => fleet.members()[1] ?? '';
 
-  describe.each(clis)('with the CLI of version %s', (cli) => {
+  describe(`with the ${cli} CLI`, () => {
     /** Sends a command, and returns the controller's decision. The exit code must agree with it. */
     const decisionOn = async (name: string, ...args: readonly string[]): Promise<string | undefined> => {
-      const id = `${name}-${cli.replaceAll('.', '')}`;
+      const id = `${name}-${cli}`;
       const ran = await run(cli, [name, ...args, ...WHY, '--yes', '--no-wait', '--request-id', id]);
       const decided = (await loadRow()).state?.orders.find((each) => each.id === id);
 
@@ -158,16 +154,15 @@ describe
       expect(await decisionOn('retire')).toMatch(/^refused: .*no group was kept running/);
     });
 
-    // 0.2.0 has no restart. Later functions show that they understood the command by naming its member.
-    if (cli === '0.2.0') return;
-    it('restart is decided, or refused by functions that lack it', async () => {
-      const request = `restart-${cli.replaceAll('.', '')}`;
+    // The functions show that they understood the command by naming its member.
+    it('restart is decided', async () => {
+      const request = `restart-${cli}`;
       const ran = await run(cli, ['restart', member(), ...WHY, '--yes', '--request-id', request]);
       const { orders, state } = await loadRow();
       const detail = state?.orders.find(({ id }) => id === request)?.detail ?? '';
 
       expect(ran.status).not.toBe(0);
-      expect(detail.includes(`last copy (I13): ${member()}`)).toBe(functions !== '0.2.0');
+      expect(detail).toContain(`last copy (I13): ${member()}`);
       expect(orders.filter(({ id }) => id === request && detail === '')).toEqual([]);
     });
   });

@@ -1,5 +1,5 @@
 /**
- * A deploy replaces the controller in the middle of any operation, and a rollback restores the first version. Each
+ * A deploy replaces the controller in the middle of any operation, and a rollback restores the previous release. Each
  * version resumes from the other's row in every phase, with the same result as a single version.
  */
 import { beforeAll, describe, expect, inject, it } from 'vitest';
@@ -11,7 +11,7 @@ import { story } from '../stories/story.ts';
 import { drive, type Script } from '../world/drive.ts';
 import { at, type Trouble } from '../world/faults.ts';
 import type { Stage } from '../world/stage.ts';
-import { hasFirstVersion, watchOfFirstVersion, watchOfPreviousVersion } from './first-version.ts';
+import { hasPreviousRelease, loopOfPreviousRelease } from './previous-release.ts';
 
 const { hang, crash } = FAULTS;
 const TWO_HANG = [hang(2), hang(3)];
@@ -19,18 +19,13 @@ const ALL_CRASH = [crash(1), crash(2), crash(3)];
 const SWITCHOVER = command('move')(0);
 const ABORT = command('abort')(0);
 const SILENT_STANDBY: Trouble = { at: at(), what: 'application', seenBy: 'probers', side: 'green', lastsMs: Infinity };
-/**
- * This version takes a member that the first version has killed in a failover for one that an operator has stopped, and
- * waits for a command. A story that needs no command is over before it is due.
- */
-const EVICTS_LATE = inPhase('undo', command('evict')(120, 3), command('evict')(240, 2));
 
 const STORIES: readonly (readonly [name: string, phases: string, Partial<Script>, readonly Trouble[]])[] = [
   ['a failover', 'launch form copy switch drain retire', {}, TWO_HANG],
   ['a switchover', 'launch form copy switch drain retire', {}, [SWITCHOVER]],
   ['a restore', 'restore switch', { policy: { vault: { everyMs: 60_000, maxAgeMs: 3_600_000 } } }, ALL_CRASH],
   ['a rebuild', 'replace form settle', { failover: 'rebuild' }, ALL_CRASH],
-  ['a rollback', 'verify undo', { policy: { verifyDeadlineMs: 20_000 } }, [SILENT_STANDBY, ...TWO_HANG, EVICTS_LATE]],
+  ['a rollback', 'verify undo', { policy: { verifyDeadlineMs: 20_000 } }, [SILENT_STANDBY, ...TWO_HANG]],
   ['a failback', 'copy drain retire', {}, [SWITCHOVER, inPhase('drain', ABORT)]],
   ['an abort', 'undo drain', {}, [SWITCHOVER, afterAction('switch', ABORT)]],
 ];
@@ -38,9 +33,6 @@ const STORIES: readonly (readonly [name: string, phases: string, Partial<Script>
 const HANDOVERS = STORIES.flatMap(([name, phases, ...rest]) =>
   phases.split(' ').map((phase) => [name, phase, ...rest] as const),
 );
-
-/** The world cannot read the reports of an earlier version, so these stories have no messages and no users' judge. */
-const adapt: Script['adapt'] = (deps) => ({ ...deps, reporter: { report: async () => await Promise.resolve() } });
 
 const isOver = ({ state }: Stage): boolean =>
   state?.failover === null && state.evictions.length === 0 && activeGroupState(state).cluster === 'Quorate';
@@ -59,27 +51,24 @@ const expectHandover = async (
       event(15, ({ over }) => over.abort()),
     );
     const handover = once(({ state }) => state !== null && isDue(state), deploys(to), ends);
-    const { script } = story('a handover', 25, { ...fleet, adapt }, [deploys(from, -31), handover, ...troubles]);
+    const { script } = story('a handover', 25, fleet, [deploys(from, -31), handover, ...troubles]);
     const played = await drive(script);
     expect({ ...endingOf(played), wrongs: played.wrongs }).toMatchObject({ serving: 3, left: [], wrongs: [] });
   }
 };
 
-describe.skipIf(!hasFirstVersion)('this version and earlier ones', () => {
-  let first: typeof runLoop;
+describe.skipIf(!hasPreviousRelease)('this version and the previous release', () => {
   let previous: typeof runLoop;
   beforeAll(async () => {
-    first = await watchOfFirstVersion(inject('scratch'));
-    previous = await watchOfPreviousVersion(inject('scratch'));
+    previous = await loopOfPreviousRelease(inject('scratch'));
   });
 
   it.each(HANDOVERS)('complete %s that the other version left in %s', async (_, phase, fleet, troubles) => {
-    await expectHandover(first, ({ failover }) => failover?.phase === phase, troubles, fleet);
+    await expectHandover(previous, ({ failover }) => failover?.phase === phase, troubles, fleet);
   });
 
   it.each([0, 1, 2, 3])('complete an eviction that the other version left after %i steps', async (count) => {
-    for (const other of [first, previous])
-      await expectHandover(other, ({ evictions }) => (evictions[0]?.rungs.length ?? -1) >= count, [hang(3)]);
+    await expectHandover(previous, ({ evictions }) => (evictions[0]?.rungs.length ?? -1) >= count, [hang(3)]);
   });
 
   it('complete an eviction that the other version left while it was finishing', async () => {

@@ -1,10 +1,10 @@
-/** Earlier versions finish each step of an application's remedy, and this version finishes theirs. */
+/** The previous release finishes each step of an application's remedy, and the reverse. */
 
 import { beforeAll, describe, expect, inject, it } from 'vitest';
 import { runLoop } from '../../../src/controller/loop.ts';
 import { applicationRemediesOf } from '../../../src/core/model/application-remedies.ts';
 import type { State } from '../../../src/core/model/state.ts';
-import { hasFirstVersion, loopOfLastRelease } from '../failover/first-version.ts';
+import { hasPreviousRelease, loopOfPreviousRelease } from '../failover/previous-release.ts';
 import { applicationErrors, databaseOutage, dependencyAway, event, once, poolFills } from '../stories/faults.ts';
 import { actionsOf, endingOf } from '../stories/play.ts';
 import { story } from '../stories/story.ts';
@@ -16,13 +16,10 @@ const inStep = (step: string) => (state: State) => applicationRemediesOf(state)[
 const inPhase = (phase: string) => (state: State) => state.restarts?.[0]?.phase === phase;
 const BROKEN_HOST = applicationErrors(2, 9_000);
 
-describe.skipIf(!hasFirstVersion).each([
-  ['0.6.0', '10fe98ec'],
-  ['0.7.0', 'eaff8419'],
-])('version %s', (version, commit) => {
+describe.skipIf(!hasPreviousRelease)('the previous release', () => {
   let released: typeof runLoop;
   beforeAll(async () => {
-    released = await loopOfLastRelease(inject('scratch'), commit);
+    released = await loopOfPreviousRelease(inject('scratch'));
   });
   const deploys = (atS: number, loop = released): Trouble => event(atS, (stage) => stage.deploy(loop));
   const when = (isDue: (state: State) => boolean, deploy: Trouble): Trouble =>
@@ -67,29 +64,22 @@ describe.skipIf(!hasFirstVersion).each([
     lastsMs: 480_000,
   } as const;
 
-  it.each<readonly [string, Trouble, (state: State) => boolean]>(
-    version === '0.7.0'
-      ? [
-          ['a retry beside a spare', ALL_FAIL, (state) => inPhase('stop')(state) && state.retirement !== null],
-          [
-            'the wait for a retry',
-            ALL_FAIL,
-            (state) => applicationRemediesOf(state)[0]?.retries === 1 && inStep('spare')(state),
-          ],
-          ['the restarts that follow', dependencyAway(300), (state) => state.applicationRemedies?.helped !== undefined],
-        ]
-      : [],
-  )('finishes %s', async (_, fault, isDue) => {
+  it.each<readonly [string, Trouble, (state: State) => boolean]>([
+    ['a retry beside a spare', ALL_FAIL, (state) => inPhase('stop')(state) && state.retirement !== null],
+    [
+      'the wait for a retry',
+      ALL_FAIL,
+      (state) => applicationRemediesOf(state)[0]?.retries === 1 && inStep('spare')(state),
+    ],
+    ['the restarts that follow', dependencyAway(300), (state) => state.applicationRemedies?.helped !== undefined],
+  ])('finishes %s', async (_, fault, isDue) => {
     await expectRecovery(20, fault, when(isDue, deploys(0)));
   });
 
-  it.each(version === '0.6.0' ? ['drain', 'stop', 'start', 'join'] : ['stop', 'start', 'join'])(
-    'is upgraded during its restart, in the phase %s',
-    async (phase) => {
-      const played = await expectRecovery(5, deploys(-29), poolFills(2), when(inPhase(phase), deploys(0, runLoop)));
-      expect(actionsOf(played, 'start', 'replace')).toEqual(['start i-2']);
-    },
-  );
+  it.each(['stop', 'start', 'join'])('is upgraded during its restart, in the phase %s', async (phase) => {
+    const played = await expectRecovery(5, deploys(-29), poolFills(2), when(inPhase(phase), deploys(0, runLoop)));
+    expect(actionsOf(played, 'start', 'replace')).toEqual(['start i-2']);
+  });
 
   it('leaves a record of a drain, which restarts nobody after the next upgrade', async () => {
     const faults = [applicationErrors(2, 40), applicationErrors(2, 100, 400)];

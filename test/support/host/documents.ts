@@ -1,5 +1,5 @@
 /** The SSM documents as deployed, with each script's file name replaced by its content. */
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { resolve } from 'node:path';
 import * as v from 'valibot';
@@ -30,7 +30,7 @@ const Document = v.strictObject({
     v.strictObject({
       type: v.literal('String'),
       description: v.string(),
-      /** A parameter has a default if older controller versions do not send it. */
+      /** A parameter has a default if the controller does not always send it. */
       default: v.exactOptional(v.string()),
       allowedPattern: v.pipe(v.string(), v.startsWith('^'), v.endsWith('$')),
       interpolationType: v.literal('ENV_VAR'),
@@ -68,11 +68,10 @@ export const scriptOf = (name: DocumentName): string =>
     .mainSteps.flatMap(({ inputs }) => inputs.runCommand)
     .join('\n');
 
-/** The script of a document in a checkout of an earlier version. Version 0.3 keeps its documents in another folder. */
+/** The script of a document in a checkout of the previous release. */
 export const scriptIn = (checkout: string, name: DocumentName): string => {
   const read = (file: string): string => readFileSync(resolve(checkout, file), 'utf8');
-  const folder = existsSync(resolve(checkout, 'infra/host')) ? 'infra/host' : 'infra/documents';
-  return [...read(`${folder}/${name}.yml`).matchAll(/\$\{file\((.+\.sh)\)\}/g)]
+  return [...read(`infra/host/${name}.yml`).matchAll(/\$\{file\((.+\.sh)\)\}/g)]
     .map(([, file = '']) => read(file))
     .join('\n');
 };

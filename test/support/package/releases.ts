@@ -1,18 +1,11 @@
-/** Earlier releases, unpacked from the git history, so that their behaviour is tested rather than assumed. */
+/** The previous release, unpacked from the git history, so that its behaviour is tested rather than assumed. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { symlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { once } from './once.ts';
 
-/** The releases that must work with this version's CLI and functions. Add each new release at the top. */
-export const RELEASE_COMMITS = {
-  '0.7.0': 'eaff841',
-  '0.6.0': '10fe98e',
-  '0.5.0': '7093773',
-  '0.4.0': '7ec1b9a',
-  '0.3.0': 'ed52cd0',
-  '0.2.0': 'b196375',
-} as const;
+/** The only release that must work beside this version. Each release replaces it with itself. */
+export const PREVIOUS_RELEASE = { version: '0.8.0', commit: 'ae731bbd' } as const;
 
 /**
  * @returns a checkout of the commit, which shares this checkout's dependencies

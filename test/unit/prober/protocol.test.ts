@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { readReply, readRequest, SLICE_MEMBERS_MAX } from '../../../src/prober/protocol.ts';
+import { readFailure, readRequest, SLICE_MEMBERS_MAX } from '../../../src/prober/protocol.ts';
+import { readEvaluatedReply } from '../../../src/prober/protocol-results.ts';
 import { NO_EXTRA_PROBES } from '../../support/members/extra-probes.ts';
 
 const REQUEST = {
@@ -12,19 +13,19 @@ const REQUEST = {
   questions: NO_EXTRA_PROBES,
 };
 const OK = { answer: 'ok', value: null, tookMs: 1 };
-const HEALTH = { nodeState: 'ACTIVE', clusterState: 'ACTIVE', clusterSize: 3 };
-const RESPONSES = {
-  tcp: OK,
-  health: { answer: 'ok', value: HEALTH, tookMs: 1 },
-  view: { answer: 'ok', value: { members: [] }, tookMs: 1 },
+const RESULT = {
+  judgement: { says: 'works' },
+  answered: { health: true, view: true },
+  members: 0,
   application: OK,
-  canary: { answer: 'none', why: 'off' },
   memory: null,
-  safe: null,
+  told: [],
 };
-const replyWith = (responses: unknown) => ({
+const MEMBER = { address: '10.0.0.1', uuid: '00000000-0000-4000-8000-000000000001' };
+const replyWith = (result: object, member: object = MEMBER) => ({
   sighted: true,
-  sights: { 'i-1': responses },
+  findings: { 'i-1': { ...RESULT, ...result } },
+  lists: [[member]],
   crossings: [],
   refused: [],
 });
@@ -50,6 +51,7 @@ describe('a request', () => {
     ['no deadline', { ...REQUEST, probeDeadlineMs: null }],
     ['an endless deadline', { ...REQUEST, probeDeadlineMs: Number.POSITIVE_INFINITY }],
     ['a fleet like a path', { ...REQUEST, fleet: '../../etc' }],
+    ['no group', { ...REQUEST, side: undefined }],
     ['nothing', undefined],
   ])('with %s is refused, and the refusal does not repeat it', (_, value) => {
     const reading = readRequest(value);
@@ -59,42 +61,44 @@ describe('a request', () => {
 });
 
 describe('a reply', () => {
-  it('is accepted unchanged', () => {
-    expect(readReply(replyWith(RESPONSES))).toEqual({ ok: true, value: replyWith(RESPONSES) });
-  });
-
-  it('may list members without a uuid, as 2.x does', () => {
-    const members = [{ address: '10.0.0.1', uuid: '' }];
-    const responses = { ...RESPONSES, view: { ...RESPONSES.view, value: { members } } };
-    expect(readReply(replyWith(responses))).toEqual({ ok: true, value: replyWith(responses) });
+  it.each([
+    ['with a uuid', MEMBER],
+    ['without a uuid, as 2.x does', { ...MEMBER, uuid: '' }],
+  ])('may list a member %s', (_, member) => {
+    const findings = { 'i-1': { ...RESULT, members: [member] } };
+    expect(readEvaluatedReply(replyWith({}, member))).toEqual({
+      ok: true,
+      value: { sighted: true, findings, crossings: [], refused: [] },
+    });
   });
 
   it.each([
+    ['another word than a uuid', replyWith({}, { ...MEMBER, uuid: 'me' })],
+    ['an unknown answer', replyWith({ application: { answer: 'maybe', tookMs: 1 } })],
+    ['a missing probe', replyWith({ application: undefined })],
     [
-      'another word than a uuid',
-      {
-        ...RESPONSES,
-        view: { ...RESPONSES.view, value: { members: [{ address: '10.0.0.1', uuid: 'me' }] } },
-      },
+      'a detail for the terminal',
+      replyWith({ application: { ...OK, answer: 'wrong', cause: 'status', detail: '\x1b' } }),
     ],
-    ['an unknown answer', { ...RESPONSES, tcp: { answer: 'maybe', tookMs: 1 } }],
-    ['a missing probe', { ...RESPONSES, view: undefined }],
-    ['a detail for the terminal', { ...RESPONSES, tcp: { ...OK, answer: 'wrong', cause: 'status', detail: '\x1b' } }],
-    ['a negative time', { ...RESPONSES, tcp: { ...OK, tookMs: -1 } }],
-    ['a state in prose', { ...RESPONSES, health: { ...RESPONSES.health, value: { ...HEALTH, nodeState: 'a b' } } }],
-    [
-      'a host name in a view',
-      { ...RESPONSES, view: { ...RESPONSES.view, value: { members: [{ address: 'x', uuid: 'y' }] } } },
-    ],
-  ])('with %s is refused as a whole', (_, responses) => {
-    expect(readReply(replyWith(responses)).ok).toBe(false);
+    ['a negative time', replyWith({ application: { ...OK, tookMs: -1 } })],
+    ['a verdict in prose', replyWith({ judgement: { says: 'a b' } })],
+    ['a host name in a view', replyWith({}, { ...MEMBER, address: 'x' })],
+  ])('with %s is refused as a whole', (_, reply) => {
+    expect(readEvaluatedReply(reply).ok).toBe(false);
+  });
+
+  it('may be a failure, but none with a detail for the terminal', () => {
+    expect([readFailure({ failed: 'no sockets' }), readFailure({ failed: '\x1b' })]).toEqual([
+      { failed: 'no sockets' },
+      null,
+    ]);
   });
 });
 
 it('neither parser throws on any input', () => {
   fc.assert(
     fc.property(fc.oneof(fc.anything(), fc.jsonValue()), (value) => {
-      for (const read of [readRequest, readReply]) {
+      for (const read of [readRequest, readEvaluatedReply]) {
         const reading = read(value);
         expect(reading.ok ? 'fine' : reading.error).toMatch(/^[\x20-\x7e]+$/);
       }

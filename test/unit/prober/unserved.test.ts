@@ -149,7 +149,7 @@ describe('the probe for unserved data', () => {
     cluster.serviceOf = silent('b.internal');
     cluster.sights['i-b'] = w.hung;
     const answered = { health: true, view: true };
-    cluster.known = { 'i-b': { answered, processMs: null, listedAs: 'b.internal' } };
+    cluster.known = { 'i-b': { answered, hasWorked: true, processMs: null, listedAs: 'b.internal' } };
     expect(await cluster.rounds(2)).toEqual([undefined, undefined]);
   });
 

@@ -38,9 +38,7 @@ const probeResponsesFor = ({ nodes }: ProbeRequest): ProbeResponses => {
 const probe = (request: ProbeRequest): object => {
   const sights = Object.fromEntries(request.nodes.map((n) => [n.instanceId, probeResponsesFor(request)]));
   const rest = { sighted: true, crossings: [], refused: [] };
-  return request.known === undefined
-    ? { ...rest, sights, judges: true }
-    : packedReply({ ...rest, findings: probeResultsOf(sights, request.known) });
+  return packedReply({ ...rest, findings: probeResultsOf(sights, request.known ?? {}) });
 };
 
 const others = await startWireServer();

@@ -49,7 +49,11 @@ const measure = async ({ name, members, port, rounds }: ProbeBenchmarkCase): Pro
   const member = { ...plain.member, cluster: CLUSTER, canary: 'quorate-canary' };
   const fleet = { ...plain, member };
   const nodes = members.map(({ instanceId, address }) => ({ instanceId, address }));
-  const probeHistory: MemberProbeHistory = { answered: { health: true, view: true }, processMs: 90_000 };
+  const probeHistory: MemberProbeHistory = {
+    answered: { health: true, view: true },
+    hasWorked: true,
+    processMs: 90_000,
+  };
   const known = Object.fromEntries(nodes.map(({ instanceId }) => [instanceId, probeHistory]));
   const took: number[] = [];
   // On a busy machine the prober itself may stall.

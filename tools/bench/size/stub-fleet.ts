@@ -116,10 +116,7 @@ export class StubFleet {
     const hasVictim = this.#victim in sights;
     const tookMs = isHung && hasVictim ? 40 + probeDeadlineMs : 60 + 4 * nodes.length;
     if (hasVictim && nowMs > this.hangFromMs) this.hungAtMs = Math.min(this.hungAtMs, nowMs + tookMs);
-    const reply =
-      known === undefined
-        ? { ...rest, sights, judges: true }
-        : packedReply({ ...rest, findings: probeResultsOf(sights, known) });
+    const reply = packedReply({ ...rest, findings: probeResultsOf(sights, known ?? {}) });
     return { reply, tookMs };
   }
 }

@@ -257,13 +257,13 @@ export interface RepeatedCheck {
 /** The history of a member that a prober needs to judge it. */
 export interface MemberProbeHistory {
   readonly answered: Answered;
-  /** Whether any process on this instance was ever healthy. Older versions omit the field. */
-  readonly hasWorked?: boolean;
+  /** Whether any process on this instance was ever healthy. */
+  readonly hasWorked: boolean;
   /** The age of the member's process; `null`: unknown, because the member reports no uuid. */
   readonly processMs: number | null;
   /** The host under which the last process was listed, if that differs from its EC2 address. */
   readonly listedAs?: string;
-  /** This prober must not read the member's metrics in this round. Older versions ignore the field. */
+  /** This prober must not read the member's metrics in this round. */
   readonly skipsMetrics?: boolean;
 }
 
@@ -281,6 +281,6 @@ export interface ExtraProbes {
   readonly crossings: readonly { readonly via: InstanceRef; readonly to: InstanceRef }[];
   /** Whether to ask every member if its backups are in sync. */
   readonly safety: boolean;
-  /** Whether to read every member's entry counts. Older probers report none. */
+  /** Whether to read every member's entry counts. */
   readonly entries?: boolean;
 }

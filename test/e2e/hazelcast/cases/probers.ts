@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, it } from 'vitest';
 import { putFleets } from '../../../../src/deploy/watched-fleets.ts';
-import { readReply } from '../../../../src/prober/protocol.ts';
+import { readEvaluatedReply } from '../../../../src/prober/protocol-results.ts';
 import { bundle } from '../../../../tools/bundle.ts';
 import { eventually } from '../cluster.ts';
 import { startFreezableProber } from '../frozen.ts';
@@ -27,15 +27,14 @@ export const proberCases = ({ release, observer, all }: ClusterFixture): void =>
     const url = pathToFileURL(join(folder, 'probe/index.js')).href;
     const { handler } = (await import(url)) as { handler: (event: unknown) => Promise<unknown> };
     const canaries = async (): Promise<string> => {
-      const reply = readReply(await handler(requestOf(fleet, all())));
-      const responses = reply.ok && 'sights' in reply.value ? reply.value.sights : {};
-      return Object.values(responses)
-        .map(({ canary }) => canary.answer)
+      const reply = readEvaluatedReply(await handler(requestOf(fleet, all())));
+      return Object.values(reply.ok ? reply.value.findings : {})
+        .map(({ work }) => work)
         .join();
     };
-    await eventually(SOON_MS, 'it is connected', async () => (await canaries()) === 'ok,ok,ok');
+    await eventually(SOON_MS, 'it is connected', async () => (await canaries()) === 'done,done,done');
 
-    expect(await canaries()).toBe('ok,ok,ok');
+    expect(await canaries()).toBe('done,done,done');
     await rm(folder, { recursive: true });
   });
 

@@ -52,7 +52,7 @@ it('sends no request while the token cannot be read', async () => {
 });
 
 it.each([
-  ['an older prober', { failed: `${REFUSED}: preview.token is not never` }, 'direct', 'older prober'],
+  ['a prober that refuses', { failed: `${REFUSED}: preview.token is not regex` }, 'failed', REFUSED],
   ['a broken prober', 'garbage', 'failed', 'the prober failed'],
 ])('never takes the answer of %s for that of the new group', async (_, reply, result, words) => {
   const { client, invocations, stop } = await lambdaEndpoint(({ returns }) => returns(reply));

@@ -1,13 +1,12 @@
 /**
- * Version 0.7.0 finishes the remedies that this version has begun early, and this version finishes those of 0.7.0.
+ * The previous release finishes the remedies that this version has begun, and the reverse.
  * remedy-rollbacks.test.ts has the steps of an application's remedy.
  */
 import { beforeAll, describe, expect, inject, it } from 'vitest';
 import { runLoop } from '../../../src/controller/loop.ts';
 import type { State } from '../../../src/core/model/state.ts';
-import { RELEASE_COMMITS } from '../../support/package/releases.ts';
-import { hasFirstVersion, loopOfLastRelease } from '../failover/first-version.ts';
-import { event, FAULTS, once, poolFills } from '../stories/faults.ts';
+import { hasPreviousRelease, loopOfPreviousRelease } from '../failover/previous-release.ts';
+import { command, event, FAULTS, once, poolFills } from '../stories/faults.ts';
 import { actionsOf, endingOf } from '../stories/play.ts';
 import { story } from '../stories/story.ts';
 import { drive } from '../world/drive.ts';
@@ -20,24 +19,23 @@ type Moment = readonly [string, Trouble, (state: State) => boolean];
 const inPhase = (phase: string) => (state: State) => state.restarts?.[0]?.phase === phase;
 const isEvicting = ({ evictions }: State): boolean => evictions.length > 0;
 
-const IN_BOTH: readonly Moment[] = [
+const MOMENTS: readonly Moment[] = [
   ['the kill of a hung member', hang(2), ({ witnessedKill }) => Boolean(witnessedKill)],
   ['the start of a hung member', hang(2), inPhase('start')],
   ['its join', hang(2), inPhase('join')],
   ['the kill of a stalled member', stall(2), isEvicting],
   ['the start of a member that kept pausing', waves(2), inPhase('start')],
-];
-
-const SHORT_WAITS: readonly Moment[] = [
   ['the kill in a second pause', waves(2), ({ witnessedKill }) => witnessedKill?.isSecondPause === true],
   ['the stop of a silent application', poolFills(2), ({ restarts }) => restarts?.[0]?.remedy?.isSilent === true],
   ['the kill after that stop', poolFills(2), isEvicting],
+  ['the drain of a commanded restart', command('restart')(0, 2), inPhase('drain')],
+  ['the start of a commanded restart', command('restart')(0, 2), inPhase('start')],
 ];
 
-describe.skipIf(!hasFirstVersion)('version 0.7.0', () => {
+describe.skipIf(!hasPreviousRelease)('the previous release', () => {
   let released: typeof runLoop;
   beforeAll(async () => {
-    released = await loopOfLastRelease(inject('scratch'), RELEASE_COMMITS['0.7.0']);
+    released = await loopOfPreviousRelease(inject('scratch'));
   });
   const deploys = (atS: number, loop: typeof runLoop): Trouble => event(atS, (stage) => stage.deploy(loop));
 
@@ -55,11 +53,11 @@ describe.skipIf(!hasFirstVersion)('version 0.7.0', () => {
     expect(endingOf(played)).toEqual({ active: 'blue', serving: 3, left: [] });
   };
 
-  it.each([...IN_BOTH, ...SHORT_WAITS])('takes over during %s', async (...moment) => {
+  it.each(MOMENTS)('takes over during %s', async (...moment) => {
     await expectOneRestart(moment, released);
   });
 
-  it.each(IN_BOTH)('is upgraded during %s', async (...moment) => {
+  it.each(MOMENTS)('is upgraded during %s', async (...moment) => {
     await expectOneRestart(moment, runLoop, deploys(-29, released));
   });
 });
