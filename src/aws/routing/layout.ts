@@ -14,7 +14,7 @@ import {
 import type { Clock } from '../../controller/ports.ts';
 import { FLEET_TAG } from '../inventory/group.ts';
 import { readTargetGroups } from '../inventory/target-groups.ts';
-import { call, hasCode, isRefused, pagesOf, recover, slicesOf } from '../sdk/call.ts';
+import { call, hasCode, pagesOf, recover, slicesOf } from '../sdk/call.ts';
 import { cacheResponses } from '../sdk/response-cache.ts';
 
 /** Each method rejects with `CallFailed`. */
@@ -44,10 +44,6 @@ export const createLayout = (
   tagged: cacheResponses(clock, CACHE_AGES, async (arns, signal) => await readTagged(client, arns, { fleet, signal })),
 });
 
-/**
- * Returns an empty list if AWS refuses the call, as it does for the role of an older deployment that lacks the
- * permission. Quorate then considers only the listener that the fleets file names.
- */
 const readListeners = async (
   client: ElasticLoadBalancingV2Client,
   LoadBalancerArn: string,
@@ -57,7 +53,7 @@ const readListeners = async (
     'elasticloadbalancing:DescribeListeners',
     paginateDescribeListeners({ client }, { LoadBalancerArn }, { abortSignal }),
   );
-  return (await recover(pages, isRefused, [])).flatMap(({ Listeners = [] }) => Listeners);
+  return (await pages).flatMap(({ Listeners = [] }) => Listeners);
 };
 
 /**

@@ -50,9 +50,7 @@ const findingsText = ({ verdict, changes, unread }: AuditView): string => {
   if (verdict === 'unhealthy') return `${counted(findings.length, 'finding')}${high === 0 ? '' : ` (${high} high)`}`;
   if (verdict === 'unknown') return 'cannot tell: not everything could be read';
   const assumed = unread.filter(({ isAssumed }) => isAssumed).length;
-  const clean = assumed === 0 ? 'no findings' : `no findings, on ${counted(assumed, 'assumption')}`;
-  const skipped = unread.filter(({ isOptional }) => isOptional).map(({ what }) => what);
-  return skipped.length === 0 ? clean : `${clean}; not checked: ${skipped.join(', ')}`;
+  return assumed === 0 ? 'no findings' : `no findings, on ${counted(assumed, 'assumption')}`;
 };
 
 // The table.

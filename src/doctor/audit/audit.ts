@@ -43,7 +43,7 @@ export const auditOf = (facts: AuditFacts): AuditReport => {
   const { setUp, recommendations, withSteps } = setUpOf(facts, settings);
   const found = RULES.filter((rule) => findings.some(({ name }) => name === rule.name));
   const isGroupRead = facts.group.ok;
-  const withoutFindings = !isGroupRead || isInconclusive(unread) ? 'unknown' : 'fine';
+  const withoutFindings = !isGroupRead || hasGaps(unread) ? 'unknown' : 'fine';
   const verdict = isGroupRead && findings.length > 0 ? 'unhealthy' : withoutFindings;
   return {
     fleet: facts.fleet.name,
@@ -66,7 +66,3 @@ export const auditOf = (facts: AuditFacts): AuditReport => {
 /** Whether any read failed. An assumption, or something that has not happened yet, such as a first boot, does not count. */
 export const hasGaps = (unread: readonly Unread[]): boolean =>
   unread.some(({ isYetToCome, isAssumed }) => !isYetToCome && !isAssumed);
-
-/** Whether the failed reads leave an audit without findings with no verdict. */
-export const isInconclusive = (unread: readonly Unread[]): boolean =>
-  hasGaps(unread.filter(({ isOptional }) => !isOptional));

@@ -22,9 +22,6 @@ export interface AuditSources {
   readonly nowMs: number;
 }
 
-/** A read that the IAM policy of an earlier release does not allow. `isOptional`: it failed only for that reason. */
-export type OptionalRead<T> = Fallible<T> & { readonly isOptional?: true };
-
 export interface AuditFacts {
   readonly fleet: Fleet;
   readonly region: string;
@@ -34,7 +31,7 @@ export interface AuditFacts {
   readonly hooks: Fallible<readonly HookFacts[]>;
   /** The number of instances in the group's warm pool. */
   readonly pooled: Fallible<number>;
-  readonly schedule: OptionalRead<readonly ScheduledSize[]>;
+  readonly schedule: Fallible<readonly ScheduledSize[]>;
   readonly targetGroups: Fallible<readonly TargetGroupFacts[]>;
   /** Instances whose SSM agent answers. */
   readonly agents: Fallible<readonly InstanceId[]>;

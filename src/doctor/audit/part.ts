@@ -15,8 +15,6 @@ export interface Unread {
   readonly isYetToCome?: true;
   /** Set if the figures use a value that its source cannot confirm. No read has failed, and no other read could help. */
   readonly isAssumed?: true;
-  /** Set if AWS denied a read that earlier releases did not need. The verdict is then that of the other reads. */
-  readonly isOptional?: true;
 }
 
 /** Names and values for the commands of a fix. */

@@ -13,7 +13,7 @@ import { instancesById } from '../../aws/inventory/instances.ts';
 import { readTargetGroupSettings } from '../../aws/inventory/target-group-settings.ts';
 import { DEREGISTRATION_DELAY, readTargetGroupAttributes } from '../../aws/inventory/target-groups.ts';
 import { withNamedGroup } from '../../aws/inventory/traffic-group.ts';
-import { call, isDenied, pagesOf, readingOf, within } from '../../aws/sdk/call.ts';
+import { call, pagesOf, readingOf, within } from '../../aws/sdk/call.ts';
 import type { AwsClients } from '../../aws/sdk/clients.ts';
 import { forManualRetry } from '../../aws/sdk/failure.ts';
 import type { Fleet } from '../../config/fleet.ts';
@@ -21,7 +21,7 @@ import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import { readScheduledSizes } from '../aws/group-setup.ts';
 import { readController } from './controller.ts';
-import type { AuditFacts, AuditSources, HookFacts, OptionalRead, TargetGroupFacts } from './facts.ts';
+import type { AuditFacts, AuditSources, HookFacts, TargetGroupFacts } from './facts.ts';
 import { readHosts } from './hosts.ts';
 
 /** Deadline for all reads except those from the hosts. */
@@ -72,7 +72,7 @@ export const readAroundGroup = async (
         paginateDescribeWarmPool({ client: autoScaling }, { ...name }, { abortSignal: signal }),
       ).then((pages) => pages.flatMap(({ Instances = [] }) => Instances).length),
     ),
-    optionalReading(readScheduledSizes(clients, group.name, signal)),
+    reading(readScheduledSizes(clients, group.name, signal)),
     reading(readChecks(balancing, group, signal)),
     reading(listAgents(ssm, ids, signal)),
   ]);
@@ -94,15 +94,6 @@ const UNREAD = {
 export const reading = async <T>(response: Promise<T>): Promise<Fallible<T>> => {
   const result = await readingOf(response);
   return result.ok ? result : { ok: false, error: forManualRetry(result.error) };
-};
-
-/**
- * For a read that needs a permission which an earlier release's policy lacks. Pipelines still run with that policy, and
- * must keep their exit code (docs/upgrading.md, "Versioning policy").
- */
-const optionalReading = async <T>(response: Promise<T>): Promise<OptionalRead<T>> => {
-  const [result, isOptional] = await Promise.all([reading(response), response.then(() => false, isDenied)]);
-  return isOptional ? { ...result, isOptional } : result;
 };
 
 const hookOf = (hook: {

@@ -6,11 +6,12 @@ import { isDeepStrictEqual } from 'node:util';
 import { REQUIRED_PROCESSES } from '../../aws/inventory/group-settings.ts';
 import { DEFAULT_PERCENTAGES } from '../../aws/inventory/refresh-batch.ts';
 import { formatDuration } from '../../config/duration.ts';
+import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { seconds } from '../../core/seconds.ts';
 import { newInstanceGraceMs } from '../launch-grace.ts';
 import { assumptionsOf } from './assumptions.ts';
 import { boundsOf, isKnown } from './bounds.ts';
-import type { AuditFacts, ControllerFacts, GroupFacts, HookFacts, OptionalRead, TargetGroupFacts } from './facts.ts';
+import type { AuditFacts, ControllerFacts, GroupFacts, HookFacts, TargetGroupFacts } from './facts.ts';
 import { type ClientAccess, hostSettings, isRead, unreadHosts } from './host-settings.ts';
 import {
   flag,
@@ -45,12 +46,12 @@ export const settingsOf = (facts: AuditFacts): AuditedSettings => {
   const parts: SettingsPart[] = [fleetSettings(facts)];
   const unread: Unread[] = [];
   const isGroupTagged = group.ok && group.value.tag === fleet.name;
-  const take = <T>(what: string, reading: OptionalRead<T>, read: (value: T) => SettingsPart): void => {
+  const take = <T>(what: string, reading: Fallible<T>, read: (value: T) => SettingsPart): void => {
     if (reading.ok) parts.push(read(reading.value));
     // If the Auto Scaling group could not be read, the reads that depend on it have failed too, and are not listed
     // separately. Only the controller's status is read independently of the group.
     else if (group.ok || reading === controller) {
-      unread.push({ what, why: reading.error, ...(reading.isOptional && { isOptional: true }) });
+      unread.push({ what, why: reading.error });
     }
   };
   const range = group.ok ? rangeSettings(group.value, schedule) : NOTHING;

@@ -1,4 +1,4 @@
-/** Risks that may be intended. A warning changes no verdict, so a fleet that passed an earlier release's audit still passes. */
+/** Risks that may be intended. A warning changes no verdict. */
 import { WATCHDOGS, watchdogsOn } from '../watchdogs.ts';
 import type { HostFacts } from './facts.ts';
 import { namesOf } from './part.ts';

@@ -1,7 +1,7 @@
 /** The report of `quorate audit --group`: how exposed a group is, before anything is deployed. */
 import type { HazelcastLine } from '../../config/fleet.ts';
 import type { ReportVerdict } from '../../views/verdict.ts';
-import { isInconclusive } from '../audit/audit.ts';
+import { hasGaps } from '../audit/audit.ts';
 import { differencesOf, type HostDifference } from '../audit/differences.ts';
 import type { AuditFinding } from '../audit/evaluate.ts';
 import { type Outlook, outlookOf } from '../audit/outlook.ts';
@@ -63,7 +63,7 @@ export const firstLookOf = (read: GroupReading): FirstLook => {
   const hasFindings = !changes.every(isStep);
   return {
     ...subject,
-    verdict: hasFindings ? 'unhealthy' : isInconclusive(settings.unread) ? 'unknown' : 'fine',
+    verdict: hasFindings ? 'unhealthy' : hasGaps(settings.unread) ? 'unknown' : 'fine',
     outlook,
     fit: fitOf(facts, settings),
     changes,

@@ -106,8 +106,7 @@ describe('the audit', () => {
     ['the group can have 3 to 12 instances', { max: 12 }, ABRUPT, 1],
     ['TimeoutStopSec=90', { max: 6 }, stoppedAfter('10s'), 1],
     ['no unit or container reported a stop timeout', { max: 6 }, GOOD_HOST.replace(/TimeoutStop.*\n/, ''), 0],
-    ['autoscaling:DescribeScheduledActions', { action: 'denied' }, GOOD_HOST, 0],
-    ['no findings; not checked: its scheduled actions', { action: 'denied' }, GOOD_HOST, 0],
+    ['autoscaling:DescribeScheduledActions', { action: 'denied' }, GOOD_HOST, 3],
     ['AWS denied autoscaling:DescribeScheduledActions', { action: 'denied', max: 12 }, ABRUPT, 1],
     ['cannot tell', { action: 'failing' }, GOOD_HOST, 3],
   ])('says "%s"', async (text, group, host, exit) => {

@@ -118,9 +118,9 @@ describe('another listener of the load balancer', () => {
     expect(changes()).toEqual([PLAIN, LISTENER]);
   });
 
-  it('is not searched for when access is denied', async () => {
+  it('is not assumed to be absent when access is denied', async () => {
     answer({ ...rules, DescribeListeners: xmlError('AccessDenied', 'no', 403) });
-    expect(await read()).toEqual({ ok: true, value: { side: 'blue', preview: null } });
+    expect(await read()).toMatchObject({ ok: false, error: expect.stringContaining('DescribeListeners') });
   });
 });
 
