@@ -102,9 +102,9 @@ const measureAll = async (options: Options, before: readonly Report[]): Promise<
   return await keep(played, commands);
 };
 
-/** A run is not comparable if it is shorter, or predates 0.5.0, which timed the faults and counted the kills. */
-const isIncomparable = ({ settings, offCapMs, result }: PlayedRun): boolean =>
-  settings !== undefined && (offCapMs < WATCH_S * 1_000 || (result !== null && !result.killed));
+/** A run is not comparable if it was watched for a shorter time. */
+const isIncomparable = ({ settings, offCapMs }: PlayedRun): boolean =>
+  settings !== undefined && offCapMs < WATCH_S * 1_000;
 
 /** Whether every run of the table was attempted. A run without a result counts, and the page shows it as such. */
 const isTableComplete = (report: Report): boolean => {
@@ -135,9 +135,7 @@ const main = async (argv: readonly string[]): Promise<number> => {
       ...(await Promise.all(options.from.map(readReport))),
     ];
     if (options.publish && before.flatMap(runsOf).some(isIncomparable)) {
-      throw new Error(
-        `--from has runs that were watched for less than ${WATCH_S} s, or that predate 0.5.0: omit --publish`,
-      );
+      throw new Error(`--from has runs that were watched for less than ${WATCH_S} s: omit --publish`);
     }
   } catch (error) {
     console.error(error instanceof Error ? error.message : error);

@@ -61,7 +61,7 @@ const resultSchema = v.strictObject({
   restartedAtMs: v.exactOptional(ms),
   /** When the desired number of members was healthy and in service again. */
   recoveredAtMs: maybeMs,
-  /** Since when all members have served without a break. Results before 0.5.0 have none. */
+  /** Since when all members have served without a break. */
   allServingAtMs: v.exactOptional(maybeMs),
   /** All calls from the scenario's start; `perSecond` as measured. */
   calls: v.strictObject({
@@ -93,36 +93,31 @@ const resultSchema = v.strictObject({
   forcedLogouts: count,
   /** The acknowledged writes that a later read did not show. Absent: none. */
   lostWrites: v.exactOptional(count),
-  /** What the fault cost the users (impact.ts). Results before 0.2.0 have none. */
-  impact: v.exactOptional(
-    v.strictObject({
-      /** The total length of all outages; `null`: requests still failed at the end. */
-      outageMs: maybeMs,
-      /** For how long no request had failed when the run ended. Results before 0.6.0 have none. */
-      calmMs: v.exactOptional(ms),
-      /** Requests that failed since the fault. */
-      failed: count,
-      /** Users who lost a session, whether or not a copy of it was left. */
-      loggedOut: count,
-      /** Other users whose session could not be read at the end. */
-      lockedOut: count,
-    }),
-  ),
+  /** What the fault cost the users (impact.ts). */
+  impact: v.strictObject({
+    /** The total length of all outages; `null`: requests still failed at the end. */
+    outageMs: maybeMs,
+    /** For how long no request had failed when the run ended. Some published results have none. */
+    calmMs: v.exactOptional(ms),
+    /** Requests that failed since the fault. */
+    failed: count,
+    /** Users who lost a session, whether or not a copy of it was left. */
+    loggedOut: count,
+    /** Other users whose session could not be read at the end. */
+    lockedOut: count,
+  }),
   acts: v.array(v.strictObject({ tMs: ms, kind: v.string(), target: v.string(), outcome: v.string() })),
   wronglyEvicted: count,
   wronglyKilled: count,
-  /**
-   * The members that Quorate or a watchdog killed or Auto Scaling terminated, with and without a fault. Results before
-   * 0.5.0 have none.
-   */
-  killed: v.exactOptional(v.strictObject({ faulty: count, healthy: count })),
+  /** The members that Quorate or a watchdog killed or Auto Scaling terminated, with and without a fault. */
+  killed: v.strictObject({ faulty: count, healthy: count }),
   /** The ids of the safety rules that were violated. */
   railsBroken: v.array(v.string()),
   /** The scenario's unmet expectations beyond remediation. */
   unexpected: v.exactOptional(v.array(v.string())),
   /**
    * The violations of the notification and status rules (lab/user-judge) in a run with Quorate. `atS` is in seconds
-   * from the fault. Only results of version 0.4 have a `knownCause`, which excuses the breach.
+   * from the fault.
    */
   breaches: v.exactOptional(
     v.array(
@@ -130,7 +125,6 @@ const resultSchema = v.strictObject({
         rule: v.custom<Rule>((rule) => typeof rule === 'string'),
         atS: v.number(),
         detail: v.string(),
-        knownCause: v.exactOptional(v.string()),
       }),
     ),
   ),

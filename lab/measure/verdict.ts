@@ -24,7 +24,7 @@ export const shortcomingsAgainst = (scenario: Scenario | undefined, result: Scen
     ...harm(result, scenario?.bringsBack === true),
     ...bulkLoss(result.bulkSessions?.lost ?? 0),
     ...(result.unexpected ?? []),
-    ...(result.breaches ?? []).filter(({ knownCause }) => knownCause === undefined).map(describeBreach),
+    ...(result.breaches ?? []).map(describeBreach),
   ];
 };
 

@@ -15,15 +15,9 @@ const PREFACE = [
   'Unless a section says otherwise, these figures come from the [lab](../lab/README.md): real Hazelcast members and real requests on one machine, behind an emulated AWS. None was measured on AWS.',
 ];
 
-/** Version 0.1.0 cites the former headings as the sources of audit findings. */
-const FORMER_ANCHORS = [
-  '<a id="at-a-glance"></a><a id="one-sick-member"></a><a id="beside-what-teams-have-today"></a>',
-];
-
 export const pageOf = (report: Report): string => {
   const sections = [
     PREFACE,
-    FORMER_ANCHORS,
     tableSection(report),
     METHOD,
     otherRunsSection(report),

@@ -63,8 +63,8 @@ const reportSchema = v.object({
   sessions: v.array(sessionSchema),
   startup: v.object({
     machine: machineSchema,
-    /** The prober's import time in each fresh process. Reports before 0.2.0 have none. */
-    proberImportMs: v.optional(v.array(v.number()), []),
+    /** The prober's import time in each fresh process. */
+    proberImportMs: v.array(v.number()),
   }),
   /** Absent in reports from before the recorder. */
   recorder: v.optional(

@@ -129,7 +129,6 @@ const headlineOf = (run: PlannedRun, done: number, remaining: readonly PlannedRu
 };
 
 const tale = (result: ScenarioResult): string => {
-  if (result.impact === undefined) return 'no figures';
   const { outageMs, loggedOut } = result.impact;
   const outage = outageMs === null ? 'not mitigated' : `${seconds(outageMs)} of outage`;
   const figures = `${outage}, ${result.calls.failed} failed requests, ${loggedOut} users logged out`;

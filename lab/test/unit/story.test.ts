@@ -43,6 +43,8 @@ const RESULT: ScenarioResult = {
   calls: { total: 2_534, failed: 312, perSecond: 60 },
   sessions: { before: 60, kept: 58, moved: 0, expired: 0, unreachable: 0, resurrected: 0, lost: 2 },
   forcedLogouts: 2,
+  impact: { outageMs: 13_200, failed: 312, loggedOut: 2, lockedOut: 0 },
+  killed: { faulty: 1, healthy: 0 },
   acts: [],
   wronglyEvicted: 0,
   wronglyKilled: 0,

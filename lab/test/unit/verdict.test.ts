@@ -43,9 +43,9 @@ describe('what a run must achieve', () => {
     ]);
   });
 
-  it("is no breach of the users' judge, except a known one", () => {
+  it("is no breach of the users' judge", () => {
     const breach = { rule: 'no-page', atS: 60, detail: 'no page followed' } as const;
-    const breaches = [breach, { ...breach, atS: 90, knownCause: 'an impact is forgotten' }];
+    const breaches = [breach];
     expect(shortcomings(remediated(13_000, { breaches }))).toEqual(['no-page at 60 s: no page followed']);
   });
 

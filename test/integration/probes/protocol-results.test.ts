@@ -7,11 +7,12 @@ import type { ResponsesByMember } from '../../../src/prober/evaluate/responses.t
 import { probeResultsOf, toEvaluatedRound } from '../../../src/prober/evaluate/results.ts';
 import { evaluatedRound } from '../../../src/prober/evaluated-round.ts';
 import { packedReply, readEvaluatedReply } from '../../../src/prober/protocol-results.ts';
-import { buildPreviousRelease, hasPreviousRelease } from '../../simulation/failover/previous-release.ts';
+import { buildPreviousRelease } from '../../simulation/failover/previous-release.ts';
 import { type LambdaEndpoint, lambdaEndpoint } from '../../support/aws/lambda-endpoint.ts';
 import * as w from '../../support/core/observations.ts';
 import { NO_EXTRA_PROBES } from '../../support/members/extra-probes.ts';
 import { fleetAt, healthy, MockMembers } from '../../support/members/members.ts';
+import { hasPreviousRelease } from '../../support/package/releases.ts';
 
 const nodes = new MockMembers();
 let endpoint: LambdaEndpoint | null = null;

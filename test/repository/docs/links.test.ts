@@ -1,6 +1,8 @@
-/** Checks that links resolve: between pages, in the code's output, and in the output of released versions. */
+/** Checks that links resolve: between pages, in the code's output, and in the output of the previous release. */
+import { execFileSync } from 'node:child_process';
 import { existsSync, globSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { hasPreviousRelease, PREVIOUS_RELEASE } from '../../support/package/releases.ts';
 import { anchorOf, fileOf, headingsOf, linksOf, PAGES, read } from './manual.ts';
 
 const resolves = (link: string): boolean => {
@@ -14,9 +16,6 @@ const isFound = (page: string, name: string | undefined): boolean =>
   (name === undefined ||
     headingsOf(page).includes(name) ||
     [`\n| ${name} |`, `\n| \`${name}\` |`].some((row) => read(page).includes(row)));
-
-/** Whether the page still has the anchor of a section that was renamed or moved. */
-const keepsAnchor = (page: string, name: string): boolean => read(page).includes(`<a id="${anchorOf(name)}"></a>`);
 
 describe('links between pages', () => {
   it.each(PAGES)('resolve in %s', (page) => {
@@ -44,49 +43,37 @@ describe('links between pages', () => {
   });
 });
 
-it('keeps the FAQ, to which the READMEs of released versions link', () => {
-  expect(resolves('docs/faq.md')).toBe(true);
-});
+interface Reference {
+  readonly page: string;
+  readonly name: string | undefined;
+  readonly anchor: string | undefined;
+}
+
+/** The references to the manual in a file's text. */
+const referencesIn = (text: string): readonly Reference[] =>
+  [...text.matchAll(/(docs\/[\w/-]+\.md)(?:, "([^"]+)"|, (\w+)'|#([\w-]+))?/g)].map(
+    ([, page = '', quoted, word, anchor]) => ({ page, name: quoted ?? word, anchor }),
+  );
+
+const expectToResolve = (text: string): void => {
+  const references = referencesIn(text);
+  const broken = references.filter(({ page, name, anchor }) =>
+    anchor === undefined ? !isFound(page, name) : !resolves(`${page}#${anchor}`),
+  );
+
+  expect(references.length).toBeGreaterThan(20);
+  expect(broken).toEqual([]);
+};
 
 describe('links in messages, alarms and comments', () => {
   it('resolve', () => {
-    const files = globSync(['{src,handlers,infra}/**/*.{ts,cjs,yml,sh}', '*.yml']);
-    const references = files.flatMap((file) =>
-      [...read(file).matchAll(/(docs\/[\w/-]+\.md)(?:, "([^"]+)"|, (\w+)'|#([\w-]+))?/g)].map(
-        ([, page = '', quoted, word, anchor]) => ({ file, page, name: quoted ?? word, anchor }),
-      ),
-    );
-    const broken = references.filter(({ page, name, anchor }) =>
-      anchor === undefined ? !isFound(page, name) : !resolves(`${page}#${anchor}`),
-    );
-
-    expect(references.length).toBeGreaterThan(20);
-    expect(broken).toEqual([]);
+    expectToResolve(globSync(['{src,handlers,infra}/**/*.{ts,cjs,yml,sh}', '*.yml']).map(read).join('\n'));
   });
 
-  it.each([
-    ['README.md', ['Stop it']],
-    ['docs/runbook.md', ['silent', 'blind', 'quorum at risk', 'users fail', 'undelivered']],
-    ['docs/runbook.md', ['Pause with the AWS CLI']],
-    ['docs/cost.md', ['Low-cost mode']],
-    ['docs/deploy.md', ['Hazelcast', 'Hosts']],
-    ['docs/frameworks.md', ['Apereo CAS']],
-    ['docs/how-it-works.md', ['Drain, restart, replace', 'Restarting members']],
-    ['docs/safety.md', ['The profile fast', 'The rules']],
-    ['docs/failover.md', ['Experimental routing', 'Session snapshots']],
-    ['docs/security.md', ['Entry points']],
-    ['docs/troubleshooting.md', ['Notifications']],
-    ['docs/tuning.md', ['Raise the backup count', 'Recommended settings', 'Why not just tune Hazelcast?']],
-    ['docs/runbook.md', ['prober', 'Alarms', 'Stuck', 'I5', 'I11']],
-  ])('of released versions still resolve in %s: %j', (page, names) => {
-    expect(names.filter((name) => !isFound(page, name))).toEqual([]);
-  });
-
-  it.each([
-    ['docs/deploy.md', ['What it needs', 'What Quorate needs from your Hazelcast']],
-    ['docs/deploy.md', ['Who is told', 'Who may do what', 'Cost']],
-    ['docs/benchmarks.md', ['At a glance', 'One sick member', 'Beside what teams have today']],
-  ])('of released versions keep their anchors in %s: %j', (page, names) => {
-    expect(names.filter((name) => !keepsAnchor(page, name))).toEqual([]);
+  // A deployed release keeps printing its links. Its comments are left out, because no user sees them.
+  it.runIf(hasPreviousRelease)('of the previous release still resolve', () => {
+    const args = ['grep', '-h', 'docs/', PREVIOUS_RELEASE.commit, '--', 'src', 'handlers', 'infra', '*.yml'];
+    const lines = execFileSync('git', args, { encoding: 'utf8' }).split('\n');
+    expectToResolve(lines.filter((line) => !/^\s*(\/?\*|\/\/|#)/.test(line)).join('\n'));
   });
 });

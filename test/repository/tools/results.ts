@@ -33,6 +33,8 @@ export const remediated = (mitigatedMs: number, other: Partial<ScenarioResult> =
     lost: 0,
   },
   forcedLogouts: 0,
+  impact: { outageMs: mitigatedMs, failed: 400, loggedOut: 0, lockedOut: 0 },
+  killed: { faulty: 0, healthy: 0 },
   acts: [],
   wronglyEvicted: 0,
   wronglyKilled: 0,

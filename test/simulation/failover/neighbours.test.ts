@@ -5,13 +5,14 @@
 import { beforeAll, describe, expect, inject, it } from 'vitest';
 import { runLoop } from '../../../src/controller/loop.ts';
 import { activeGroupState, type State } from '../../../src/core/model/state.ts';
+import { hasPreviousRelease } from '../../support/package/releases.ts';
 import { afterAction, command, event, FAULTS, inPhase, once } from '../stories/faults.ts';
 import { endingOf } from '../stories/play.ts';
 import { story } from '../stories/story.ts';
 import { drive, type Script } from '../world/drive.ts';
 import { at, type Trouble } from '../world/faults.ts';
 import type { Stage } from '../world/stage.ts';
-import { hasPreviousRelease, loopOfPreviousRelease } from './previous-release.ts';
+import { loopOfPreviousRelease } from './previous-release.ts';
 
 const { hang, crash } = FAULTS;
 const TWO_HANG = [hang(2), hang(3)];

@@ -2,7 +2,7 @@
  * Builds the controller of the previous release from the git history, so that its handling of today's rows is tested
  * rather than assumed.
  */
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { mkdtempSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -14,9 +14,6 @@ import { OTHER_COLUMNS } from '../../support/fakes/memory-store.ts';
 import { PREVIOUS_RELEASE } from '../../support/package/releases.ts';
 
 const { commit } = PREVIOUS_RELEASE;
-
-/** Whether the release's commit is available. It is missing from a shallow clone or a source archive. */
-export const hasPreviousRelease = spawnSync('git', ['cat-file', '-e', `${commit}:src`]).status === 0;
 
 const EXPORTS = `export { runLoop } from './src/controller/loop.ts';
   export { rowOf, textOfState } from './src/controller/state-row.ts';

@@ -5,7 +5,8 @@
 import { beforeAll, describe, expect, inject, it } from 'vitest';
 import { runLoop } from '../../../src/controller/loop.ts';
 import type { State } from '../../../src/core/model/state.ts';
-import { hasPreviousRelease, loopOfPreviousRelease } from '../failover/previous-release.ts';
+import { hasPreviousRelease } from '../../support/package/releases.ts';
+import { loopOfPreviousRelease } from '../failover/previous-release.ts';
 import { command, event, FAULTS, once, poolFills } from '../stories/faults.ts';
 import { actionsOf, endingOf } from '../stories/play.ts';
 import { story } from '../stories/story.ts';

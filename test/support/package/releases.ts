@@ -7,6 +7,9 @@ import { once } from './once.ts';
 /** The only release that must work beside this version. Each release replaces it with itself. */
 export const PREVIOUS_RELEASE = { version: '0.8.0', commit: 'ae731bbd' } as const;
 
+/** Whether the release's commit is available. It is missing from a shallow clone or a source archive. */
+export const hasPreviousRelease = spawnSync('git', ['cat-file', '-e', `${PREVIOUS_RELEASE.commit}:src`]).status === 0;
+
 /**
  * @returns a checkout of the commit, which shares this checkout's dependencies
  * @throws Error if the commit is missing. A skipped test would let a release break the previous one unnoticed.

@@ -58,7 +58,7 @@ export const cellOf = (runs: readonly PlayedRun[], row: Row, column: Column): Ce
     .filter((run) => run.controller === column.controller && run.settings === column.settings)
     .flatMap(({ result }) => result ?? []);
   if (results.every(({ impact }) => impact === undefined)) return undefined;
-  const kills = results.flatMap(({ killed }) => (killed ? killed.healthy + (row.isTransient ? killed.faulty : 0) : []));
+  const kills = results.map(({ killed }) => killed.healthy + (row.isTransient ? killed.faulty : 0));
   return {
     results,
     loggedOut: rangeOf(results.map(loggedOutIn)),

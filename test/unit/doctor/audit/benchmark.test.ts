@@ -65,7 +65,7 @@ const MEASURED = Object.entries(FAULTS).flatMap(([scenario, fault]) =>
 
 it.each(MEASURED)('predicts the outage of %s in the column %s', (_, __, { fault, column, result }) => {
   // The model ends with the mitigation. A single write can time out later, when a member joins or is terminated.
-  const { outageMs: allMs } = result.impact!;
+  const { outageMs: allMs } = result.impact;
   const outageMs = allMs === null ? null : Math.min(allMs, result.mitigatedAtMs! - result.faultAtMs!);
 
   const predictedS = worstCase(settingsOf(column, result), fault).relievedS ?? Number.POSITIVE_INFINITY;
