@@ -4,6 +4,7 @@
  */
 import * as v from 'valibot';
 import { evaluateOnce, loadRow, observeOnce, type Watchable } from '../controller/evaluate-once.ts';
+import { commandsReportForPrevious } from '../controller/previous-release.ts';
 import { readableMembersOf } from '../core/failover/sessions.ts';
 import type { InstanceId } from '../core/model/observed/identity.ts';
 import { type CommandsReport, commandsReportOf } from '../views/commands.ts';
@@ -71,7 +72,7 @@ const runQuery = async (query: Query, fleet: Watchable): Promise<QueryReply> => 
       return { ok: true, kind, report };
     }
     case 'orders':
-      return { ok: true, kind, report: commandsReportOf(fleet.name, await loadRow(fleet)) };
+      return { ok: true, kind, report: commandsReportForPrevious(commandsReportOf(fleet.name, await loadRow(fleet))) };
     case 'plan': {
       const evaluation = await evaluateOnce(fleet);
       return { ok: true, kind, report: planOf(evaluation, await manualPlanOf(evaluation, fleet.deps.cli)) };

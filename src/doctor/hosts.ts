@@ -95,7 +95,6 @@ const restartProblems = (
   return [failed('restart', detail, `${restartFix}; or ${off}, ${REDEPLOY}`)];
 };
 
-/** Older documents report neither setting, and get no warning. */
 const unitWarnings = (
   { member: { service } }: Fleet,
   { boot, tracked }: Readonly<Record<string, string>>,

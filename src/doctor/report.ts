@@ -29,7 +29,7 @@ export const Check = v.object({
    */
   id: v.string(),
   status: CheckStatus,
-  /** Absent for other statuses, and in reports of version 0.5 and older. */
+  /** Absent for other statuses. */
   kind: v.exactOptional(CheckKind),
   detail: v.string(),
   /** How to fix the problem. Every failed check has this field. */
@@ -40,8 +40,6 @@ export const Check = v.object({
   atMs: v.exactOptional(v.number()),
   /** The check does not affect the verdict, although it has not passed. */
   isNotApplicable: v.exactOptional(v.literal(true)),
-  /** Shadow mode rules the check out. `isNotApplicable` is set too. */
-  isShadow: v.exactOptional(v.literal(true)),
   /** The check was not run because a read failed, and another try may succeed. Absent if AWS denied the read. */
   isTransient: v.exactOptional(v.literal(true)),
 });
@@ -105,11 +103,7 @@ export const notConfigured = (id: string, detail: string): Check => ({
   kind: 'not-configured',
 });
 
-export const ruledOutByShadow = (id: string, detail: string): Check => ({
-  ...warning(id, detail),
-  kind: 'shadow',
-  isShadow: true,
-});
+export const ruledOutByShadow = (id: string, detail: string): Check => ({ ...warning(id, detail), kind: 'shadow' });
 
 /** The problems, or one passed check if there are none. */
 export const orPassed = (problems: readonly Check[], id: string, detail: string): readonly Check[] =>

@@ -46,7 +46,7 @@ export const answerDoctor = async (
       ok: true,
       report,
       configuration: configurationOf(doctor.fleet, doctor.deployment, names),
-      // This flag is not part of the configuration, where the CLI of an earlier version would report it as a difference.
+      // This flag is not part of the configuration, where the CLI of the previous release would report it as a difference.
       isStartupGraceSet: doctor.fleet.policy.isStartupGraceSet === true,
     };
   } catch (error) {

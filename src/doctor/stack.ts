@@ -75,7 +75,7 @@ export const checkStack = async (doctor: Doctor, signal: AbortSignal): Promise<r
   return CAPABILITIES.flatMap((capability) => {
     const needed = resources.filter((each) => neededBy(each) === capability);
     return [...Map.groupBy(needed, channelOf)].flatMap(([channel, group]) => {
-      const found = group.flatMap((each) => problems.get(each) ?? []).flatMap(withEarlierId);
+      const found = group.flatMap((each) => problems.get(each) ?? []);
       const checks =
         channel === undefined
           ? orPassed(found, 'stack', `${count(group.length, 'resource')} as deployed`)
@@ -84,12 +84,6 @@ export const checkStack = async (doctor: Doctor, signal: AbortSignal): Promise<r
     });
   });
 };
-
-/** Programs written for 0.2.0 know a failure of the mail rule by the id `rule`, and later ones by its logical ID. */
-const withEarlierId = (check: Check): readonly Check[] =>
-  check.id === 'stack:PeopleRule' && check.status === 'failed'
-    ? [check, { ...check, id: 'rule', detail: 'mails depend on that rule' }]
-    : [check];
 
 /**
  * Deploying again does not repair a manual change, because CloudFormation updates only what differs between the old and

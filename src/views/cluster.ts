@@ -8,8 +8,8 @@ import type { Briefing } from './briefing/briefing.ts';
 
 export const ClusterJson = v.object({
   condition: v.string(),
-  /** The condition as text shows it. Absent if the deployed functions are of an earlier version. */
-  label: v.exactOptional(v.string()),
+  /** The condition as text shows it. */
+  label: v.string(),
   meaning: v.string(),
   because: v.string(),
 });
@@ -21,7 +21,6 @@ export const clusterJsonOf = ({ cluster, state, symptoms }: StepResult): v.Infer
   because: withDegradedMembers(cluster.because, state.summary),
 });
 
-/** Absent if the deployed functions are of an earlier version. */
-export const BriefingJson = v.exactOptional(
-  v.custom<Briefing>((value) => v.is(v.looseObject({ users: v.looseObject({}), activity: v.looseObject({}) }), value)),
+export const BriefingJson = v.custom<Briefing>((value) =>
+  v.is(v.looseObject({ users: v.looseObject({}), activity: v.looseObject({}) }), value),
 );

@@ -55,14 +55,13 @@ export const CommandsReport = v.object({
   fleet: v.string(),
   /** Oldest first. */
   orders: list(CommandView),
-  /** The newest eviction. `evictions` lists all unfinished evictions. */
-  inFlight: v.nullable(EvictionView),
-  evictions: v.optional(list(EvictionView), []),
+  /** The unfinished evictions, oldest first. */
+  evictions: list(EvictionView),
   /** The graceful replacement in progress. */
   retirement: v.nullable(v.object({ instanceId: v.string(), phase: v.string() })),
   /** The restarts in progress, each with a human-readable description. */
-  restarts: v.optional(list(v.object({ instanceId: v.string(), words: v.string() })), []),
-  failover: v.optional(v.nullable(FailoverView), null),
+  restarts: list(v.object({ instanceId: v.string(), words: v.string() })),
+  failover: v.nullable(FailoverView),
   lastTickMs: v.nullable(v.number()),
 });
 export type CommandsReport = v.InferOutput<typeof CommandsReport>;
@@ -92,7 +91,6 @@ export const commandsReportOf = (fleet: string, { state, orders }: Row): Command
         atMs,
       })),
     ],
-    inFlight: evictions.at(-1) ?? null,
     evictions,
     retirement:
       retirement === null ? null : { instanceId: retirement.instanceId, phase: REPLACEMENT_PHASES[retirement.phase] },

@@ -47,7 +47,7 @@ const Streak = v.object({
 const MemberExplanation = v.object({
   instanceId: v.string(),
   address: v.string(),
-  /** Absent if AWS no longer lists the instance, or the deployed functions are of an earlier version. */
+  /** Absent if AWS no longer lists the instance. */
   zone: v.exactOptional(v.string()),
   condition: v.string(),
   meaning: v.string(),
@@ -68,13 +68,10 @@ const MemberExplanation = v.object({
   aws: list(v.string()),
   /** The safety rules that would block the member's eviction now. */
   holds: list(BlockJson),
-  /** Quorate wants to remove the member, so those rules matter. Absent if the deployed functions are of an earlier version. */
-  isRemovalWanted: v.exactOptional(v.boolean()),
-  /**
-   * The data that would be lost if the member were evicted. Absent if the deployed Lambda functions are of an earlier
-   * Quorate version.
-   */
-  expectedLoss: v.optional(v.string()),
+  /** Quorate wants to remove the member, so those rules matter. */
+  isRemovalWanted: v.boolean(),
+  /** The data that would be lost if the member were evicted. */
+  expectedLoss: v.string(),
   next: v.string(),
 });
 export type MemberReport = v.InferOutput<typeof MemberExplanation>;

@@ -12,8 +12,7 @@ import { ReportVerdict, worstOf } from './verdict.ts';
 const ProbedMember = v.object({
   instanceId: v.string(),
   address: v.string(),
-  /** Absent if the deployed functions are of an earlier version. */
-  zone: v.exactOptional(v.string()),
+  zone: v.string(),
   /**
    * The result of this probe round alone. It is not a diagnosis: a member is diagnosed as unhealthy only after it has
    * kept failing for its whole tolerance period.

@@ -77,14 +77,7 @@ export const statusCaveats = ({
 const failoverOf = (state: State | null) => {
   if (state === null || state.failover === null) return null;
   const other = state.sides[oppositeGroup(state.active)];
-  // The JSON report always has these three fields, because scripts read them in every phase. The stored failover has
-  // them only during a rollback, so these are the defaults.
-  const always = {
-    undoneFor: null,
-    abortedFor: null,
-    isSwitchAsked: state.failover.phase === 'switch',
-  };
-  return { ...always, ...state.failover, side: other.lastTickMs === 0 ? null : other };
+  return { ...state.failover, side: other.lastTickMs === 0 ? null : other };
 };
 
 export const statusReport = (status: FleetStatus) => {
@@ -125,7 +118,6 @@ export const statusReport = (status: FleetStatus) => {
       sinceMs: member.conditionSinceMs,
     })),
     seats: group?.seats ?? [],
-    inFlight: evictions.at(-1) ?? null,
     evictions,
     retirement: state?.retirement ?? null,
     restarts: state?.restarts ?? [],

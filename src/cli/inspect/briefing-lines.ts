@@ -35,5 +35,5 @@ export const stepLines = (label: string, step: Step, flags: string, running = ''
 };
 
 /** For commands that have more to say than `status`: the briefing only if something is wrong. */
-export const problemLines = (briefing: Briefing | undefined, flags: string, running: string): readonly string[] =>
-  briefing === undefined || briefing.problem === null ? [] : [...briefingLines(briefing, flags, running), ''];
+export const problemLines = (briefing: Briefing, flags: string, running: string): readonly string[] =>
+  briefing.problem === null ? [] : [...briefingLines(briefing, flags, running), ''];

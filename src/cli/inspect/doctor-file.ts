@@ -10,7 +10,7 @@ import { commandLine, type GlobalOptions, readAllFleets } from '../shared/option
 const ID = 'fleets-file';
 const DoctorConfigurationResponse = v.object({
   configuration: Configuration,
-  isStartupGraceSet: v.optional(v.boolean()),
+  isStartupGraceSet: v.boolean(),
 });
 
 /** A default startup grace yields to the group's grace period, so it differs from the same value in the fleets file. */
@@ -29,22 +29,21 @@ export const checkFile = (options: GlobalOptions, fleet: string, reply: unknown)
     return notConfigured(ID, 'no fleets file of this deployment is here');
   const deploy = commandLine('deploy', options);
   const parsed = v.safeParse(DoctorConfigurationResponse, reply);
-  if (!parsed.success) return notChecked(ID, `an earlier version is deployed: ${deploy}`);
+  if (!parsed.success) return notChecked(ID, `the deployment did not report its configuration: ${deploy}`);
   try {
     const all = readAllFleets(file);
     const localFleet = all.find(({ name }) => name === fleet);
     const names = all.map(({ name }) => name);
     const isSetInFile = localFleet?.policy.isStartupGraceSet === true;
-    // An earlier version does not say whether its file sets the grace, so only the values can be compared.
     const { configuration, isStartupGraceSet } = parsed.output;
     const differences =
       localFleet === undefined
         ? [`fleet ${fleet} is deployed, but not in the file`]
         : differencesOf(
-            withoutDefaultGrace(configuration, isStartupGraceSet ?? true),
+            withoutDefaultGrace(configuration, isStartupGraceSet),
             withoutDefaultGrace(
               configurationOf(localFleet, readDeployment(file, { anyNumber: true }), names),
-              isSetInFile || isStartupGraceSet === undefined,
+              isSetInFile,
             ),
           );
     if (differences.length === 0) return passed(ID, 'the deployment matches it');

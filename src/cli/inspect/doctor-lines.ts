@@ -30,12 +30,7 @@ export type DoctorResult =
 
 type Outcome = Exclude<CheckStatus, 'not-checked'> | CheckKind;
 
-/** Reports of version 0.5 and older have no `kind`, and do not tell a warning from an unused feature. */
-const outcomeOf = ({ status, kind, isShadow, isNotApplicable }: Check): Outcome => {
-  if (status !== 'not-checked') return status;
-  if (isShadow === true) return 'shadow';
-  return kind ?? (isNotApplicable === true ? 'warning' : 'could-not-check');
-};
+const outcomeOf = ({ status, kind = 'could-not-check' }: Check): Outcome => (status === 'not-checked' ? kind : status);
 
 const WORST_FIRST: readonly Outcome[] = ['failed', 'could-not-check', 'warning', 'shadow', 'not-configured', 'ok'];
 

@@ -45,7 +45,7 @@ export const evictionLines = (
       : safetyBlockLines('blocked by', holds, atMs)),
     ...labelled('by itself', next),
     ...labelled('would do', `kill the member of ${instanceId}, and replace its instance`),
-    ...labelled('would lose', expectedLoss ?? 'unknown'),
+    ...labelled('would lose', expectedLoss),
     ...labelled('member', `${paintMember(terminal, condition, suspected)}: ${because}`),
   ]),
 ];

@@ -51,7 +51,7 @@ const headingLines = (member: MemberReport, nowMs: number, terminal: Terminal): 
 
 const memberLines = (member: MemberReport, nowMs: number, terminal: Terminal): readonly string[] => {
   const { meaning, because, evidence, streaks, lists } = member;
-  const isQuiet = !(member.isRemovalWanted ?? !isWell(member)) || (member.holds.length === 0 && streaks.length === 0);
+  const isQuiet = !member.isRemovalWanted || (member.holds.length === 0 && streaks.length === 0);
   return [
     ...headingLines(member, nowMs, terminal),
     ...labelled('next', member.next),

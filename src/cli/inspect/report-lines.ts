@@ -14,13 +14,11 @@ import { paintCondition } from './colours.ts';
 
 interface ReportHeading {
   readonly fleet: string;
-  readonly cluster: { readonly condition: string; readonly label?: string; readonly because: string };
+  readonly cluster: { readonly label: string; readonly because: string };
 }
 
 export const headLines = ({ fleet, cluster }: ReportHeading, terminal: Terminal): readonly string[] =>
-  wrapped(
-    `${paint(terminal, 'bold', fleet)}  ${paintCondition(terminal, cluster.label ?? cluster.condition)}: ${cluster.because}`,
-  );
+  wrapped(`${paint(terminal, 'bold', fleet)}  ${paintCondition(terminal, cluster.label)}: ${cluster.because}`);
 
 export const memberHeading = (
   { instanceId, address, zone = '' }: Readonly<{ instanceId: string; address: string; zone?: string }>,

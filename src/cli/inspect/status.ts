@@ -10,10 +10,9 @@ import { loadBackupReading } from '../../controller/backup-reading.ts';
 import { StateUnreadable, StoreUnavailable } from '../../controller/errors.ts';
 import { isLive } from '../../controller/lease.ts';
 import { readRecord } from '../../doctor/record.ts';
-import { span } from '../../text/span.ts';
-import { describeBriefing, statusBriefingOf } from '../../views/briefing/briefing.ts';
+import { statusBriefingOf } from '../../views/briefing/briefing.ts';
 import { pending, readinessOf } from '../../views/readiness.ts';
-import { type FleetStatus, statusOf, tickAgeOf, withMemoryCaveats } from '../../views/status.ts';
+import { type FleetStatus, statusOf, withMemoryCaveats } from '../../views/status.ts';
 import { severityOf, statusReport, statusVerdict } from '../../views/status-report.ts';
 import { type ReportVerdict, worstOf } from '../../views/verdict.ts';
 import { printResult } from '../shared/answer.ts';
@@ -128,13 +127,10 @@ const withShadowScore = async (info: FleetStatus, store: OpenStore['store']): Pr
   }
 };
 
-/**
- * Builds the JSON output. Its `situation` field holds what Quorate is doing and what the operator should do, so that
- * paging integrations can show the same advice that the text output begins with.
- */
+/** Builds the JSON output. Its `briefing` lets a paging integration show the advice that the text output begins with. */
 const reportOf = (info: DetailedStatus) => ({
   ...statusReport(info),
-  ...briefingFields(info),
+  briefing: statusBriefingOf(info),
   ...(typeof info.shadow === 'object' && {
     shadow: { ...info.shadow, watchedMs: info.state?.summary?.shadowWatchedMs ?? null },
   }),
@@ -235,16 +231,4 @@ const load = async (
   } finally {
     close();
   }
-};
-
-/** `situation` is the short form that scripts have always had. */
-const briefingFields = (info: FleetStatus) => {
-  const briefing = statusBriefingOf(info);
-  const { step } = briefing;
-  const ageMs = tickAgeOf(info);
-  const now = `${describeBriefing(briefing)}${ageMs === null ? '' : ` (as of ${span(ageMs)} ago)`}`;
-  return {
-    situation: { now, you: step && { command: step.command, why: step.text } },
-    briefing,
-  };
 };

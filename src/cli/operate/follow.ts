@@ -54,13 +54,6 @@ export const follow = async (
   return refusal('unknown', 'stopped waiting: the action continues, see npx --no-install quorate status');
 };
 
-/**
- * The evictions in progress. A deployed function of an earlier version sends no list, only the newest eviction in
- * `inFlight`.
- */
-const evictionsIn = ({ inFlight, evictions }: CommandsReport): readonly EvictionView[] =>
-  evictions.length > 0 || inFlight === null ? evictions : [inFlight];
-
 const progressOf = (report: CommandsReport, requestId: string): readonly string[] => {
   const { orders, failover } = report;
   const command = orders.find(({ id }) => id === requestId);
@@ -69,7 +62,7 @@ const progressOf = (report: CommandsReport, requestId: string): readonly string[
   if (failover !== null && failover.orderId === requestId) return [failoverLine(failover)];
   const restart = report.restarts.find(({ instanceId }) => instanceId === command.instanceId);
   if (restart !== undefined) return [restart.words];
-  const eviction = evictionsIn(report).find(({ instanceId }) => instanceId === command.instanceId);
+  const eviction = report.evictions.find(({ instanceId }) => instanceId === command.instanceId);
   return eviction === undefined ? [`${command.status}: ${command.detail}`] : evictionProgressLines(eviction);
 };
 
@@ -100,9 +93,7 @@ const completionOf = (report: CommandsReport, requestId: string, nowMs: number):
   const isInProgress =
     command.instanceId === null
       ? failover?.orderId === requestId
-      : [...evictionsIn(report), ...report.restarts, retirement].some(
-          (each) => each?.instanceId === command.instanceId,
-        );
+      : [...report.evictions, ...report.restarts, retirement].some((each) => each?.instanceId === command.instanceId);
   return command.status === 'waiting' || command.instanceId === RETAINED_GROUP || isInProgress
     ? null
     : refusal('unknown', 'the action is no longer in progress: see npx --no-install quorate explain');

@@ -26,17 +26,13 @@ import { type ActionOptions, assertValid, confirm, DECISION_TIMEOUT_MS } from '.
 /** The part of the deployed version's status that the loop needs. */
 const Status = v.object({
   lastTickMs: v.nullable(v.number()),
-  /** Absent before version 0.6, which also cannot refuse to kill a member that has failed meanwhile. */
-  readiness: v.optional(Readiness),
+  readiness: Readiness,
   mode: v.nullable(v.string()),
   pause: v.nullable(v.object({ by: v.string() })),
   kept: v.array(v.object({ reason: v.string() })),
-  nodes: v.array(v.object({ instanceId: v.string(), condition: v.string(), isMaster: v.optional(v.boolean()) })),
-  evictions: v.optional(v.array(v.object({ instanceId: v.string() })), []),
-  restarts: v.optional(
-    v.array(v.object({ instanceId: v.string(), orderId: v.nullable(v.string()), phase: v.string() })),
-    [],
-  ),
+  nodes: v.array(v.object({ instanceId: v.string(), condition: v.string(), isMaster: v.boolean() })),
+  evictions: v.array(v.object({ instanceId: v.string() })),
+  restarts: v.array(v.object({ instanceId: v.string(), orderId: v.nullable(v.string()), phase: v.string() })),
 });
 type Status = v.InferOutput<typeof Status>;
 
@@ -172,7 +168,7 @@ const untilSafe = async (round: Round): Promise<Status | ApiRefusal> => {
     if (failed !== undefined)
       return { lastTickMs: null, readiness: final('unhealthy', `${failed} has failed after its restart`) };
     const isOver = round.restarted.length > 0 && round.remaining.length === 0;
-    return { lastTickMs: reply.lastTickMs, readiness: (isOver ? reply.readiness : undefined) ?? readinessOf(reply) };
+    return { lastTickMs: reply.lastTickMs, readiness: isOver ? reply.readiness : readinessOf(reply) };
   };
   const { verdict, because, isFinal } = await untilReady(read, DEFAULT_WAIT.ms, round.terminal);
   if (verdict === 'fine' && last !== undefined) return last;
@@ -187,7 +183,6 @@ const askStatus = async ({ backend, fleet }: Pick<Round, 'backend' | 'fleet'>): 
 
 /** The controller would refuse a restart in these cases. A kept member would stop the loop only halfway through. */
 const readinessOf = ({ readiness, mode, pause, kept: [kept] }: Status): Readiness => {
-  if (readiness === undefined) return final('unhealthy', 'the deployed version is too old for --all: deploy this one');
   if (mode === 'shadow') return final('unhealthy', 'the fleet is in shadow mode');
   if (pause !== null) return final('unhealthy', `the fleet is paused by ${pause.by}`);
   return kept === undefined ? readiness : final('unhealthy', kept.reason);

@@ -1,6 +1,6 @@
 /** `quorate resume`: lifts the caller's pause. Other pauses are lifted only after the caller has seen who owns them. */
 
-import { isOwnedBy, pausesInForce } from '../../api/pause-list.ts';
+import { pausesInForce } from '../../api/pause-list.ts';
 import type { Paused } from '../../api/pauses.ts';
 import { type ApiRefusal, refusal } from '../../api/reply.ts';
 import type { Pause } from '../../core/model/observed/commands.ts';
@@ -45,11 +45,10 @@ const resumeOne = async (
   if (!reply.ok) return notResumed(refusedFor(reply, fleet, options), terminal);
   const matchesReason = ({ reason }: Pause): boolean => (reasonFilter.reason ?? reason) === reason;
   const lifted = [...reply.lifted];
-  // Lifts the pauses that CI jobs set: all of them if this is a CI job, otherwise only the caller's own. The request
-  // above may have missed the caller's own, because a pause function of an earlier version does not recognise it.
+  // A CI job lifts the pauses of all CI jobs, because the host in their owners' names changes between jobs.
   const ciPauses = pausesInForce(reply.pause, terminal.nowMs())
     .filter(matchesReason)
-    .filter((each) => each.isCi === true && (terminal.isCi === true || isOwnedBy(each, by)));
+    .filter((each) => each.isCi === true && terminal.isCi === true);
   for (const { atMs } of ciPauses) {
     reply = await client.change({ kind: 'resume', fleet, by, pausedAtMs: atMs });
     if (!reply.ok) return notResumed(refusedFor(reply, fleet, options), terminal);

@@ -13,7 +13,7 @@ export const ReplicationCheck = v.looseObject({
   member: Reached,
   /** The function can list the snapshot bucket; `null`: the fleet takes no snapshots. */
   bucket: v.nullable(Reached),
-  /** The function can decrypt the newest snapshot. Absent: there is none, or an earlier version answered. */
+  /** The function can decrypt the newest snapshot. Absent: there is none. */
   restore: v.exactOptional(Reached),
   /** The named maps in the order of the fleets file, then the cluster's other maps. */
   maps: v.variant('ok', [v.looseObject({ ok: v.literal(true), value: v.array(MapSize) }), Failed]),

@@ -28,7 +28,8 @@ const commandsReply = (status: string, failover: object | null, detail = 'done')
     report: {
       fleet: 'api',
       orders: [{ id: 'r-1', kind: 'move', instanceId: null, by: 'ops', status, detail, atMs: NOW_MS }],
-      inFlight: null,
+      evictions: [],
+      restarts: [],
       retirement: null,
       failover,
       lastTickMs: NOW_MS,

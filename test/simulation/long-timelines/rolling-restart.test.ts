@@ -150,17 +150,11 @@ describe('restart --all', () => {
     expect(targetsOf(played, 'stop')).toEqual(['i-2', 'i-3', 'i-1']);
   });
 
-  const olderVersion = (operator: Operator): void => {
-    operator.intercept = async (_, answer) =>
-      JSON.parse(JSON.stringify(await answer(), (key, value) => (key === 'readiness' ? undefined : value)));
-  };
-
   it.each<readonly [string, Partial<Script>, (operator: Operator) => void]>([
     ['some map entries have no backup', { backupCount: 0 }, () => {}],
     ['in shadow mode', { policy: { mode: 'shadow' } }, () => {}],
     ['paused by ops', {}, ({ stage }) => stage.inject(paused(0, 600))],
     ['i-1 is kept', {}, ({ stage }) => stage.inject({ at: at(), what: 'kept', nodes: [0], lastsMs: 600_000 })],
-    ['the deployed version is too old', {}, olderVersion],
   ])('begins nothing: %s', async (words, fleet, arrange) => {
     const played = await operate(fleet, async (operator) => {
       arrange(operator);

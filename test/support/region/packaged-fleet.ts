@@ -30,7 +30,7 @@ export interface Status {
   readonly cluster: { readonly condition: string } | null;
   readonly nodes: readonly { readonly instanceId: string; readonly condition: string }[];
   readonly seats: readonly { readonly instanceId: string | null }[];
-  readonly inFlight: { readonly instanceId: string } | null;
+  readonly evictions: readonly { readonly instanceId: string }[];
   readonly orders: readonly { readonly id: string; readonly status: string }[];
   readonly following?: { readonly group: string; readonly doubt: string | null };
   readonly lease: { readonly holder: string } | null;
@@ -99,9 +99,9 @@ export const startPackagedFleet = async (
       hosts.members().map((address) => bench.instances.all().findLast((each) => each.address === address)?.id ?? '?'),
     whole: async () => {
       await until(async () => {
-        const { cluster, seats, inFlight } = await status();
+        const { cluster, seats, evictions } = await status();
         const running = bench.instances.all().filter(({ group, state }) => group === GROUP && state === 'running');
-        const isQuorate = cluster?.condition === 'Quorate' && inFlight === null;
+        const isQuorate = cluster?.condition === 'Quorate' && evictions.length === 0;
         return isQuorate && [running, hosts.members(), seats].every(({ length }) => length === 3);
       });
     },

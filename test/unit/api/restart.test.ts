@@ -40,7 +40,7 @@ describe('the command', () => {
 
   it('is followed through its phases', async () => {
     const order = { id: 'r-1', kind: 'restart', instanceId: 'i-3', by: 'ops', atMs: 1 };
-    const report = { fleet: 'api', inFlight: null, retirement: null, lastTickMs: null };
+    const report = { fleet: 'api', evictions: [], failover: null, retirement: null, lastTickMs: null };
     const reports = [
       {
         orders: [{ ...order, status: 'accepted', detail: '' }],

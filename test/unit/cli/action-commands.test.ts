@@ -34,16 +34,20 @@ const ordersWith = (
           atMs: 1,
         },
       ],
-      inFlight:
+      restarts: [],
+      failover: null,
+      evictions:
         rungs.length === 0
-          ? null
-          : {
-              fence: 8,
-              instanceId: VICTIM,
-              startedAtMs: 1,
-              isOut: rungs.length > 2,
-              rungs: rungs.map(([rung, outcome]) => ({ rung, outcome, detail: '' })),
-            },
+          ? []
+          : [
+              {
+                fence: 8,
+                instanceId: VICTIM,
+                startedAtMs: 1,
+                isOut: rungs.length > 2,
+                rungs: rungs.map(([rung, outcome]) => ({ rung, outcome, detail: '' })),
+              },
+            ],
       retirement: null,
       lastTickMs,
     },

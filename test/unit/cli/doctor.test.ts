@@ -31,7 +31,7 @@ const replyWith = (evict: readonly Check[], configuration: object | null = DEPLO
   ];
   const about = { fleet: 'api', atMs: NOW_MS, tookMs: 1, mode, incident: null };
   const report = { ...about, verdict: verdictOf(capabilities), capabilities };
-  return { returns: { ok: true, report, configuration } };
+  return { returns: { ok: true, report, configuration, isStartupGraceSet: false } };
 };
 
 const HOSTS = passed('hosts', '3 hosts can kill and fence');
@@ -46,8 +46,6 @@ it.each([
     drift: 'policy.startupGrace is 5m in the file, but not set as deployed',
   },
   { deployed: true, policy: '{ startupGrace: 5m }', drift: null },
-  // An earlier version does not say whether its file sets the grace.
-  { deployed: undefined, policy: '{ startupGrace: 5m }', drift: null },
 ])('compares whether the startup grace is set: %j', ({ deployed, policy, drift }) => {
   const fileWith = (text: string): string =>
     newFile(
@@ -115,12 +113,6 @@ it.each<[string, Check, string, number]>([
   ['an unused feature', notConfigured('a', 'b'), 'OK: no check failed', 0],
   ['a warning', warning('a', 'b'), 'OK: no check failed, 1 warning', 0],
   ['a check that the set-up rules out', outOfReach('a', 'b'), 'OK: no check failed, 1 check could not be completed', 0],
-  [
-    'a warning of an earlier version',
-    { id: 'a', status: 'not-checked', detail: 'b', isNotApplicable: true },
-    'OK: no check failed, 1 warning',
-    0,
-  ],
   ['a skipped check', notChecked('a', 'b'), 'NOT CHECKED: 1 check could not be completed', 3],
   ['a failure', UNTAGGED, 'FAILED: 1 check failed', 1],
 ])('prints the verdict on %s last, in each mode', async (_, check, verdict, code) => {
@@ -181,7 +173,7 @@ it('names each difference between the fleets file and the deployment', async () 
 });
 
 it.each([
-  ['an earlier version', null, [], 3],
+  ['a reply without a configuration', null, [], 3],
   ['an invalid file', DEPLOYED, ['--fleets', newFile('fleets: { api: {} }'), ...PINNED], 3],
   ["another stage's file", DEPLOYED, ['--fleets', CHANGED, ...PINNED.with(1, 'test')], 0],
 ])('does not compare with %s', async (_, configuration, flags, code) => {

@@ -154,12 +154,11 @@ describe('quorate status', () => {
     const store = await watched({ summary }, { cluster: 'Degraded', clusterSinceMs: sinceMs, lastTickMs: atMs });
 
     const lines = (await quorate('status', '--store', store)).out.split('\n');
-    const { briefing, situation } = JSON.parse((await quorate('status', '--store', store, '--json')).out);
+    const { briefing } = JSON.parse((await quorate('status', '--store', store, '--json')).out);
 
     expect(lines[0]).toBe(head);
     expect(lines).toContainEqual(expect.stringContaining(users));
     expect([briefing.users.state, briefing.users.agoMs]).toEqual(['failing', agoMs]);
-    expect(situation.now.endsWith('(as of 11 s ago)')).toBe(agoMs !== undefined);
   });
 
   it('answers in JSON', async () => {
@@ -177,7 +176,7 @@ describe('quorate status', () => {
         { instanceId: 'i-0a1b2c3d4e5f60001', address: '10.77.1.4', condition: 'Healthy' },
         { instanceId: VICTIM },
       ],
-      inFlight: { fence: 7, instanceId: VICTIM },
+      evictions: [{ fence: 7, instanceId: VICTIM }],
       pause: null,
       lease: { holder: 'invocation-1' },
       caveats: [NO_FORECAST],

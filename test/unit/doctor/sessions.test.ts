@@ -23,7 +23,7 @@ it.each([
   } as unknown as CheckContext);
   const check = checks.find(({ id }) => id === 'restore' || id === 'snapshot');
 
-  expect(check?.isShadow ? 'shadow' : check?.status).toBe(expected);
+  expect(check?.kind === 'shadow' ? 'shadow' : check?.status).toBe(expected);
 });
 
 it.each([
