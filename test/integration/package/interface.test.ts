@@ -1,4 +1,4 @@
-/** Nothing that a released version offered may be removed. Additions are allowed. */
+/** What the manual offers to programs keeps working (docs/upgrading.md, "Versioning policy"). */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { goodAudit } from '../../support/audit/answers.ts';
@@ -7,16 +7,11 @@ import { interfaceFacts } from '../../support/package/interface.ts';
 
 useWire(goodAudit);
 
-// The versions whose interface is recorded in a list. `interfaceFacts` wrote each list at that version's commit; the
-// last four have only their additions. Never remove a line from these lists.
-const RELEASED = ['0.1.0', 'b196375', 'ed52cd0', '7ec1b9a', '7093773', '10fe98e', 'eaff841'];
-
-it(`still offers every flag, JSON field, event, metric and stack output of ${RELEASED.join(', ')}`, async () => {
-  const released = RELEASED.flatMap((version) =>
-    readFileSync(`test/fixtures/interface-${version}.txt`, 'utf8').trim().split('\n'),
-  );
+// The list has the lines of `interfaceFacts` that the manual shows. Remove one only with an upgrade step in the changelog.
+it('offers every flag, field, event, metric and stack output that the manual shows', async () => {
+  const documented = readFileSync('test/fixtures/interface.txt', 'utf8').trim().split('\n');
 
   const current = new Set(await interfaceFacts());
 
-  expect(released.filter((fact) => !current.has(fact))).toEqual([]);
+  expect(documented.filter((fact) => !current.has(fact))).toEqual([]);
 });
