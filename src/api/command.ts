@@ -12,7 +12,7 @@ import { QuorateError } from '../controller/errors.ts';
 import { loadRow, type Watchable } from '../controller/evaluate-once.ts';
 import type { Row } from '../controller/ports.ts';
 import { followedIn } from '../core/group-by-tag.ts';
-import { type OperatorCommand, RESTART_MEMBER, RETAINED_GROUP } from '../core/model/observed/commands.ts';
+import type { OperatorCommand } from '../core/model/observed/commands.ts';
 import type { InstanceId } from '../core/model/observed/identity.ts';
 import { activeGroupState, INITIAL_STATE, type State } from '../core/model/state.ts';
 import { type DecideContext, decide } from './decide.ts';
@@ -70,12 +70,12 @@ export const handleCommand = async (
       case 'abort':
       case 'retire': {
         const { kind, requestId: id, by, reason } = command;
-        const about = storedAs(kind, 'instanceId' in command ? command.instanceId : null);
+        const instanceId = 'instanceId' in command ? command.instanceId : null;
         const more = {
           ...('allowEmptyMaps' in command && command.allowEmptyMaps === true && { allowsEmptyMaps: true as const }),
           ...('onlyIfHealthy' in command && command.onlyIfHealthy === true && { onlyIfHealthy: true as const }),
         };
-        const operatorCommand = { id, ...about, ...more, by, reason, atMs: fleet.deps.clock.nowMs() };
+        const operatorCommand = { id, kind, instanceId, ...more, by, reason, atMs: fleet.deps.clock.nowMs() };
         return (await enqueueCommand(fleet, operatorCommand)) ?? (await decide(fleet, operatorCommand, context));
       }
       case 'notify':
@@ -88,20 +88,6 @@ export const handleCommand = async (
   } catch (error) {
     return storeRefusal(error);
   }
-};
-
-/**
- * The stored form of a command. `retire` and `restart` are stored as a `replace` with a placeholder instance id, so
- * that an older Quorate version can still parse the row, and then refuses the command.
- */
-const storedAs = (
-  kind: OperatorCommand['kind'] | 'retire' | 'restart',
-  instanceId: InstanceId | null,
-): Pick<OperatorCommand, 'kind' | 'instanceId' | 'member'> => {
-  if (kind === 'retire') return { kind: 'replace', instanceId: RETAINED_GROUP };
-  return kind === 'restart'
-    ? { kind: 'replace', instanceId: RESTART_MEMBER, member: instanceId ?? '' }
-    : { kind, instanceId };
 };
 
 const TEST_NOTIFICATION_SENT = 'a test notification was sent to every configured channel. It arrives within a minute';
@@ -145,11 +131,9 @@ const enqueueCommand = async (fleet: Watchable, operatorCommand: OperatorCommand
   const row = await loadRow(fleet);
   const known = matchByRequestId(row, operatorCommand);
   if (known !== 'new') return known === 'same' ? null : refusalForReusedId(operatorCommand);
-  const instanceId = operatorCommand.member ?? operatorCommand.instanceId;
+  const { instanceId } = operatorCommand;
   const foreign =
-    instanceId === null || instanceId === RETAINED_GROUP
-      ? null
-      : await refusalForForeignInstance(fleet, row.state ?? INITIAL_STATE, instanceId);
+    instanceId === null ? null : await refusalForForeignInstance(fleet, row.state ?? INITIAL_STATE, instanceId);
   if (foreign !== null) return foreign;
   await fleet.deps.store.addOrder(fleet.name, operatorCommand, AbortSignal.timeout(STORE_DEADLINE_MS));
   // Checks the row again, because another request may have stored a different command under the same id in the
@@ -171,7 +155,6 @@ const matchByRequestId = ({ orders, state }: Row, operatorCommand: OperatorComma
   const isSame =
     known.kind === operatorCommand.kind &&
     known.instanceId === operatorCommand.instanceId &&
-    known.member === operatorCommand.member &&
     (waiting === undefined || waiting.reason === operatorCommand.reason);
   return isSame ? 'same' : 'other';
 };

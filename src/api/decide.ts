@@ -113,13 +113,13 @@ const tryLoadRow = async (fleet: Watchable): Promise<Row | null> => {
   }
 };
 
-const isInProgress = (row: Row | null, { id, status, instanceId, member }: OperatorCommandRecord): boolean => {
+const isInProgress = (row: Row | null, { id, status, instanceId }: OperatorCommandRecord): boolean => {
   const state = row?.state ?? null;
-  if (instanceId === null) return state?.failover?.orderId === id;
   if (state?.retained?.retiring?.orderId === id) return true;
+  if (instanceId === null) return state?.failover?.orderId === id;
   if (restartsInProgress(state ?? {}).some(({ orderId }) => orderId === id)) return true;
   const busy = (state && inFlightOf(state)) ?? state?.retirement;
-  return status === 'accepted' && busy?.instanceId === (member ?? instanceId);
+  return status === 'accepted' && busy?.instanceId === instanceId;
 };
 
 const replyOf = ({ id }: OperatorCommand, decided: OperatorCommandRecord | null): CommandReply => {

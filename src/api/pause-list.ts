@@ -1,4 +1,5 @@
 /** Several operators may pause a fleet at once. No action is taken until every pause has expired or been lifted. */
+import { ownerOf, withCiMarks } from '../controller/previous-release.ts';
 import type { Pause } from '../core/model/observed/commands.ts';
 
 /**
@@ -10,22 +11,7 @@ const PAUSES_MAX = 8;
 /** The default reason of a pause. */
 export const NO_REASON = 'no reason given';
 
-/**
- * A request from CI appends this suffix to the caller's name (`by`). It cannot use a field of its own, because deployed
- * functions reject unknown fields. The suffix is also stored, because 0.2.0 recognises a pause from CI by nothing else.
- */
-export const CI_SUFFIX = ' (CI)';
-
-/** Removes the CI suffix from a name, so that the suffix never affects who owns a pause. */
-const ownerOf = (by: string): string => (by.endsWith(CI_SUFFIX) ? by.slice(0, -CI_SUFFIX.length) : by);
-
 export const isOwnedBy = (pause: Pause, by: string): boolean => ownerOf(pause.by) === ownerOf(by);
-
-/** Gives a pause from CI both marks. 0.2.0 stores only the suffix, and 0.3.0 only `isCi`. */
-const withCiMarks = (pause: Pause): Pause =>
-  pause.isCi === true || pause.by.endsWith(CI_SUFFIX)
-    ? { ...pause, by: `${ownerOf(pause.by)}${CI_SUFFIX}`, isCi: true }
-    : pause;
 
 /** The pauses that have not expired, latest expiry first. */
 export const pausesInForce = (pause: Pause | null, nowMs: number): readonly Pause[] =>
@@ -40,18 +26,15 @@ export const pausesInForce = (pause: Pause | null, nowMs: number): readonly Paus
  * and each of those may have its own `others`
  * (docs/runbook.md, "Pause with the AWS CLI").
  */
-const flattenPauses = ({ others = [], ...first }: Pause): readonly Pause[] => [
-  withCiMarks(first),
-  ...others.flatMap(flattenPauses),
-];
+const flattenPauses = ({ others = [], ...first }: Pause): readonly Pause[] => [first, ...others.flatMap(flattenPauses)];
 
 const endOf = ({ untilMs }: Pause): number => untilMs ?? Number.MAX_SAFE_INTEGER;
 
 const longestFirst = (one: Pause, other: Pause): number => endOf(other) - endOf(one);
 
 /**
- * Combines pauses into the stored form: the pause that expires last, with the rest in `others`. An older version that
- * ignores `others` thus stays paused for long enough.
+ * Combines pauses into the stored form: the pause that expires last, with the rest in `others`. The safety rules
+ * then need to read only the first.
  */
 export const pauseOf = (pauses: readonly Pause[]): Pause | null => {
   const [first, ...others] = pauses.toSorted(longestFirst);

@@ -28,6 +28,8 @@ export const PauseRequest = v.strictObject({
    * pause.
    */
   untilMs: v.nullable(Ms),
+  /** A CI job sends the request. */
+  isCi: v.exactOptional(v.literal(true)),
 });
 
 export const ResumeRequest = v.strictObject({
@@ -97,7 +99,7 @@ export interface Fleets {
 export type PauseReply = Paused | Fleets | ApiRefusal;
 
 export interface PauseDeps {
-  readonly store: Pick<StateStore, 'load' | 'setPause'>;
+  readonly store: Pick<StateStore, 'load' | 'loadPause' | 'setPause'>;
   readonly clock: Pick<Clock, 'nowMs'>;
 }
 
@@ -155,7 +157,7 @@ type PauseChangeResult = Paused | ApiRefusal | 'unwatched';
 
 /** @throws StoreUnavailable, StateUnreadable */
 export const pause = async (
-  { fleet, by, reason, untilMs }: v.InferOutput<typeof PauseRequest>,
+  { fleet, by, reason, untilMs, isCi }: v.InferOutput<typeof PauseRequest>,
   parts: PauseDeps,
 ): Promise<PauseChangeResult> => {
   const atMs = parts.clock.nowMs();
@@ -164,7 +166,7 @@ export const pause = async (
   }
   return await updatePause(fleet, parts, (known, state) => {
     const isChecked = state?.summary?.hasElbHealthChecks === true;
-    const next = withPause(known, { by, reason, atMs, untilMs });
+    const next = withPause(known, { by, reason, atMs, untilMs, ...(isCi && { isCi }) });
     return next === 'tooMany'
       ? refusal('refused', `resume one first: fleet ${fleet} has the maximum number of pauses`)
       : {
@@ -219,7 +221,8 @@ const updatePause = async (
   next: (known: Pause | null, state: Row['state']) => Paused | ApiRefusal,
 ): Promise<PauseChangeResult> => {
   for (let tries = 0; tries < ATTEMPTS_MAX; tries += 1) {
-    const { version, state, pause: known } = await store.load(fleet, AbortSignal.timeout(STORE_DEADLINE_MS));
+    const deadline = AbortSignal.timeout(STORE_DEADLINE_MS);
+    const { version, state, pause: known } = await (store.loadPause?.(fleet, deadline) ?? store.load(fleet, deadline));
     if (version === 0) return 'unwatched';
     const reply = next(known, state);
     const before = pauseOf(pausesInForce(known, clock.nowMs()));

@@ -200,6 +200,9 @@ export interface Row {
   readonly orders: readonly OperatorCommand[];
 }
 
+/** What a pause needs of a row. `state` is also `null` if it cannot be read. */
+export type PauseRow = Pick<Row, 'version' | 'state' | 'pause'>;
+
 /** The incident history. It is stored separately, because the row keeps nothing about past incidents. */
 export interface History {
   /** Writes entries of the action log, and is called again with their results. @throws StoreUnavailable */
@@ -238,6 +241,11 @@ export interface StateStore {
    * @throws StoreUnavailable when it cannot be read, StateUnreadable when it is corrupt or from a newer schema.
    */
   load(fleet: string, signal?: AbortSignal): Promise<Row>;
+  /**
+   * Like `load`, but also for a row whose state or commands are corrupt or from a newer schema. Absent: `load` is used.
+   * @throws StoreUnavailable, and StateUnreadable when the pause itself is corrupt.
+   */
+  readonly loadPause?: (fleet: string, signal?: AbortSignal) => Promise<PauseRow>;
   /**
    * Writes the state and the lease if the row still has `expectedVersion`.
    * @returns the new version, or `conflict` if another invocation or an operator wrote meanwhile.

@@ -1,5 +1,6 @@
 /**
- * Reads a stored row. It may be years old, written by a newer version, or edited by hand, so every part of it is checked.
+ * Reads and writes a stored row. It may be years old (migrate.ts), written by a newer version, or edited by hand, so
+ * every part of it is checked.
  */
 
 import * as v from 'valibot';
@@ -8,12 +9,15 @@ import { OperatorCommand, Pause } from '../core/model/observed/commands.ts';
 import { oppositeGroup } from '../core/model/observed/identity.ts';
 import { type State, StoredFleetState } from '../core/model/state.ts';
 import { Eviction } from '../core/model/stored/eviction.ts';
-import { Failover, toForwardPhase } from '../core/model/stored/failover.ts';
+import { Failover } from '../core/model/stored/failover.ts';
 import type { DataOf } from '../core/model/stored/fields.ts';
 import { EMPTY_GROUP_STATE, GroupState } from '../core/model/stored/group.ts';
 import { printable } from '../text/printable.ts';
 import { StateUnreadable } from './errors.ts';
-import type { Row } from './ports.ts';
+import { migrateCommand, migratePause, migrateStoredState } from './migrate.ts';
+import type { PauseRow, Row } from './ports.ts';
+import { commandForPrevious, stateForPrevious } from './previous-release.ts';
+import { at } from './rewrite.ts';
 import { MemberLists, withListsOnce, withListsRestored } from './stored-lists.ts';
 
 const Columns = v.object({
@@ -83,6 +87,29 @@ export const rowOf = (fleet: string, columns: Record<keyof RowColumns, unknown>)
   };
 };
 
+/**
+ * Reads what a pause needs. The emergency stop must work beside a state of any schema, so an unreadable one is left out.
+ * @throws StateUnreadable if the version or the pause cannot be read.
+ */
+export const pauseRowOf = (fleet: string, { version, pause, state }: Record<keyof RowColumns, unknown>): PauseRow => {
+  const columns = { ...NO_COLUMNS, version, pause };
+  try {
+    return rowOf(fleet, { ...columns, state });
+  } catch (error) {
+    if (!(error instanceof StateUnreadable)) throw error;
+    return rowOf(fleet, columns);
+  }
+};
+
+const NO_COLUMNS = {
+  state: null,
+  leaseHolder: null,
+  leaseUntilMs: null,
+  watcherId: null,
+  watcherSinceMs: null,
+  orders: null,
+} as const;
+
 const stateOf = (fleet: string, text: string): State => {
   const value = jsonOf(fleet, 'state', text);
   const { schema } = v.parse(v.fallback(v.looseObject({ schema: v.number() }), { schema: 1 }), value);
@@ -91,40 +118,25 @@ const stateOf = (fleet: string, text: string): State => {
       `the state of fleet "${fleet}" has schema ${schema} and this version knows 1: deploy the newer version again; nothing was touched`,
     );
   }
-  const parsed = v.safeParse(StoredState, value);
+  const parsed = v.safeParse(StoredState, migrateStoredState(value));
   if (!parsed.success) throw unreadable(fleet, 'state', parsed.issues);
   const { memberLists, ...row } = parsed.output;
   return withListsRestored(unflattened(row), memberLists);
 };
 
-/**
- * Converts the state to its stored layout. Other Quorate versions, including older ones, read this layout, so fields
- * and enum values are only ever added.
- */
+/** Converts the state to its stored layout. The previous release reads it too, so fields are only ever added. */
 const flattened = ({ active, sides, failover, evictions, ...fleetFields }: State): StoredState => {
   const other = sides[oppositeGroup(active)];
-  const stored = failover && {
-    ...legacyFailoverFields(failover),
-    ...failover,
-    side: other.lastTickMs === 0 ? null : other,
-  };
-  const inFlight = inFlightOf({ evictions }) ?? placeholderEvictionOf(fleetFields);
-  // A stored eviction is finishing only by being in the `finishing` list, so its own marker is removed. An older
-  // version moves records between `inFlight` and `finishing`, and would not update the marker.
+  const stored = failover && { ...failover, side: other.lastTickMs === 0 ? null : other };
+  const inFlight = inFlightOf({ evictions });
+  // A stored eviction is finishing only by being in the `finishing` list, so its own marker is removed.
   const finishing = finishingOf({ evictions }).map(asInFlight);
   return { ...sides[active], ...fleetFields, inFlight, finishing, schema: 1, active, failover: stored };
 };
 
-/** The fields that earlier versions expect in every phase, not only during a rollback. */
-const legacyFailoverFields = ({ phase }: Failover) => ({
-  undoneFor: null,
-  abortedFor: null,
-  isSwitchAsked: phase === 'switch',
-});
-
 const failoverOf = (stored: NonNullable<StoredState['failover']>): Failover => {
   const { side: _, ...failover } = stored;
-  return failover.phase === 'undo' ? failover : toForwardPhase(failover, failover.phase);
+  return failover;
 };
 
 /**
@@ -137,10 +149,7 @@ const unflattened = ({ active, failover: stored, ...row }: StoredState): State =
   const otherGroup = stored?.side ?? EMPTY_GROUP_STATE;
   return {
     ...fleetFields,
-    evictions: evictionsFrom({
-      inFlight: isPlaceholderEviction(inFlight, row.aside) ? null : inFlight,
-      finishing,
-    }),
+    evictions: evictionsFrom({ inFlight, finishing }),
     active,
     sides: active === 'blue' ? { blue: activeGroup, green: otherGroup } : { blue: otherGroup, green: activeGroup },
     failover: stored === null ? null : failoverOf(stored),
@@ -158,50 +167,21 @@ const splitOffGroup = <T extends Pick<GroupState, GroupField>>(flat: T): readonl
 };
 
 /**
- * A placeholder eviction for older Quorate versions. They do not know members that are only deregistered (`aside`), and
- * would never register them with the load balancer again. So the first such member is also stored as an eviction that
- * was started but never confirmed, whose victim those versions register again once it is healthy. Only the first is
- * stored, because they support only one eviction.
- */
-const placeholderEvictionOf = ({ aside: [first], fence }: Pick<State, 'aside' | 'fence'>): Eviction | null => {
-  if (first === undefined) return null;
-  const { instanceId, address, failingSinceMs, askedAtMs } = first;
-  const rung = { startedAtMs: askedAtMs, deadlineMs: askedAtMs, detail: '', commandId: null };
-  return {
-    fence,
-    instanceId,
-    address,
-    condition: 'Dead',
-    failingSinceMs,
-    startedAtMs: askedAtMs,
-    confirmedAtMs: null,
-    evictedAtMs: null,
-    begunBy: 'tolerance',
-    orderId: null,
-    rungs: [{ ...rung, rung: 'deregister', outcome: 'done' }],
-  };
-};
-
-const isPlaceholderEviction = (inFlight: Eviction | null, aside: State['aside']): boolean =>
-  inFlight?.confirmedAtMs === null &&
-  inFlight.rungs.length > 0 &&
-  inFlight.rungs.every(({ rung }) => rung === 'deregister') &&
-  aside.some(({ instanceId }) => instanceId === inFlight.instanceId);
-
-/**
  * The longest string that is stored in the state; longer ones are truncated. DynamoDB limits an item to 400 KB, and the
  * state holds text from operators and AWS: reasons, refusals, tags and names. No message of Quorate's own comes near
- * this length. Text left by an older version is truncated too, so that its row can be saved again.
+ * this length.
  */
 const TEXT_MAX = 2_000;
 
 /** Serializes the state in the format that both stores write. */
 export const textOfState = (state: State): string =>
-  JSON.stringify(flattened(withListsOnce(withFewHostDetails(state))), (name, value: unknown) =>
+  JSON.stringify(flattened(withListsOnce(stateForPrevious(withFewHostDetails(state)))), (name, value: unknown) =>
     typeof value === 'string' ? truncated(value, TEXT_MAX) : name === MEMORY_TREND_FIELD ? undefined : value,
   );
 
-export const textOfCommands = (commands: readonly OperatorCommand[]): string => JSON.stringify(commands);
+/** Serializes the queue of commands. */
+export const textOfCommands = (commands: readonly OperatorCommand[]): string =>
+  JSON.stringify(commands.map(commandForPrevious));
 
 /**
  * The most hosts of all fences whose last output is stored. The loss of a zone among 200 members has 67 fences on 133
@@ -228,7 +208,7 @@ const truncated = (text: string, lengthMax: number): string =>
   text.length <= lengthMax ? text : printable(text, lengthMax);
 
 /**
- * Truncates `by` and `reason`, because an older version accepted text of any length. The limits are twice those of a
+ * Truncates `by` and `reason`, because a row that was edited by hand may have text of any length. The limits are twice those of a
  * request (api/text-fields.ts), because one character may take two UTF-16 code units.
  */
 const withBoundedText = <T extends Pick<Pause, 'by' | 'reason'>>(written: T): T => ({
@@ -238,14 +218,15 @@ const withBoundedText = <T extends Pick<Pause, 'by' | 'reason'>>(written: T): T 
 });
 
 const pauseOf = (fleet: string, text: string): Pause => {
-  const parsed = v.safeParse(Pause, jsonOf(fleet, 'pause', text));
+  const parsed = v.safeParse(Pause, migratePause(jsonOf(fleet, 'pause', text)));
   if (!parsed.success) throw unreadable(fleet, 'pause', parsed.issues);
   const { others, ...first } = parsed.output;
   return { ...withBoundedText(first), ...(others && { others: others.map(withBoundedText) }) };
 };
 
 const parseCommands = (fleet: string, text: string): readonly OperatorCommand[] => {
-  const parsed = v.safeParse(v.array(OperatorCommand), jsonOf(fleet, 'list of orders', text));
+  const stored = jsonOf(fleet, 'list of orders', text);
+  const parsed = v.safeParse(v.array(OperatorCommand), at('*', migrateCommand)(stored));
   if (!parsed.success) throw unreadable(fleet, 'list of orders', parsed.issues);
   return parsed.output.map(withBoundedText);
 };

@@ -1,13 +1,10 @@
 /**
- * The layout of the member lists (`view` and `lastView`) in the state row. The row of a large group has each distinct
- * list once, in `memberLists`. Most members have `null` in place of their lists, and the positions in `listsAt`.
- *
- * Versions up to 0.4 take `null` for a list that has not been read yet, and learn it again in their first two ticks. They write
- * `memberLists` and `listsAt` back unchanged, so both count only for the tick that stored them.
+ * The layout of the member lists (`view` and `lastView`) in the state row. The row has each distinct list once, in
+ * `memberLists`. A member has `null` in place of its lists, and their positions in `listsAt`.
  */
 import * as v from 'valibot';
 import { sameAddresses } from '../core/diagnosis/round.ts';
-import { createListTable, FULL_LISTS_MEMBERS_MAX } from '../core/model/list-table.ts';
+import { createListTable } from '../core/model/list-table.ts';
 import { Address } from '../core/model/observed/identity.ts';
 import { activeGroupState, type State } from '../core/model/state.ts';
 import { Count, type DataOf, Ms } from '../core/model/stored/fields.ts';
@@ -27,31 +24,18 @@ const ListsAt = v.tuple([v.nullable(Count), v.nullable(Count)]);
 type StoredMember = MemberState & { readonly listsAt?: unknown };
 type List = MemberState['view'];
 
-/**
- * How many members of the majority partition keep their lists in full. Without any list, an older version would take
- * every member for dropped, and would never fence one whose instance is gone. One list is enough, but its member may fail
- * just then.
- */
-const WITNESSES = 3;
-
-export const withListsOnce = (state: State): State & { readonly memberLists?: MemberLists } => {
-  const isLarge = ({ nodes }: GroupState): boolean => Object.keys(nodes).length > FULL_LISTS_MEMBERS_MAX;
-  if (!Object.values(state.sides).some(isLarge)) return state;
+export const withListsOnce = (state: State): State & { readonly memberLists: MemberLists } => {
   const table = createListTable(sameAddresses);
-  const witnesses = Object.values(state.sides).flatMap(({ core, nodes }) =>
-    core.slice(0, WITNESSES).map((id) => nodes[id]),
-  );
   const stored = withMembers(state, (member) => {
-    if (witnesses.includes(member)) return member;
     const listsAt = [member.view, member.lastView].map((list) => list && table.indexOf(list));
     return { ...member, view: null, lastView: null, listsAt };
   });
   return { ...stored, memberLists: { atMs: activeGroupState(state).lastTickMs, lists: table.lists } };
 };
 
-/** Undoes `withListsOnce`. In either layout, members with equal lists get one array. */
+/** Undoes `withListsOnce`. A member may also have its lists in full. Members with equal lists get one array. */
 export const withListsRestored = (state: State, stored: MemberLists | undefined): State => {
-  const lists = stored?.atMs === activeGroupState(state).lastTickMs ? stored.lists : [];
+  const lists = stored?.lists ?? [];
   const table = createListTable(sameAddresses);
   const listOf = (inFull: List, index: number | null): List => {
     const list = inFull ?? (index === null ? null : (lists[index] ?? null));

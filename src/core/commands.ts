@@ -15,13 +15,14 @@ import {
   idlePlan,
   type PlanAndState,
   type PlanContext,
+  reasonWithCommand,
   type SafetyBlock,
 } from './model/actions.ts';
 import { restartsToAwait } from './model/application-remedies.ts';
 import type { Diagnosis } from './model/diagnosis.ts';
 import { inFlightOf } from './model/evictions.ts';
 import { instanceIn } from './model/observation.ts';
-import { type OperatorCommand, RESTART_MEMBER, RETAINED_GROUP } from './model/observed/commands.ts';
+import type { OperatorCommand } from './model/observed/commands.ts';
 import { type InstanceId, isSame } from './model/observed/identity.ts';
 import { isDetached } from './model/observed/inventory.ts';
 import { restartsInProgress, withRestart } from './model/restarts.ts';
@@ -58,20 +59,15 @@ export const decideOperatorCommand = (tick: PlanContext): PlanAndState | null =>
   if (order === undefined) return null;
   if (observation.nowMs - order.atMs > STALE_MS) return refused(tick, order, STALE);
   if (order.kind !== 'abort' && hasTrafficLeft(observation.inventory)) return refused(tick, order, REPLACED);
-  if (order.instanceId === null) return decideFleetCommand(tick, order);
-  const isRestart = order.instanceId === RESTART_MEMBER;
-  const instanceId = isRestart ? (order.member ?? '') : order.instanceId;
+  if (order.kind === 'retire') return decideRetire(tick, order);
+  const { instanceId } = order;
+  if (instanceId === null) return decideFleetCommand(tick, order);
+  const isRestart = order.kind === 'restart';
   const node = nodes.find(isSame({ instanceId }));
   const holds = isRestart
     ? blocksRestartCommand(tick, { ...order, instanceId }, node)
     : blocksMemberCommand(tick, { ...order, instanceId }, node);
-  const lateAtMs = order.atMs + TRANSIENT_BLOCK_WAIT_MS;
-  const isTransient =
-    holds.some((block) => ruleOf(block).isDoubt) ||
-    holds.every(({ untilMs }) => untilMs !== null && untilMs < lateAtMs);
-  if (holds.length > 0 && isTransient && observation.nowMs < lateAtMs) return null;
-  if (order.instanceId === RETAINED_GROUP && holds.length === 0)
-    return beginRetiringGroup(accepted(tick, order, 'retire'), order.id);
+  if (awaitsBlocks(tick, order, holds)) return null;
   if (node === undefined || holds.length > 0) return refusedBy(tick, order, holds);
   const orderId = order.id;
   if (isRestart) return beginRestart(accepted(tick, order, 'restart'), node, orderId);
@@ -80,6 +76,22 @@ export const decideOperatorCommand = (tick: PlanContext): PlanAndState | null =>
   return order.kind === 'replace' && canStopGracefully(node)
     ? beginGracefulReplacement(next, node, { because: reasonOf(order), orderId })
     : beginEviction(next, node, { begunBy: 'order', orderId });
+};
+
+/** Whether the command waits, because its blocks may clear before its caller gives up. */
+const awaitsBlocks = ({ observation }: PlanContext, order: OperatorCommand, holds: readonly SafetyBlock[]): boolean => {
+  const lateAtMs = order.atMs + TRANSIENT_BLOCK_WAIT_MS;
+  const isTransient =
+    holds.some((block) => ruleOf(block).isDoubt) ||
+    holds.every(({ untilMs }) => untilMs !== null && untilMs < lateAtMs);
+  return holds.length > 0 && isTransient && observation.nowMs < lateAtMs;
+};
+
+const decideRetire = (tick: PlanContext, order: OperatorCommand): PlanAndState | null => {
+  const holds = tick.state.failover === null ? blocksRetiringGroup(tick) : [BUSY_FAILOVER];
+  if (awaitsBlocks(tick, order, holds)) return null;
+  if (holds.length > 0) return refusedBy(tick, order, holds);
+  return beginRetiringGroup(accepted(tick, order, 'retire'), order.id);
 };
 
 const blocksRestartCommand = (
@@ -229,7 +241,6 @@ const blocksMemberCommand = (
   const restart = order.kind === 'replace' ? restartsToAwait(state)[0] : undefined;
   const busy = inFlightOf(state) ?? state.retirement ?? leaving ?? restart ?? null;
   if (state.failover !== null) return [BUSY_FAILOVER];
-  if (instanceId === RETAINED_GROUP) return blocksRetiringGroup(tick);
   if (order.kind === 'evict' && node !== undefined && awaitsOperator(tick, node)) {
     const isBegun = evictionsOf(state).find(isSame(node))?.confirmedAtMs != null;
     return blocksFor(tick, { ...kill, purpose: isBegun ? 'nextStep' : 'eviction' });
@@ -266,7 +277,7 @@ const isStoppedAtGate = (tick: PlanContext, node: Diagnosis): boolean => {
 const refusedBy = (tick: PlanContext, order: OperatorCommand, holds: readonly SafetyBlock[]): PlanAndState => {
   const passes = (block: SafetyBlock): boolean => willPass(block, tick.observation.nowMs);
   const detail = holds
-    .map((block) => (passes(block) ? describeBlock(block) : `${ruleName(block.rail)}: ${block.reason}`))
+    .map((block) => (passes(block) ? describeBlock(block) : `${ruleName(block.rail)}: ${reasonWithCommand(block)}`))
     .join('; ');
   if (holds.length === 0 || !holds.every(passes)) return refused(tick, order, detail);
   const decided = { status: 'refused', detail: `${detail}. This passes by itself`, willPass: true } as const;
@@ -285,14 +296,13 @@ const refused = (tick: PlanContext, order: OperatorCommand, detail: string): Pla
 
 const withRecord = (
   { state, observation }: PlanContext,
-  { id, kind, instanceId, member, by }: OperatorCommand,
+  { id, kind, instanceId, by }: OperatorCommand,
   decided: Pick<OperatorCommandRecord, 'status' | 'detail' | 'willPass'>,
 ): State => {
   const record: OperatorCommandRecord = {
     id,
     kind,
     instanceId,
-    ...(member !== undefined && { member }),
     by,
     ...decided,
     atMs: observation.nowMs,

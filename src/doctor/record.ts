@@ -4,6 +4,7 @@
  */
 import * as v from 'valibot';
 import { describesDenial } from '../aws/sdk/failure.ts';
+import { migrateDoctorNote } from '../controller/migrate.ts';
 import type { Advice, StateStore } from '../controller/ports.ts';
 import type { DataOf } from '../core/model/stored/fields.ts';
 import { parseJson } from '../text/parse-json.ts';
@@ -26,7 +27,7 @@ type Store = Pick<StateStore, 'notes'>;
 /** Returns `null` if doctor has not stored a result for the fleet yet. @throws StoreUnavailable */
 export const readRecord = async (store: Store, fleet: string): Promise<DoctorRecord | null> => {
   const text = await store.notes?.read(fleet, 'doctor');
-  const record = v.safeParse(DoctorRecord, parseJson(text ?? ''));
+  const record = v.safeParse(DoctorRecord, migrateDoctorNote(parseJson(text ?? '')));
   return record.success ? record.output : null;
 };
 

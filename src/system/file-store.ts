@@ -7,7 +7,7 @@ import { withQueuedCommand } from '../controller/command-queue.ts';
 import { StoreUnavailable } from '../controller/errors.ts';
 import { actionEntryIn, incidentIn } from '../controller/incident-text.ts';
 import type { Row, StateStore, StateWrite, Successor } from '../controller/ports.ts';
-import { EMPTY_ROW, type RowColumns, rowOf, textOfCommands, textOfState } from '../controller/state-row.ts';
+import { EMPTY_ROW, pauseRowOf, type RowColumns, rowOf, textOfCommands, textOfState } from '../controller/state-row.ts';
 
 /** How long to wait for another process's write, which takes about a millisecond. The wait blocks this process. */
 const BUSY_TIMEOUT_MS = 1_000;
@@ -53,8 +53,7 @@ const SET_COMMANDS = `INSERT INTO fleets (fleet, version, orders) VALUES (:fleet
   WHERE version = :expectedVersion`;
 
 /**
- * The incident history has its own table, so that the `fleets` table stays as earlier versions know it. It is created
- * on first use, because most callers need only `fleets`.
+ * The incident history has its own table, which is created on first use, because most callers need only `fleets`.
  */
 const CREATE_HISTORY = `CREATE TABLE IF NOT EXISTS history (
   fleet TEXT NOT NULL,
@@ -118,12 +117,16 @@ export const createFileStore = (path: string): FileStore => {
       database.exec(create);
       return work(database);
     });
-  const load = async (fleet: string): Promise<Row> => {
-    const row = guarded(path, () => opened.get().prepare(LOAD).get({ fleet }));
-    return row === undefined ? EMPTY_ROW : rowOf(fleet, columnsOf(row));
-  };
+  const loading =
+    <Part>(parse: (fleet: string, columns: Record<keyof RowColumns, unknown>) => Part) =>
+    async (fleet: string): Promise<Part | Row> => {
+      const row = guarded(path, () => opened.get().prepare(LOAD).get({ fleet }));
+      return row === undefined ? EMPTY_ROW : parse(fleet, columnsOf(row));
+    };
+  const load = loading(rowOf);
   return {
     load,
+    loadPause: loading(pauseRowOf),
     history: {
       noteActions: async (fleet, entries) => {
         withTable(CREATE_ACTIONS, (database) => {

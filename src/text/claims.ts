@@ -223,9 +223,7 @@ export interface DataClaim {
 const lossClaimOf = ({ extent, percent, detail }: DataLoss): DataClaim => {
   if (extent === 'all') return { state: 'allLost', because: detail };
   if (extent !== 'some') return { state: 'unknown', because: detail };
-  // Earlier versions began the detail with the figure.
-  const because = detail.replace(/^(about|up to) \d+ %[,;]? /, '');
-  return { state: 'lost', because, ...(percent !== undefined && { upToPercent: percent }) };
+  return { state: 'lost', because: detail, ...(percent !== undefined && { upToPercent: percent }) };
 };
 
 /** It claims that no session was lost only if that was checked. */

@@ -276,7 +276,7 @@ export const describeDistinctBlocks = (holds: readonly SafetyBlock[], nowMs: num
 ];
 
 type DescribableBlock = Pick<StoredBlock, 'rail' | 'reason' | 'instanceId' | 'untilMs' | 'code'> & {
-  readonly override?: { readonly name: string; readonly cause: string };
+  readonly override?: { readonly name: string };
 };
 
 /**
@@ -291,7 +291,7 @@ export const describeBlockWithOverride = (block: DescribableBlock, nowMs: number
 };
 
 /** A block without the command that overrides it. */
-const describeCause = ({ rail, reason, override, untilMs }: DescribableBlock, nowMs: number): string => {
+const describeCause = ({ rail, reason, untilMs }: DescribableBlock, nowMs: number): string => {
   const left = untilMs === null || untilMs <= nowMs ? '' : `, ${seconds(untilMs - nowMs)} more`;
-  return `${ruleName(rail)}: ${override?.cause ?? reason}${left}`;
+  return `${ruleName(rail)}: ${reason}${left}`;
 };

@@ -3,7 +3,6 @@
 import * as v from 'valibot';
 import type { Row } from '../controller/ports.ts';
 import { expectedLossOf } from '../core/failover/forecast.ts';
-import type { OperatorCommand } from '../core/model/observed/commands.ts';
 import { restartsInProgress } from '../core/model/restarts.ts';
 import { activeGroupState, evictionsOf } from '../core/model/state.ts';
 import type { Eviction } from '../core/model/stored/eviction.ts';
@@ -74,17 +73,19 @@ export const commandsReportOf = (fleet: string, { state, orders }: Row): Command
   return {
     fleet,
     orders: [
-      ...decided.map(({ id, by, status, detail, atMs, ...about }) => ({
+      ...decided.map(({ id, by, status, detail, atMs, kind, instanceId }) => ({
         id,
-        ...asTyped(about),
+        kind,
+        instanceId,
         by,
         status,
         detail,
         atMs,
       })),
-      ...waiting.map(({ id, by, reason, atMs, ...about }) => ({
+      ...waiting.map(({ id, by, reason, atMs, kind, instanceId }) => ({
         id,
-        ...asTyped(about),
+        kind,
+        instanceId,
         by,
         status: 'waiting' as const,
         detail: reason,
@@ -102,17 +103,6 @@ export const commandsReportOf = (fleet: string, { state, orders }: Row): Command
     lastTickMs: state === null ? null : activeGroupState(state).lastTickMs,
   };
 };
-
-/**
- * Returns the command as the operator typed it. Only `restart` differs: it is stored as a `replace` of the placeholder
- * `RESTART_MEMBER`, with the real instance in `member`.
- */
-export const asTyped = ({
-  kind,
-  instanceId,
-  member,
-}: Pick<OperatorCommand, 'kind' | 'instanceId' | 'member'>): Pick<CommandView, 'kind' | 'instanceId'> =>
-  member === undefined ? { kind, instanceId } : { kind: 'restart', instanceId: member };
 
 const failoverViewOf = (failover: Failover | null): FailoverView | null => {
   if (failover === null) return null;

@@ -21,7 +21,7 @@ const DRY_RUN_ID = 'dry-run';
 
 export const stepWithCommand = (
   { policy, before, observation }: FleetEvaluation,
-  about: Pick<OperatorCommand, 'kind' | 'instanceId' | 'member'>,
+  about: Pick<OperatorCommand, 'kind' | 'instanceId'>,
 ): StepResult => {
   const command = { ...about, id: DRY_RUN_ID, by: 'dry run', reason: 'dry run', atMs: observation.nowMs };
   return step(policy, before, { ...observation, orders: [command] });

@@ -7,7 +7,7 @@ import * as v from 'valibot';
 import type { FleetEvaluation } from '../controller/evaluate-once.ts';
 import { withFacts } from '../core/derived/assess.ts';
 import { describeImpairment } from '../core/diagnosis/member.ts';
-import { answeredOf, judgementFor } from '../core/diagnosis/process.ts';
+import { judgementFor } from '../core/diagnosis/process.ts';
 import { suspicionOf } from '../core/diagnosis/timers.ts';
 import type { Diagnosis } from '../core/model/diagnosis.ts';
 import { instanceIn } from '../core/model/observation.ts';
@@ -141,7 +141,7 @@ const memberReport = (evaluation: FleetEvaluation, member: Diagnosis): MemberRep
     evidence: evidenceOf(
       instanceId,
       rounds,
-      memberState && judgementFor(activeGroupState(evaluation.before).nodes[instanceId], answeredOf(memberState)),
+      memberState && judgementFor(activeGroupState(evaluation.before).nodes[instanceId], memberState.answered),
     ),
     streaks:
       memberState === undefined

@@ -13,7 +13,6 @@ import { seconds } from '../core/seconds.ts';
 import { describeRemedy } from '../text/degrading.ts';
 import { describeOperation } from '../text/operations.ts';
 import { describeDeregistered, describeDistinctBlocks, describeFailover } from '../text/tick.ts';
-import { asTyped } from './commands.ts';
 
 export const whatIsNext = (evaluation: FleetEvaluation, member: Diagnosis, blocks: readonly SafetyBlock[]): string => {
   const { before, observation, decision } = evaluation;
@@ -52,11 +51,11 @@ export const whatIsNext = (evaluation: FleetEvaluation, member: Diagnosis, block
     )}`;
   }
   const command = observation.orders.find(
-    (each) => asTyped(each).instanceId === instanceId && before.orders.every((record) => record.id !== each.id),
+    (each) => each.instanceId === instanceId && before.orders.every((record) => record.id !== each.id),
   );
   return command === undefined
     ? describePendingEviction(evaluation, member, blocks)
-    : `the command to ${asTyped(command).kind} it is decided at the next tick`;
+    : `the command to ${command.kind} it is decided at the next tick`;
 };
 
 const describeActionsOn = (plan: Plan, instanceId: InstanceId): string | null => {

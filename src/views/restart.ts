@@ -3,7 +3,6 @@
 import * as v from 'valibot';
 import type { FleetEvaluation } from '../controller/evaluate-once.ts';
 import { withFacts } from '../core/derived/assess.ts';
-import { RESTART_MEMBER } from '../core/model/observed/commands.ts';
 import { type InstanceId, isSame } from '../core/model/observed/identity.ts';
 import { evictionLoss } from '../core/safety/expected-loss.ts';
 import { clusterLabelOf } from '../text/conditions.ts';
@@ -28,8 +27,7 @@ export type RestartReport = v.InferOutput<typeof RestartReport>;
 export const restartReport = (evaluation: FleetEvaluation, instanceId: InstanceId): RestartReport | null => {
   const { fleet, policy, observation, decision } = evaluation;
   if (observation.inventory.ok && !decision.nodes.some(isSame({ instanceId }))) return null;
-  const about = { kind: 'replace', instanceId: RESTART_MEMBER, member: instanceId } as const;
-  const commanded = stepWithCommand(evaluation, about);
+  const commanded = stepWithCommand(evaluation, { kind: 'restart', instanceId });
   const answer = dryRunResultOf(
     commanded,
     'the command would wait until the cluster can be evaluated, or a short block has ended',

@@ -45,7 +45,7 @@ export const untilBackupsSeen = async (stage: Stage, size: number): Promise<void
 
 /** Until the hosts have reported the backup count and the entries confirm it, Quorate restarts no hung majority. */
 export const untilBackupsCounted = async (stage: Stage): Promise<void> =>
-  await untilStored(stage, v.object({ redundancy: v.object({}) }), {
+  await untilStored(stage, v.object({ backups: v.object({ copies: v.number(), counts: v.object({}) }) }), {
     withinMs: IN_SYNC_WITHIN_MS,
     what: 'the backup count',
   });

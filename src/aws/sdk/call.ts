@@ -6,7 +6,7 @@
 
 import { QuorateError } from '../../controller/errors.ts';
 import type { Fallible } from '../../core/model/observed/fallible.ts';
-import { type AwsFailure, credentialsMessageOf, DENIED, describeAwsFailure, failureOf } from './failure.ts';
+import { type AwsFailure, credentialsMessageOf, describeAwsFailure, failureOf } from './failure.ts';
 import { allowingForProxy, isPatient } from './operator.ts';
 
 /** A failed AWS call. The message is written for operators. */
@@ -28,9 +28,6 @@ export const hasCode =
 
 /** AWS rejected the call, and would reject it again. */
 export const isRefused = (error: unknown): boolean => error instanceof CallFailed && error.failure.kind === 'refused';
-
-/** The caller lacks the IAM permission for the call. */
-export const isDenied = (error: unknown): boolean => error instanceof CallFailed && DENIED.has(error.failure.code);
 
 /** The call was throttled, timed out or lost its response, so a later one may succeed. */
 export const isTransient = (error: unknown): boolean => error instanceof CallFailed && error.failure.kind !== 'refused';

@@ -17,8 +17,15 @@
 import type { AttributeValue } from '@aws-sdk/client-dynamodb';
 import { withQueuedCommand } from '../../controller/command-queue.ts';
 import { StoreUnavailable } from '../../controller/errors.ts';
-import type { StateStore, StateWrite } from '../../controller/ports.ts';
-import { EMPTY_ROW, type RowColumns, rowOf, textOfCommands, textOfState } from '../../controller/state-row.ts';
+import type { Row, StateStore, StateWrite } from '../../controller/ports.ts';
+import {
+  EMPTY_ROW,
+  pauseRowOf,
+  type RowColumns,
+  rowOf,
+  textOfCommands,
+  textOfState,
+} from '../../controller/state-row.ts';
 import type { OperatorCommand, Pause } from '../../core/model/observed/commands.ts';
 import { within } from '../sdk/call.ts';
 import { createHistory } from './history-items.ts';
@@ -46,11 +53,14 @@ interface StoreParts {
 
 export const createDynamoStore = ({ table, clients: { once, retried } }: StoreParts): StateStore => {
   const itemKeyOf = (fleet: string) => ({ table, pk: `fleet#${fleet}` });
-  const load: StateStore['load'] = async (fleet, signal) => {
-    const read = readItem(retried.dynamo, itemKeyOf(fleet), within(STORE_DEADLINE_MS, signal));
-    const item = await ofTable(table, read);
-    return item === null ? EMPTY_ROW : rowOf(fleet, columnsOf(item));
-  };
+  const loading =
+    <Part>(parse: (fleet: string, columns: Record<keyof RowColumns, unknown>) => Part) =>
+    async (fleet: string, signal?: AbortSignal): Promise<Part | Row> => {
+      const read = readItem(retried.dynamo, itemKeyOf(fleet), within(STORE_DEADLINE_MS, signal));
+      const item = await ofTable(table, read);
+      return item === null ? EMPTY_ROW : parse(fleet, columnsOf(item));
+    };
+  const load = loading(rowOf);
   /**
    * Makes a conditional write.
    * @returns whether the condition held, and so whether the row was changed
@@ -69,6 +79,7 @@ export const createDynamoStore = ({ table, clients: { once, retried } }: StorePa
     history: createHistory(table, retried.dynamo),
     notes: createNotes(table, retried.dynamo),
     load,
+    loadPause: loading(pauseRowOf),
     save: async (fleet, write, signal) =>
       (await update(once, fleet, saveOf(write), signal)) ? { version: write.expectedVersion + 1 } : 'conflict',
     register: async (fleet, { id, sinceMs }, signal) =>

@@ -2,7 +2,7 @@
 
 import { type DeploymentTarget, describeTarget } from '../../config/target.ts';
 import type { Advice, TickReport } from '../../controller/ports.ts';
-import { blocksOf, type Change } from '../../core/model/actions.ts';
+import { blocksOf, type Change, reasonWithCommand } from '../../core/model/actions.ts';
 import { evictionsFrom } from '../../core/model/evictions.ts';
 import { unfinishedRestarts } from '../../core/model/restarts.ts';
 import type { Eviction } from '../../core/model/stored/eviction.ts';
@@ -238,6 +238,7 @@ const memoryEvents = (report: TickReport): readonly QuorateEvent[] =>
 const blockEvents = (report: TickReport, told: readonly string[]): readonly QuorateEvent[] =>
   blocksOf(report.plan)
     .filter((block) => !told.includes(keyOf(block)))
+    .map((block) => ({ ...block, reason: reasonWithCommand(block) }))
     .map(({ rail, instanceId, reason, untilMs }) => ({
       name: 'ActHeld',
       detail: { ...commonFieldsOf(report), rail, instanceId, reason, untilMs },

@@ -1,6 +1,6 @@
 /** Polls an accepted command until it completes. Progress goes to stderr, one line per change. */
 import { type ApiRefusal, refusal } from '../../api/reply.ts';
-import { RETAINED_GROUP } from '../../core/model/observed/commands.ts';
+import { isRetire } from '../../controller/previous-release.ts';
 import { CommandsReport, type CommandView, type EvictionView, type FailoverView } from '../../views/commands.ts';
 import { parseReport } from '../shared/backend.ts';
 import type { Backend } from '../shared/deployed.ts';
@@ -94,7 +94,7 @@ const completionOf = (report: CommandsReport, requestId: string, nowMs: number):
     command.instanceId === null
       ? failover?.orderId === requestId
       : [...report.evictions, ...report.restarts, retirement].some((each) => each?.instanceId === command.instanceId);
-  return command.status === 'waiting' || command.instanceId === RETAINED_GROUP || isInProgress
+  return command.status === 'waiting' || isRetire(command) || isInProgress
     ? null
     : refusal('unknown', 'the action is no longer in progress: see npx --no-install quorate explain');
 };

@@ -1,11 +1,12 @@
 /** Shared by `pause` and `resume`: fleet selection and the one-line description of a pause. */
 
 import * as v from 'valibot';
-import { CI_SUFFIX, NO_REASON } from '../../api/pause-list.ts';
+import { NO_REASON } from '../../api/pause-list.ts';
 import type { Fleets } from '../../api/pauses.ts';
 import { type ApiRefusal, refusal } from '../../api/reply.ts';
 import { BY_MAX, REASON_MAX, Reason } from '../../api/text-fields.ts';
 import { readFleetNames } from '../../config/read-place.ts';
+import { CI_SUFFIX } from '../../controller/previous-release.ts';
 import type { Pause } from '../../core/model/observed/commands.ts';
 import { printable, quoted } from '../../text/printable.ts';
 import { span } from '../../text/span.ts';

@@ -3,7 +3,6 @@
 import type { Action } from '../model/actions.ts';
 import type { Diagnosis } from '../model/diagnosis.ts';
 import type { Observation } from '../model/observation.ts';
-import { RESTART_MEMBER, RETAINED_GROUP } from '../model/observed/commands.ts';
 import { oppositeGroup } from '../model/observed/identity.ts';
 import { isPlannedRestart, restartsInProgress } from '../model/restarts.ts';
 import type { OperatorCommandRecord, State } from '../model/state.ts';
@@ -68,6 +67,8 @@ const REQUESTED: Readonly<Record<OperatorCommandRecord['kind'], string>> = {
   failover: 'failover',
   move: 'switchover',
   abort: 'rollback',
+  restart: 'restart',
+  retire: 'retirement',
 };
 
 /** The commands that were decided in this tick, and not refused. */
@@ -78,17 +79,13 @@ export const acceptedRequestsOf = ({
 }: PlannedTick): readonly Pick<ActionEntry, 'target' | 'fence' | 'because' | 'request' | 'isPlanned'>[] =>
   state.orders
     .filter(({ id, status }) => status !== 'refused' && before.orders.every((each) => each.id !== id))
-    .map(({ id, kind, instanceId, member }) => {
-      const [what, target] =
-        instanceId === RETAINED_GROUP
-          ? ['retirement', oppositeGroup(state.active)]
-          : [
-              instanceId === RESTART_MEMBER ? 'restart' : REQUESTED[kind],
-              member ?? instanceId ?? (before.failover ?? state.failover)?.to ?? state.active,
-            ];
+    .map(({ id, kind, instanceId }) => {
+      const group =
+        kind === 'retire' ? oppositeGroup(state.active) : ((before.failover ?? state.failover)?.to ?? state.active);
+      const target = instanceId ?? group;
       const isPlanned = restartsInProgress(state).some((each) => each.orderId === id && isPlannedRestart(each));
       const request = requestOf(state, observation.orders, id);
-      return { target, fence: 0, because: `${what} requested`, request, ...(isPlanned && { isPlanned }) };
+      return { target, fence: 0, because: `${REQUESTED[kind]} requested`, request, ...(isPlanned && { isPlanned }) };
     });
 
 const ownsMember = ({ kind, record, instanceId }: Operation, act: Action, target: string): boolean => {

@@ -15,7 +15,6 @@ import { clusterHasQuorum } from '../model/diagnosis.ts';
 import { activeGroupState, type State } from '../model/state.ts';
 import type { Failover } from '../model/stored/failover.ts';
 import type { DataLoss, Holder, LossCheck } from '../model/stored/history.ts';
-import { lossCodeOf } from '../model/stored/history.ts';
 import { STALE_AFTER_MS } from './balancer-counts.ts';
 import { checkLoss } from './loss-check.ts';
 import { unservedCauseOf } from './signs.ts';
@@ -29,7 +28,6 @@ interface DataLossContext extends Assessment {
 }
 
 export interface DataOutcome {
-  readonly holders: readonly Holder[];
   /** A loss that became known in this tick. */
   readonly loss: Estimate | null;
   readonly lossCheck?: LossCheck;
@@ -44,7 +42,7 @@ export const dataOutcomeOf = (tick: DataLossContext): DataOutcome => {
   const account = dataAccountOf(learnt);
   const { holders, backups } = account;
   if (state.active !== before.active) {
-    return { holders, loss: lossBySwitch(tick, before.failover), isUnchecked: false, isBackupAssumed: false };
+    return { loss: lossBySwitch(tick, before.failover), isUnchecked: false, isBackupAssumed: false };
   }
   const gone = holders.filter(isGone);
   const estimate = lossByDepartures(tick, account);
@@ -52,7 +50,6 @@ export const dataOutcomeOf = (tick: DataLossContext): DataOutcome => {
   const checked = checkLoss(tick, account, isNew ? estimate : null);
   return {
     ...checked,
-    holders,
     loss: ownerlessData(tick) ?? unrestoredData(tick) ?? checked.loss,
     isUnchecked:
       gone.length === holders.length ||
@@ -110,7 +107,7 @@ const mayRestore = (tick: DataLossContext): boolean => {
 
 /** The loss becomes total if the snapshot gets too old, or the cluster forms again without it. */
 const unrestoredData = (tick: DataLossContext): Estimate | null =>
-  lossCodeOf(tick.before.incident?.loss) === 'snapshot' && !mayRestore(tick) ? TOTAL_LOSS : null;
+  tick.before.incident?.loss?.code === 'snapshot' && !mayRestore(tick) ? TOTAL_LOSS : null;
 
 const partialLoss = ({ gone, of, percent, sinceMs }: LostShare, { backups }: DataAccount): Estimate => {
   const estimate = (detail: string): Estimate => ({ extent: 'some', percent, detail, ...(sinceMs && { sinceMs }) });

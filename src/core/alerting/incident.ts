@@ -13,7 +13,6 @@ import { isPlannedRestart, isUnfinished, restartOf, restartsInProgress } from '.
 import { activeGroupState, evictionsOf, type State } from '../model/state.ts';
 import { type Failover, reasonToUndo } from '../model/stored/failover.ts';
 import type { Affected, Episode, Incident, Summary, Suspect } from '../model/stored/history.ts';
-import { lossCodeOf } from '../model/stored/history.ts';
 import { isConfirmedOut } from '../model/stored/reversible-changes.ts';
 import { planNext } from '../plan.ts';
 import { askedByOf, firstActionOn } from './action-log.ts';
@@ -35,8 +34,6 @@ interface IncidentContext extends Assessment {
 
 /** The members whose story is kept; of the others only the ids are. A day's incidents share one item of 400 KB. */
 const MEMBERS_MAX = 8;
-/** Only earlier versions read the holders from the incident, and they keep no more than these. */
-const HOLDERS_MAX = 32;
 const TEXT_MAX = 200;
 const EPISODES_MAX = 8;
 
@@ -137,7 +134,7 @@ const episodesAfter = (
 const LEAST_FIRST: readonly string[] = ['unknown', 'some', 'all'];
 
 const withData = (tick: IncidentContext, incident: Incident, data: DataOutcome): Incident => {
-  const { holders, loss, isUnchecked, isBackupAssumed } = data;
+  const { loss, isUnchecked, isBackupAssumed } = data;
   const { state, before, observation } = tick;
   const rank = (each?: Estimate | null): number => LEAST_FIRST.indexOf(each?.extent ?? '');
   const bySplit = lossBySplit(tick, incident);
@@ -150,7 +147,6 @@ const withData = (tick: IncidentContext, incident: Incident, data: DataOutcome):
     found !== null && (state.active !== before.active || (rank(found) >= rank(incident.loss) && !isSmaller));
   return {
     ...incident,
-    holders: holders.length > HOLDERS_MAX ? [] : holders,
     data: isUnchecked || incident.data === 'unchecked' ? 'unchecked' : 'kept',
     ...(isBackupAssumed && { isBackupAssumed }),
     ...(isNews && { loss: { ...found, isPending: true, atMs: observation.nowMs } }),
@@ -376,4 +372,4 @@ const failoverIn = ({ state, before }: IncidentContext, known: Incident | null):
 };
 
 /** Whether users have reached a member that ran alone in this incident. */
-export const hasLoneMemberServed = ({ incident }: State): boolean => lossCodeOf(incident?.loss) === 'loneMember';
+export const hasLoneMemberServed = ({ incident }: State): boolean => incident?.loss?.code === 'loneMember';

@@ -5,7 +5,6 @@
  */
 
 import { STEADY_MS } from '../diagnosis/degradation.ts';
-import { answeredOf } from '../diagnosis/process.ts';
 import type { Assessment, Member } from '../model/actions.ts';
 import { isSame } from '../model/observed/identity.ts';
 import { activeGroupState } from '../model/state.ts';
@@ -43,7 +42,7 @@ const recordOf = (
   const atApplication = (slowCheck?.result ?? 'passed') === 'passed' ? facts.serving.unconnected : [];
   const lost = [...atMember, ...atApplication];
   if (known === undefined && lost.length === 0) return undefined;
-  const { allowance, weight } = answeredOf(member).health ? HANDSHAKE : RECONNECTION;
+  const { allowance, weight } = member.answered.health ? HANDSHAKE : RECONNECTION;
   const allowed = allowance + (facts.serving.application === 'unchecked' ? 0 : HANDSHAKE.allowance);
   const excess = Object.fromEntries(
     [...Object.keys(known?.excess ?? {}), ...lost].flatMap((prober) => {

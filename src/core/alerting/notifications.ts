@@ -120,16 +120,10 @@ const pages = ({ state, summary, told, nowMs }: Situation, { level, isWorse, key
     (['quorum', 'unrouted'] as const).some((kind) => impactOf(summary, kind) !== undefined);
   return (
     rankOf(level) >= rankOf('page') &&
-    (rankOf(level) > rankOf(levelOf(state.incident, told)) ||
+    (rankOf(level) > rankOf(state.incident?.episodes?.at(-1)?.level) ||
       (isWorse === true && !told.topics.includes(keys[0] ?? '')) ||
       !isInOutage)
   );
-};
-
-/** An earlier version records only when it has paged. */
-const levelOf = (incident: Incident | undefined, { pagedAtMs = 0 }: NotificationState): string | undefined => {
-  const { level, sinceMs = Infinity } = incident?.episodes?.at(-1) ?? {};
-  return pagedAtMs >= sinceMs && rankOf(level) < rankOf('page') ? 'page' : level;
 };
 
 const send = (situation: Situation, moment: Message['moment'], problems: readonly Problem[]): Telling => {

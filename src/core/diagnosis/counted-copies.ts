@@ -41,10 +41,9 @@ const isSettled = (group: GroupState): boolean =>
 
 export const withCountedCopies = (given: Diagnosed): Diagnosed => {
   const state = withConfigAnswers(given.state, given.observation.commands);
-  const { redundancy: _, ...known } = activeGroupState(state);
+  const known = activeGroupState(state);
   const group = { ...known, backups: recordAfter(known, given) };
-  const stored = given.policy.restartMajority === true ? withRedundancy(group) : group;
-  return { ...given, state: { ...state, sides: { ...state.sides, [state.active]: stored } } };
+  return { ...given, state: { ...state, sides: { ...state.sides, [state.active]: group } } };
 };
 
 const recordAfter = (group: GroupState, { observation, cluster }: Diagnosed): Backups => {
@@ -118,13 +117,4 @@ const timesShort = ({ owned, missing }: Omit<ShortMap, 'times'>, last: ShortMap 
   return isIdle || last?.times === SHORT_COUNTS || missing > noiseOf(owned)
     ? Math.min(SHORT_COUNTS, 1 + (last?.times ?? 0))
     : 1;
-};
-
-/** Repeats the confirmed copies in the form that version 0.5 reads, in its CLI and after a rollback. */
-const withRedundancy = (group: GroupState): GroupState => {
-  const { copies, counts, members } = backupsOf(group);
-  if (copies === undefined || counts === undefined) return group;
-  const ids = new Map(Object.entries(group.nodes).map(([id, { address }]) => [address, id]));
-  const holders = members.filter((each) => each.group !== undefined).map(({ address }) => ids.get(address) ?? address);
-  return { ...group, redundancy: { holders, sinceMs: counts.atMs, copies } };
 };

@@ -48,8 +48,8 @@ export const failoverReadsFor = (state: State, orders: readonly OperatorCommand[
 const PREVIEW_PHASES: readonly FailoverPhase[] = [...PREPARING_PHASES, 'switch'];
 
 /** An operator has requested a failover or switchover, and the command is not decided yet. */
-const isPendingFailoverCommand = ({ id, instanceId }: OperatorCommand, decided: State['orders']): boolean =>
-  instanceId === null && decided.every((each) => each.id !== id);
+const isPendingFailoverCommand = ({ id, kind, instanceId }: OperatorCommand, decided: State['orders']): boolean =>
+  instanceId === null && kind !== 'retire' && decided.every((each) => each.id !== id);
 
 /**
  * Checks that rotate through samples advance by one step (`turn`) in this time, which is the shortest usual tick

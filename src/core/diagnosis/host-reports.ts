@@ -35,9 +35,7 @@ const SHUTDOWN_MAX_MS = 120_000;
 export const withHostReports = (situation: Diagnosed): Diagnosed => {
   const { state, nodes, observation } = situation;
   const { asked: known = [] } = state;
-  const added = nodes
-    .filter((node) => isInOutage(situation, node) && !known.some(isSame(node)))
-    .map((node) => newHostRecord(situation, node));
+  const added = nodes.filter((node) => isInOutage(situation, node) && !known.some(isSame(node))).map(newHostRecord);
   if (known.length + added.length === 0) return situation;
   const asked = [...known, ...added].map((before) => {
     const host = withAnswer(before, observation.commands, observation.nowMs);
@@ -57,18 +55,11 @@ const isInOutage = ({ state }: Diagnosed, { instanceId, suspicion, condition }: 
     activeGroupState(state).nodes[instanceId]?.hasWorked === true ||
     isAwaitedByRefresh(state, instanceId));
 
-/**
- * Creates a host's record. If an earlier Quorate version noted in `aside` (the deregistered members) that an operator
- * stopped the service, that note becomes the first report.
- */
-const newHostRecord = ({ state }: Diagnosed, node: Diagnosis): HostRecord => ({
+const newHostRecord = (node: Diagnosis): HostRecord => ({
   ...targetOf(node),
   askedAtMs: 0,
   commandId: null,
   isExhausted: false,
-  ...(state.aside.find(isSame(node))?.service === 'inactive' && {
-    report: { askedAtMs: 0, service: 'inactive', startedAtMs: null },
-  }),
 });
 
 const withAnswer = (host: HostRecord, results: readonly CommandResult[], nowMs: number): HostRecord => {

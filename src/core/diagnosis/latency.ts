@@ -36,7 +36,6 @@ export const lateAfter = (
     sinceMs: known?.sinceMs ?? nowMs,
     seenAtMs: nowMs,
     tookMs,
-    crawlingSinceMs: null,
     ...(isTooSlow && { isTooSlow }),
   };
 };

@@ -5,7 +5,6 @@
 
 import type { BasicFacts } from '../model/facts.ts';
 import type { MemberState } from '../model/stored/group.ts';
-import { answeredOf } from './process.ts';
 import { observersOf, type Verdict } from './round.ts';
 
 const PROBERS = 2;
@@ -42,5 +41,5 @@ export const hasLostAnswers = ({ memory, facts: { probes } }: ProbedMember, nowM
   const isConfirmed = Object.entries(memory.handshakeLostAtMs ?? {}).some(
     ([prober, atMs]) => !failedFor.includes(prober) && nowMs - atMs < CONFIRMED_WITHIN_MS,
   );
-  return failedFor.length >= PROBERS || (isConfirmed && !answeredOf(memory).health);
+  return failedFor.length >= PROBERS || (isConfirmed && !memory.answered.health);
 };

@@ -24,10 +24,7 @@ import { roundList } from './round.ts';
 
 export const NO_ANSWERS: Answered = { health: false, view: false };
 
-type PreviousProcess = Pick<
-  MemberState,
-  'address' | 'uuid' | 'uuidSinceMs' | 'answered' | 'hasWorked' | 'listedSinceMs'
-> &
+type PreviousProcess = Pick<MemberState, 'address' | 'uuid' | 'uuidSinceMs' | 'answered' | 'listedSinceMs'> &
   Pick<Instance, 'instanceId'>;
 export type Process = Pick<MemberState, 'uuid' | 'uuidSinceMs' | 'refusedAtMs'> & {
   readonly answered: Answered;
@@ -66,7 +63,7 @@ export const processIn = (
     uuid,
     uuidSinceMs: isRefused || uuid !== before.uuid ? nowMs : before.uuidSinceMs,
     ...(isRefused && { refusedAtMs: nowMs }),
-    answered: isOther ? NO_ANSWERS : answeredOf(before),
+    answered: isOther ? NO_ANSWERS : before.answered,
   };
 };
 
@@ -83,11 +80,8 @@ export const answeredAfter = ({ answered }: Process, instanceId: InstanceId, rou
  * known to have answered before. If the process has changed since, that history is void, and the `ifNew` judgement
  * applies.
  */
-export const judgementFor = (
-  before: Pick<MemberState, 'answered' | 'hasWorked'> | undefined,
-  now: Answered,
-): 'ifNew' | undefined => {
-  const had = before === undefined ? NO_ANSWERS : answeredOf(before);
+export const judgementFor = (before: Pick<MemberState, 'answered'> | undefined, now: Answered): 'ifNew' | undefined => {
+  const had = before === undefined ? NO_ANSWERS : before.answered;
   const has: Readonly<Record<string, unknown>> = now;
   return Object.entries(had).some(([way, isWell]) => isWell && has[way] !== isWell) ? 'ifNew' : undefined;
 };
@@ -115,13 +109,6 @@ const agreedUuidIn = (lists: readonly (readonly ViewMember[])[], address: string
   return name !== undefined && name !== '' && names.every((each) => each === name) ? name : null;
 };
 
-/**
- * The probes that the member's process has answered. State stored by an older version lacks `answered`, so the value is
- * then derived from whether the member was ever healthy.
- */
-export const answeredOf = ({ answered, hasWorked }: Pick<MemberState, 'answered' | 'hasWorked'>): Answered =>
-  answered ?? { health: hasWorked, view: hasWorked };
-
 export const knownOf = (
   { nodes }: Pick<GroupState, 'nodes'>,
   nowMs: number,
@@ -130,7 +117,7 @@ export const knownOf = (
     Object.entries(nodes).map(([id, node]) => [
       id,
       {
-        answered: answeredOf(node),
+        answered: node.answered,
         hasWorked: node.hasWorked,
         processMs: node.uuid === '' ? null : nowMs - node.uuidSinceMs,
         ...(node.listedAs !== undefined && { listedAs: node.listedAs }),

@@ -159,7 +159,7 @@ const completeSwitch = (tick: PlanContext, { refused: _over, ...switched }: Fail
 /** Ends the accepted commands about instances, because the switch drops the operations that they began. */
 const withCommandsOvertaken = (state: State, atMs: number): State => {
   const end = overtakenAt(atMs);
-  const overtaken = state.orders.filter(({ instanceId }) => instanceId !== null);
+  const overtaken = state.orders.filter(({ kind, instanceId }) => instanceId !== null || kind === 'retire');
   return { ...state, orders: overtaken.reduce((all, { id }) => withCommandResult(all, id, end), state.orders) };
 };
 

@@ -48,8 +48,7 @@ export const beginRetiringGroup = (tick: PlanContext, orderId: string): PlanAndS
 export const maintainRetainedGroup = (tick: PlanContext, state: State): RetainedUpkeep => {
   const { retained } = state;
   const idle = { state, acts: [], reason: '' };
-  // The retained group is the active one again, so its record is dropped. This happens when an older Quorate version,
-  // which does not know the `retained` field, has moved the traffic back.
+  // Retiring the active group would end the service, so a record that names it is dropped, whatever wrote it.
   if (retained?.side === state.active) {
     const end = {
       status: 'refused',

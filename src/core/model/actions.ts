@@ -239,10 +239,7 @@ export interface SafetyBlock {
   readonly expectedPercent?: number;
 }
 
-/**
- * The operator's command that would override a block (`name`), and the block's reason without the appended command line
- * (`cause`).
- */
+/** The operator's command that would override a block (`name`). `cause` repeats the reason, as JSON output has it. */
 interface Override {
   readonly name: 'evict' | 'replace' | 'failover' | 'abort' | 'retire';
   readonly cause: string;
@@ -256,20 +253,20 @@ export const blockedBy = (
   untilMs: number | null = null,
 ): SafetyBlock => ({ rail, instanceId, reason, untilMs });
 
-/**
- * Adds to a block the operator's command that overrides it. The command line is also appended to `reason`, for
- * consumers of events and earlier versions that read only that field.
- */
-export const withOverride = (block: SafetyBlock, name: Override['name']): SafetyBlock => {
-  const override = { name, cause: block.reason };
-  const reason = `${block.reason}: ${quorateCommand(overrideCommand(name, block.instanceId))}`;
-  return { ...block, reason, override };
+/** Adds to a block the operator's command that overrides it. */
+export const withOverride = (block: SafetyBlock, name: Override['name']): SafetyBlock => ({
+  ...block,
+  override: { name, cause: block.reason },
+});
+
+export const withoutOverride = (given: SafetyBlock): SafetyBlock => {
+  const { override: _, ...block } = given;
+  return block;
 };
 
-export const withoutOverride = ({ override, ...block }: SafetyBlock): SafetyBlock => ({
-  ...block,
-  reason: override?.cause ?? block.reason,
-});
+/** The block's reason, followed by the command line that overrides it, if there is one. */
+export const reasonWithCommand = ({ reason, override, instanceId }: SafetyBlock): string =>
+  override === undefined ? reason : `${reason}: ${quorateCommand(overrideCommand(override.name, instanceId))}`;
 
 /** The arguments of the `quorate` command that overrides a block, for display. */
 export const overrideCommand = (name: string, instanceId: InstanceId | null): string =>

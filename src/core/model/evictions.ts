@@ -67,7 +67,7 @@ export const interrupted = ({ evictions }: Evictions): readonly Eviction[] =>
     return each.rungs.length === 0 ? [] : [asUnconfirmed(each)];
   });
 
-/** Builds the list of evictions from the two fields in which the state row, reports and older recordings store it. */
+/** Builds the list of evictions from the two fields in which the state row and tick reports have it. */
 export const evictionsFrom = (fields: {
   readonly inFlight: Eviction | null;
   readonly finishing: readonly Eviction[];

@@ -24,9 +24,3 @@ export const createListTable = <List>(isEqual: (a: List, b: List) => boolean): L
   };
   return { lists, indexOf, shared: (list) => lists[indexOf(list)] ?? list };
 };
-
-/**
- * In a group of up to this many members, the state row and recordings have each member's list in full, as versions up
- * to 0.4 expect. At this size, a row with full lists has 22 KB before compression, and a recorded tick 0.1 MB.
- */
-export const FULL_LISTS_MEMBERS_MAX = 20;

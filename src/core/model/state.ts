@@ -23,8 +23,6 @@ const OperatorCommandRecord = v.looseObject({
   kind: OperatorCommandKind,
   /** `null`: the command applies to the whole fleet. */
   instanceId: v.nullable(InstanceId),
-  /** The instance of a restart (`RESTART_MEMBER`). */
-  member: v.exactOptional(InstanceId),
   by: v.string(),
   /** `accepted`: the action has started, and its progress is reported like that of an automatic one. */
   status: v.picklist(['accepted', 'refused', 'done']),

@@ -5,7 +5,7 @@
  */
 
 import { announcedStopsOf } from '../derived/announced-stops.ts';
-import { isNewProcess, isStopUnclear } from '../diagnosis/host-reports.ts';
+import { isStopUnclear } from '../diagnosis/host-reports.ts';
 import { isHealthyTarget } from '../facts/targets.ts';
 import type { Member, PlanContext } from '../model/actions.ts';
 import { isDrainedForApplication } from '../model/application-remedies.ts';
@@ -70,19 +70,10 @@ export const restartRecordOf = (tick: PlanContext, node: Member): DeregisteredMe
   ...fromHostRecord(tick, node),
 });
 
-const fromHostRecord = (
-  tick: PlanContext,
-  node: Member,
-): Pick<DeregisteredMember, 'untilMs' | 'askedAtMs' | 'commandId' | 'service' | 'isStartedAgain'> => {
-  const { outage, report } = hostOf(tick.state, node.instanceId) ?? {};
-  return {
-    untilMs: node.facts.graceEndMs,
-    askedAtMs: report?.askedAtMs ?? 0,
-    commandId: null,
-    service: report?.service ?? null,
-    isStartedAgain: outage !== undefined && isNewProcess(outage, report),
-  };
-};
+const fromHostRecord = ({ state }: PlanContext, node: Member): Pick<DeregisteredMember, 'untilMs' | 'service'> => ({
+  untilMs: node.facts.graceEndMs,
+  service: hostOf(state, node.instanceId)?.report?.service ?? null,
+});
 
 /**
  * Whether the member has been failing for longer than its tolerance, and is either `Dead`, or an `Island` (running, but

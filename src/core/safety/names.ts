@@ -63,9 +63,7 @@ export const ruleName = (rail: string): string => (BY_ID.has(rail) ? `${ruleOf({
 type DescribedBlock = {
   readonly rail: string;
   readonly reason: string;
-  readonly override?: { readonly cause: string };
 };
 
 /** The rule and its reason, without the command that overrides it. */
-export const describeBlock = ({ rail, reason, override }: DescribedBlock): string =>
-  `${ruleName(rail)}: ${override?.cause ?? reason}`;
+export const describeBlock = ({ rail, reason }: DescribedBlock): string => `${ruleName(rail)}: ${reason}`;

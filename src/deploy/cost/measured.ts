@@ -82,7 +82,7 @@ export const roundMs = (memberCount: number, memoryMb: number): number => {
  * The compressed size of a fleet's state row in bytes, when its record of members' unresponsive periods (`silences`) is
  * full.
  */
-export const rowBytes = (memberCount: number): number => 1_160 + 137 * memberCount;
+export const rowBytes = (memberCount: number): number => 1_220 + 130 * memberCount;
 
 /** The size of a tick's log line, including the 26 bytes that CloudWatch adds. */
 export const lineBytes = (memberCount: number): number => 360 + 36 * memberCount;

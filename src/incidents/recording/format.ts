@@ -59,7 +59,6 @@ const RecordedBlock = v.object({
   rail: v.string(),
   instanceId: v.nullable(v.string()),
   reason: v.string(),
-  override: v.exactOptional(v.object({ cause: v.string() })),
 });
 export type RecordedBlock = v.InferOutput<typeof RecordedBlock>;
 

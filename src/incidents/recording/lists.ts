@@ -1,12 +1,9 @@
 /**
- * The layout of the member lists in a recorded tick. The line has each distinct long list once, in `lists`, and its
+ * The layout of the member lists in a recorded tick. The line has each distinct list once, in `lists`, and its
  * position wherever the list belongs.
- *
- * Reports do not read the lists, so versions up to 0.4 write the same report. Their replay rejects a number in place of
- * a list, and counts the tick as one that it cannot read.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { createListTable, FULL_LISTS_MEMBERS_MAX } from '../../core/model/list-table.ts';
+import { createListTable } from '../../core/model/list-table.ts';
 
 /** A tree of field names that leads to the lists. `*` stands for every entry of a record or an array. */
 type Places = 'list' | { readonly [field: string]: Places };
@@ -19,8 +16,7 @@ const PLACES: Places = {
 
 export const withListsOnce = (tick: object): unknown => {
   const table = createListTable<unknown>(isDeepStrictEqual);
-  const indexOf = (list: unknown): unknown =>
-    Array.isArray(list) && list.length > FULL_LISTS_MEMBERS_MAX ? table.indexOf(list) : list;
+  const indexOf = (list: unknown): unknown => (Array.isArray(list) ? table.indexOf(list) : list);
   const line = changed({ ...tick, lists: table.lists }, PLACES, indexOf);
   return table.lists.length === 0 ? tick : line;
 };

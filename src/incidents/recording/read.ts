@@ -7,9 +7,11 @@ import { StringDecoder } from 'node:string_decoder';
 import { constants, createGunzip } from 'node:zlib';
 import * as v from 'valibot';
 import { QuorateError } from '../../controller/errors.ts';
+import type { Rewrite } from '../../controller/rewrite.ts';
 import { parseJson } from '../../text/parse-json.ts';
 import { FORMAT_NAME, FORMAT_VERSION, RecordingLine } from './format.ts';
 import { withListsRestored } from './lists.ts';
+import { createLineMigration } from './migrate.ts';
 
 /** The input is not a recording, has a newer format, or exceeds a limit. The message is one line and includes the fix. */
 export class RecordingRefused extends QuorateError {
@@ -59,10 +61,11 @@ export async function* readRecording(
       `the recording is larger than ${Math.round(maxBytes / 1024 ** 2)} MiB unpacked: choose a shorter period with --from and --to`,
     );
   };
+  const migrate = createLineMigration();
   let hasHeader = false;
   for await (const bytes of source) {
     for await (const text of linesOf(bytes, count)) {
-      const entry = text === null ? DAMAGE : entryOf(text);
+      const entry = text === null ? DAMAGE : entryOf(text, migrate);
       hasHeader ||= entry?.type === 'header';
       // The rest of a file or segment cannot be interpreted without a header.
       if (!hasHeader) break;
@@ -84,7 +87,7 @@ const isDeeperThan = (levels: number, value: unknown): boolean =>
   (levels === 0 || Object.values(value).some((each) => isDeeperThan(levels - 1, each)));
 
 /** @returns `null` for a line of a type that a later version added. */
-const entryOf = (text: string): RecordingEntry | null => {
+const entryOf = (text: string, migrate: Rewrite): RecordingEntry | null => {
   const json = parseJson(text);
   if (!v.is(Envelope, json)) return DAMAGE;
   if (isDeeperThan(DEPTH_MAX, json)) {
@@ -98,7 +101,7 @@ const entryOf = (text: string): RecordingEntry | null => {
     );
   }
   if (!KNOWN_TYPES.includes(json.type)) return null;
-  const parsed = v.safeParse(RecordingLine, withListsRestored(json));
+  const parsed = v.safeParse(RecordingLine, migrate(withListsRestored(json)));
   return parsed.success ? parsed.output : DAMAGE;
 };
 

@@ -3,7 +3,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
 import type { ProfileName } from '../../config/profiles.ts';
-import { evictionsFrom } from '../../core/model/evictions.ts';
 import type { Observation } from '../../core/model/observation.ts';
 import { type State, StoredFleetState } from '../../core/model/state.ts';
 import { Eviction } from '../../core/model/stored/eviction.ts';
@@ -49,10 +48,7 @@ export interface Replay {
   readonly difference: Difference | null;
 }
 
-/**
- * The schema of a recorded fleet state. It reuses the schemas of the state table's row, so fields that an older version
- * did not write get their defaults.
- */
+/** The schema of a recorded fleet state. It reuses the schemas of the state table's row, with their defaults. */
 const RecordedState = v.looseObject({
   ...StoredFleetState.entries,
   sides: v.object({ blue: GroupState, green: GroupState }),
@@ -83,9 +79,7 @@ export const replay = async (entries: AsyncIterable<RecordingEntry>, profile?: P
       difference = withLaterAction(difference, entry);
       continue;
     }
-    // Versions before 0.6 did not wait for a silent last copy, and had no remedy for degraded members.
-    const earlier = header?.policy?.['failureBudgetMs'] === undefined && ({ leavesDegraded: true } as const);
-    const policy = { ...DEFAULT_POLICY, lastCopyWaitMs: 0, ...earlier, ...header?.policy };
+    const policy = { ...DEFAULT_POLICY, ...header?.policy };
     const decision = stepOver(profile ? withProfile(policy, profile) : policy, entry, replayedState);
     replayedState = decision?.state ?? null;
     if (decision === null) counts.unreadable += 1;
@@ -125,27 +119,13 @@ const stepOver = (policy: Policy, tick: RecordedTick, replayedState: State | nul
  * under the policy being tried, and fields that a newer version added are kept. Only the fields that the control loop
  * changed between two ticks (results of actions, notifications) are taken from the recording.
  */
-const stateBefore = (tick: RecordedTick, replayedState: State | null): State => {
-  const { state, changed } = withEvictions(tick);
+const stateBefore = ({ state, changed }: RecordedTick, replayedState: State | null): State => {
   if (replayedState === null || changed === undefined) return v.parse(RecordedState, state);
   const fields = [
     ...Object.entries(replayedState).filter(([name]) => !changed.includes(name)),
     ...Object.entries(state).filter(([name]) => changed.includes(name)),
   ];
   return v.parse(RecordedState, Object.fromEntries(fields));
-};
-
-const SplitEvictions = v.object({ inFlight: v.nullable(Eviction), finishing: v.array(Eviction) });
-
-/**
- * Converts a tick of an older recording, whose state has its evictions in the two fields `inFlight` and `finishing` (as
- * the state table's row does), to the single list `evictions`.
- */
-const withEvictions = (tick: RecordedTick): RecordedTick => {
-  if ('evictions' in tick.state) return tick;
-  const evictions = evictionsFrom(v.parse(SplitEvictions, tick.state));
-  const changed = tick.changed?.map((name) => (name in SplitEvictions.entries ? 'evictions' : name));
-  return { ...tick, state: { ...tick.state, evictions }, ...(changed && { changed }) };
 };
 
 const Actions = v.fallback(

@@ -1,6 +1,7 @@
 /** Turns a tick of the loop into its line in a recording. This is the recorder's only dependency on the shape of the state. */
 
 import type { TickRecord } from '../../controller/ports.ts';
+import { commandForPrevious, stateForPrevious } from '../../controller/previous-release.ts';
 import { blocksOf } from '../../core/model/actions.ts';
 import { oppositeGroup } from '../../core/model/observed/identity.ts';
 import { activeGroupState, type State } from '../../core/model/state.ts';
@@ -20,8 +21,8 @@ export const tickLine = (tick: TickRecord, previous: State | null): RecordedTick
     previousAtMs: activeGroupState(before).lastTickMs,
     nextAtMs: Math.max(report.plan.nextCheckAtMs, observation.startedAtMs + report.tookMs),
     changed: previous === null ? undefined : changedFields(previous, before),
-    state: { ...before },
-    observation: { ...observation },
+    state: { ...stateForPrevious(before) },
+    observation: { ...observation, orders: observation.orders.map(commandForPrevious) },
     plan: decision.plan,
     outcome: outcome?.kind === 'acted' ? { ...outcome, outcomes: [...outcome.outcomes] } : outcome,
     verdict: verdictOf(tick),

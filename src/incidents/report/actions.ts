@@ -1,4 +1,4 @@
-/** Collects the entries of the action log from a recording. For an earlier version, it infers them from the ticks. */
+/** Collects the entries of the action log from a recording. Actions that no recorded log has are inferred from the ticks. */
 import * as v from 'valibot';
 import { hostAnswer, isRepetition, LOGGED_ACTIONS } from '../../core/alerting/action-log.ts';
 import { ActionEntry } from '../../core/model/stored/action-log.ts';
@@ -22,19 +22,11 @@ const Operation = v.object({
   fence: v.number(),
   orderId: v.optional(v.nullable(v.string())),
   cause: v.optional(v.string()),
+  isPlanned: v.optional(v.boolean()),
   because: v.optional(v.string()),
   remedy: v.optional(v.object({ because: v.optional(v.string()) })),
 });
-const OPERATION_FIELDS = [
-  'evictions',
-  'inFlight',
-  'finishing',
-  'restarts',
-  'retirement',
-  'witnessedKill',
-  'majorityKills',
-  'failover',
-];
+const OPERATION_FIELDS = ['evictions', 'restarts', 'retirement', 'witnessedKill', 'majorityKills', 'failover'];
 const Command = v.object({ id: v.string(), by: v.string(), reason: v.string() });
 const Answer = v.object({
   commandId: v.string(),
@@ -117,9 +109,8 @@ const originIn = (
   owner: v.InferOutput<typeof Operation> | undefined,
   known: readonly ActionEntry[],
 ): Pick<ActionEntry, 'fence' | 'because' | 'request' | 'isPlanned'> => {
-  const { fence = 0, orderId, cause, remedy, because } = owner ?? {};
+  const { fence = 0, orderId, cause, isPlanned, remedy, because } = owner ?? {};
   const request = orderId ? itemsOf(Command, observation['orders']).find(({ id }) => id === orderId) : owner && null;
-  const wasKilled = known.some((each) => each.fence === fence && each.action === 'kill');
   const first =
     known.find((each) => each.target === target && each.fence === fence) ??
     verdict.members.find(({ instanceId }) => instanceId === target);
@@ -127,6 +118,6 @@ const originIn = (
     fence,
     because: remedy?.because ?? because ?? first?.because ?? 'not recorded',
     ...(request !== undefined && { request }),
-    ...(cause === 'commanded' && !wasKilled && { because: 'planned restart', isPlanned: true }),
+    ...(isPlanned === true && cause !== undefined && { because: 'planned restart', isPlanned }),
   };
 };

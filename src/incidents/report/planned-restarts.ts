@@ -1,4 +1,4 @@
-/** Keeps planned restarts apart from failures. Version 0.6 and earlier stored both in the incident's members. */
+/** Keeps planned restarts apart from failures. */
 import * as v from 'valibot';
 import { askedByOf, firstActionOn } from '../../core/alerting/action-log.ts';
 import { RESTARTING } from '../../core/alerting/incident.ts';
@@ -14,22 +14,14 @@ import { clockTime, names } from './units.ts';
 
 const Restart = v.object({
   instanceId: v.string(),
-  cause: v.literal('commanded'),
-  fence: v.number(),
-  isPlanned: v.optional(v.boolean()),
+  isPlanned: v.literal(true),
   phase: v.string(),
   servingDueAtMs: v.optional(v.number()),
 });
 
-/**
- * Shows a member that is down on purpose as `Restarting`, whatever the probes made of it.
- * @param planned collects the fencing tokens of planned restarts, which earlier versions show only by a graceful stop
- */
-export const withPlannedRestarts = (tick: RecordedTick, planned: Set<number>): RecordedTick => {
-  const restarts = itemsOf(Restart, tick.state['restarts']);
-  for (const { fence, phase, isPlanned } of restarts) if (isPlanned === true || phase === 'stop') planned.add(fence);
-  const ids = restarts
-    .filter(({ fence }) => planned.has(fence))
+/** Shows a member that is down on purpose as `Restarting`, whatever the probes made of it. */
+export const withPlannedRestarts = (tick: RecordedTick): RecordedTick => {
+  const ids = itemsOf(Restart, tick.state['restarts'])
     .filter(({ phase, servingDueAtMs }) => ['stop', 'start', 'join'].includes(phase) || servingDueAtMs !== undefined)
     .map(({ instanceId }) => instanceId);
   if (ids.length === 0) return tick;
@@ -41,7 +33,10 @@ export const withPlannedRestarts = (tick: RecordedTick, planned: Set<number>): R
   return { ...tick, verdict: { ...tick.verdict, members, failingChecks } };
 };
 
-/** Returns the incident with only those requesters and failures that the actions bear out; `null` if nothing is left. */
+/**
+ * Returns the incident with only those requesters and failures that the actions bear out; `null` if nothing is left. An
+ * incident without an action log may count a planned restart as a failure, which only its whole timeline shows.
+ */
 export const provenIncident = (
   incident: Incident,
   timeline: Pick<Timeline, 'actions' | 'members'>,

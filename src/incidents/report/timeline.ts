@@ -42,7 +42,6 @@ export const timelineOf = async (entries: AsyncIterable<RecordingEntry>): Promis
   let scope: Scope | undefined;
   let requests: Requests | undefined;
   let damagedLines = 0;
-  const plannedRestarts = new Set<number>();
   const modes = new Set<unknown>();
   // A tick is added only when the next tick is known, which determines its end.
   let waiting: RecordedTick | null = null;
@@ -60,7 +59,7 @@ export const timelineOf = async (entries: AsyncIterable<RecordingEntry>): Promis
     // which happens only while the state store is down. The first controller's ticks are then kept.
     if (entry.type === 'tick' && entry.atMs > (waiting?.atMs ?? -1)) {
       if (waiting !== null) addTick(draft, waiting, entry);
-      waiting = withPlannedRestarts(entry, plannedRestarts);
+      waiting = withPlannedRestarts(entry);
     }
   }
   if (waiting !== null) addTick(draft, waiting, null);

@@ -47,19 +47,8 @@ export const activityOf = (situation: Situation, idle?: string): Activity =>
   finishing(situation) ??
   (idle === undefined ? awaiting(situation) : { kind: 'idle', text: idle });
 
-/** Up to version 0.5, a forecast was stored only as text: alone, or within a block's reason. */
-const figureOf = ({
-  expectedPercent,
-  expected,
-  reason,
-}: Pick<Progress, 'expected' | 'expectedPercent'> & { readonly reason?: string }): Pick<
-  Activity,
-  'forecastPercent'
-> => {
-  if (expectedPercent !== undefined) return { forecastPercent: expectedPercent };
-  const found = /(?:^|expected loss: )(?:(?:about|up to) (\d+) %|every session)/.exec(expected ?? reason ?? '');
-  return found === null ? {} : { forecastPercent: Number(found[1] ?? 100) };
-};
+const figureOf = ({ expectedPercent }: Pick<Progress, 'expectedPercent'>): Pick<Activity, 'forecastPercent'> =>
+  expectedPercent === undefined ? {} : { forecastPercent: expectedPercent };
 
 /** The operation as a phrase: "evicting i-2" if it is under way, and otherwise "would evict i-2". */
 export const describeProgress = ({ topic, instanceIds, path }: Progress, isUnderWay: boolean): Subject => {
@@ -141,10 +130,10 @@ type Block = NonNullable<Situation['summary']['holds']>[number];
 
 /** The reason comes first. An operator's own decision needs no rule's name. */
 const causeOf = (block: Block, nowMs: number): string => {
-  const { rail, reason, override, untilMs } = block;
+  const { rail, reason, untilMs } = block;
   const left =
     untilMs === null || untilMs <= nowMs ? '' : `, for ${seconds(Math.ceil((untilMs - nowMs) / 1_000) * 1_000)} more`;
-  return `${override?.cause ?? reason}${left}${ruleOf(block).isForbidden === 'choice' ? '' : ` [${ruleName(rail)}]`}`;
+  return `${reason}${left}${ruleOf(block).isForbidden === 'choice' ? '' : ` [${ruleName(rail)}]`}`;
 };
 
 const blocked = ({ state, summary, nowMs }: Situation): Activity | null => {

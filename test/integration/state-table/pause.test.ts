@@ -1,7 +1,14 @@
 /** Pausing over the real protocols: with Lambda down, by several operators at once, and with only the AWS CLI. */
 import { once } from 'node:events';
 import type { Server } from 'node:http';
-import { CreateTableCommand, DynamoDBClient, waitUntilTableExists } from '@aws-sdk/client-dynamodb';
+import {
+  CreateTableCommand,
+  DeleteItemCommand,
+  DynamoDBClient,
+  GetItemCommand,
+  PutItemCommand,
+  waitUntilTableExists,
+} from '@aws-sdk/client-dynamodb';
 import dynalite from 'dynalite';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { printedCommand, updateItemByHand } from '../../../lab/aws/cli-commands.ts';
@@ -94,6 +101,31 @@ describe('quorate pause', () => {
 });
 
 describe('pauses', () => {
+  it('are written beside a state of a newer schema', async () => {
+    const Key = { pk: { S: 'fleet#newer' } };
+    const state = { S: '{"schema":2}' };
+    await direct.send(new PutItemCommand({ TableName: TABLE, Item: { ...Key, version: { N: '7' }, state } }));
+    const request = {
+      kind: 'pause',
+      fleet: 'newer',
+      by: 'job',
+      reason: 'why',
+      requestId: '1',
+      untilMs: null,
+      isCi: true,
+    };
+
+    const reply = await handlePauseRequest(request, async () => await Promise.resolve(['newer']), {
+      store,
+      clock: { nowMs: () => NOW_MS },
+    });
+
+    expect(reply).toMatchObject({ ok: true, pause: { by: 'job (CI)', isCi: true } });
+    const { Item } = await direct.send(new GetItemCommand({ TableName: TABLE, Key }));
+    expect(Item).toMatchObject({ version: { N: '8' }, state, pause: { S: expect.stringContaining('why') } });
+    await direct.send(new DeleteItemCommand({ TableName: TABLE, Key }));
+  });
+
   it('that three operators request at once all take effect', async () => {
     const parts = { store, clock: { nowMs: () => NOW_MS } };
     const operators = ['ana@desk', 'bob@desk', 'eve@desk'];

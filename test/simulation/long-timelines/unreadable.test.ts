@@ -3,6 +3,7 @@
  * connection.
  */
 import { describe, expect, it } from 'vitest';
+import { migrateRecordedState } from '../../../src/controller/migrate.ts';
 import type { Instance } from '../../../src/core/model/observed/inventory.ts';
 import type { Probe } from '../../../src/core/model/observed/probes.ts';
 import { INITIAL_STATE, type State } from '../../../src/core/model/state.ts';
@@ -173,7 +174,7 @@ describe('a member that restarts in place with REST off', () => {
 
   it('also counts as the same process in state written by an older version', () => {
     const text = JSON.stringify(w.quorate(), (key, value: unknown) => (key === 'answered' ? undefined : value));
-    const steps = playOn(withPeers(restOff(), 'uuid-3'), 30, JSON.parse(text) as State);
+    const steps = playOn(withPeers(restOff(), 'uuid-3'), 30, migrateRecordedState(JSON.parse(text)) as State);
     expect(steps.find(({ plan }) => plan.kind === 'act')?.nowMs).toBe(T0 + 6_000);
   });
 });

@@ -4,7 +4,6 @@ import { saveBackupReading } from '../../../src/controller/backup-reading.ts';
 import { runLoop } from '../../../src/controller/loop.ts';
 import type { Deps, TickReport } from '../../../src/controller/ports.ts';
 import type { Action, ActionResult } from '../../../src/core/model/actions.ts';
-import { RESTART_MEMBER, RETAINED_GROUP } from '../../../src/core/model/observed/commands.ts';
 import { isSame } from '../../../src/core/model/observed/identity.ts';
 import type { State } from '../../../src/core/model/state.ts';
 import { instanceOf } from '../../support/core/observations.ts';
@@ -206,12 +205,7 @@ export class Stage {
   }
 
   #command({ kind, at: atMs, more }: Extract<Trouble, { what: 'command' }>, node?: Node): void {
-    const about =
-      kind === 'retire'
-        ? ({ kind: 'replace', instanceId: RETAINED_GROUP } as const)
-        : kind === 'restart'
-          ? ({ kind: 'replace', instanceId: RESTART_MEMBER, member: node!.instanceId } as const)
-          : { kind, instanceId: node?.instanceId ?? null };
+    const about = { kind, instanceId: node?.instanceId ?? null };
     const order = { id: `${kind}-${atMs}`, ...about, by: 'ops', reason: 'test', atMs, ...more };
     this.store.put('api', { orders: [...this.store.row('api').orders, order] });
   }

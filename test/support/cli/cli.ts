@@ -49,6 +49,7 @@ export const save = async (
     address,
     firstSeenMs: NOW_MS - 7_200_000,
     hasWorked: true,
+    answered: { health: true, view: true },
     worksSinceMs: NOW_MS - 7_200_000,
     failingSinceMs: null,
     owed: {},

@@ -11,6 +11,7 @@ export const stateWith = (fence: number): State => ({
           address: '10.0.1.4',
           firstSeenMs: 1,
           hasWorked: true,
+          answered: { health: true, view: true },
           worksSinceMs: null,
           failingSinceMs: 900,
           streaks: {
@@ -87,10 +88,7 @@ export const stateWith = (fence: number): State => ({
       failingSinceMs: 10,
       untilMs: 70,
       isOut: true,
-      askedAtMs: 15,
-      commandId: 'command-2',
       service: 'starting',
-      isStartedAgain: true,
     },
   ],
   evictions: [

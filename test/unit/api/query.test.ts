@@ -42,7 +42,7 @@ describe('a query', () => {
         isStale: false,
         cluster: { condition: 'Quorate' },
         nodes: [1, 2, 3].map((n) => ({ instanceId: `i-${n}`, condition: 'Healthy' })),
-        inFlight: null,
+        evictions: [],
         orders: [],
       },
     });

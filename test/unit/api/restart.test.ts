@@ -1,6 +1,5 @@
 /** Tests `quorate restart` from the command line through to the real request handlers. */
 import { describe, expect, it } from 'vitest';
-import { RESTART_MEMBER } from '../../../src/core/model/observed/commands.ts';
 import { startFunctions } from '../../support/cli/functions.ts';
 import { useTranscript } from '../../support/cli/transcript.ts';
 import { HEALTHY_THREE, POLICY } from '../../support/core/observations.ts';
@@ -9,10 +8,10 @@ import { EVICT, recordOf, setUp } from './fixture.ts';
 const { quorate, transcript } = useTranscript();
 
 const RESTART = { ...EVICT, kind: 'restart' } as const;
-const STORED = { kind: 'replace', instanceId: RESTART_MEMBER, member: 'i-3' } as const;
+const STORED = { kind: 'restart', instanceId: 'i-3' } as const;
 
 describe('the command', () => {
-  it('is stored in a form that names no instance to an earlier version, once for each request', async () => {
+  it('is stored once for each request', async () => {
     const { fleet, watched, command, decides, ask } = setUp();
     watched();
     void decides({ ...recordOf('accepted', 'restart begun'), ...STORED }, 1_000);
@@ -40,7 +39,7 @@ describe('the command', () => {
 
   it('is followed through its phases', async () => {
     const order = { id: 'r-1', kind: 'restart', instanceId: 'i-3', by: 'ops', atMs: 1 };
-    const report = { fleet: 'api', evictions: [], failover: null, retirement: null, lastTickMs: null };
+    const report = { fleet: 'api', evictions: [], restarts: [], failover: null, retirement: null, lastTickMs: null };
     const reports = [
       {
         orders: [{ ...order, status: 'accepted', detail: '' }],

@@ -24,7 +24,7 @@ const ANA: Pause = {
   untilMs: null,
 };
 
-/** A store with another operator's pause, in the format of an older version. */
+/** A store with another operator's pause. */
 const pausedByAna = async (changes: Partial<Pause> = {}): Promise<string> => {
   const store = await watched();
   const file = createFileStore(store.slice('file:'.length));
@@ -36,6 +36,23 @@ const pausedByAna = async (changes: Partial<Pause> = {}): Promise<string> => {
 const BROKEN = newFile('fleets:\n  api: { gruop: api }\n');
 
 describe('quorate pause', () => {
+  it.each([
+    ['a newer schema', 'state', '{"schema":2}'],
+    ['a corrupt state', 'state', '{'],
+    ['an unknown command', 'orders', '[{"kind":"new"}]'],
+  ])('and resume work beside %s, and leave it as it is', async (_, column, text) => {
+    const store = await watched();
+    const database = new DatabaseSync(store.slice('file:'.length));
+    database.prepare(`UPDATE fleets SET ${column} = ?`).run(text);
+    const stored = () => database.prepare(`SELECT pause, ${column} AS other FROM fleets`).get();
+
+    expect((await quorate('pause', '--store', store, '--reason', 'deploy')).exit).toBe(0);
+    expect(stored()).toMatchObject({ pause: expect.stringContaining('deploy'), other: text });
+    expect((await quorate('resume', '--store', store)).exit).toBe(0);
+    expect(stored()).toMatchObject({ pause: null, other: text });
+    database.close();
+  });
+
   it('stores the owner, reason and expiry', async () => {
     const store = await watched();
 
@@ -352,7 +369,7 @@ describe('in CI', () => {
     expect(await pauseIn(store)).toBeNull();
   });
 
-  it('stores the mark in the name, where 0.2.0 reads it, and beside the name, where programs for 0.3.0 do', async () => {
+  it('stores the mark in the name, where people see it, and beside the name', async () => {
     const store = await watched();
 
     await quorateInCi('pause', '--store', store);

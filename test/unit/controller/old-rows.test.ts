@@ -1,43 +1,41 @@
-/**
- * The first version of Quorate and the current version must read each other's state rows. Both run during a deployment,
- * and after a rollback the older version reads the newer rows.
- */
+/** Rows of every release open whole, and the previous release reads today's rows. */
 
 import { readFileSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
-import * as v from 'valibot';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, inject, it } from 'vitest';
 import { rowOf, textOfState } from '../../../src/controller/state-row.ts';
 import type { State } from '../../../src/core/model/state.ts';
 import { FAILOVER_PHASES } from '../../../src/core/model/stored/failover.ts';
-import { FirstSchema } from '../../fixtures/rows/first-schema.ts';
+import { buildPreviousRelease } from '../../simulation/failover/previous-release.ts';
 import { command, FAULTS, inPhase } from '../../simulation/stories/faults.ts';
 import { story } from '../../simulation/stories/story.ts';
 import { drive, type Script } from '../../simulation/world/drive.ts';
 import { at, type Trouble } from '../../simulation/world/faults.ts';
-import { T0 } from '../../support/core/observations.ts';
-import { stateWith } from '../../support/region/states.ts';
+import { OTHER_COLUMNS } from '../../support/fakes/memory-store.ts';
+import { hasPreviousRelease } from '../../support/package/releases.ts';
 
-const read = (state: string) =>
-  rowOf('api', {
-    version: 1,
-    state,
-    leaseHolder: null,
-    leaseUntilMs: null,
-    watcherId: null,
-    watcherSinceMs: null,
-    pause: null,
-    orders: null,
-  }).state!;
+const read = (state: string): State => rowOf('api', { ...OTHER_COLUMNS, state }).state!;
 
 /** State rows that the first version wrote in simulations: an eviction, and failovers in several phases. */
 const RECORDED = readFileSync(new URL('../../fixtures/rows/recorded.jsonl', import.meta.url), 'utf8')
   .trim()
   .split('\n');
 
+/** A row as today's version writes it, but with each member's lists in full and with the padding of a failover. */
+const writtenBack = (text: string): unknown => {
+  const { memberLists, ...row } = JSON.parse(textOfState(read(text)));
+  const padding = { undoneFor: null, abortedFor: null, isSwitchAsked: row.failover?.phase === 'switch' };
+  const padded = { ...row, failover: row.failover && { ...padding, ...row.failover } };
+  return JSON.parse(JSON.stringify(padded), (_, value) => {
+    const [view, lastView] =
+      value?.listsAt?.map((index: number | null) => memberLists.lists[index ?? -1] ?? null) ?? [];
+    return value?.listsAt === undefined ? value : { ...value, view, lastView };
+  });
+};
+
 describe('rows of the first version', () => {
   it.each([...RECORDED.entries()])('are read, and all of row %i is written back', (_, text) => {
-    expect(JSON.parse(textOfState(read(text)))).toMatchObject(JSON.parse(text));
+    expect(writtenBack(text)).toMatchObject(JSON.parse(text));
   });
 
   it.each(FAILOVER_PHASES)('are read in phase %s', (phase) => {
@@ -49,7 +47,7 @@ describe('rows of the first version', () => {
   it('are read when they have neither planned switchovers nor recorded aborts', () => {
     const recorded = JSON.parse(RECORDED[1]!);
     const { abortedFor: _, isPlanned: __, ...failover } = recorded.failover;
-    expect(JSON.parse(textOfState(read(JSON.stringify({ ...recorded, failover }))))).toMatchObject(recorded);
+    expect(writtenBack(JSON.stringify({ ...recorded, failover }))).toMatchObject(recorded);
   });
 });
 
@@ -63,9 +61,12 @@ const STORIES: Readonly<Record<string, readonly [Partial<Script>, readonly Troub
   'a rebuild': [{ failover: 'rebuild' }, ALL_CRASH],
   'a rollback': [{ heartbeatMs: 60_000, policy: { verifyDeadlineMs: 5_000 } }, [SILENT_STANDBY, hang(2), hang(3)]],
   'a failback': [{}, [command('move')(0), inPhase('drain', command('abort')(0))]],
+  'a restart, and a refused retirement': [{}, [command('restart')(0, 2), command('retire')(1)]],
+  'a slow member': [{}, [FAULTS.slow(2)]],
 };
 
-it('reads every row that is written today', async () => {
+it.runIf(hasPreviousRelease)("today's rows are read by the previous release, and come back unchanged", async () => {
+  const previous = await buildPreviousRelease(inject('scratch'));
   const written: State[] = [];
   const adapt: Script['adapt'] = (deps, { store }) => {
     store.beforeSave = ({ state }) => void written.push(state);
@@ -74,31 +75,21 @@ it('reads every row that is written today', async () => {
   for (const [name, [fleet, troubles]] of Object.entries(STORIES))
     await drive(story(name, 5, { ...fleet, adapt, calmMs: 5_000 }, troubles).script);
 
-  const refused = written.flatMap((state) => {
-    const stored = JSON.parse(textOfState(state));
-    const { issues, output } = v.safeParse(FirstSchema, stored);
-    // The first version must find every field that it knows, without filling in defaults.
-    return issues === undefined && isDeepStrictEqual(output, stored) ? [] : [issues ?? output];
+  const textOf = (state: State): unknown => JSON.parse(textOfState(state));
+  const changed = written.filter((state) => {
+    const theirs = previous.rowOf('api', { ...OTHER_COLUMNS, state: textOfState(state) }).state!;
+    return !isDeepStrictEqual(textOf(read(previous.textOfState(theirs))), textOf(state));
   });
-  expect(refused).toEqual([]);
+  expect(changed.slice(0, 1).map((state) => textOf(read(textOfState(state))))).toEqual(changed.slice(0, 1).map(textOf));
+  expect(changed).toHaveLength(0);
+  expect(written.flatMap(({ orders }) => orders.map(({ kind }) => kind))).toEqual(
+    expect.arrayContaining(['restart', 'retire']),
+  );
+  expect(written.some(({ aside }) => aside.length > 0)).toBe(true);
+  expect(written.some(({ sides }) => Object.values(sides.blue.nodes).some(({ late }) => late !== undefined))).toBe(
+    true,
+  );
   const phases = [...new Set(written.map(({ failover }) => failover?.phase))];
   expect(phases).toEqual(expect.arrayContaining(['launch', 'form', 'copy', 'restore', 'verify', 'switch', 'drain']));
   expect(phases).toEqual(expect.arrayContaining(['retire', 'undo', 'replace', 'settle']));
-});
-
-it('lets it read and keep the group that a fleet follows', () => {
-  const following = { group: 'api-42', doubt: null };
-  const text = textOfState({ ...stateWith(9), following, reminders: { deployment: T0 } });
-  const rewritten = JSON.stringify(v.parse(FirstSchema, JSON.parse(text)));
-
-  expect(read(rewritten)?.following).toEqual(following);
-});
-
-it('shows it a member that is only deregistered as an eviction that was never confirmed', () => {
-  const state = { ...stateWith(9), evictions: [] };
-  const text = textOfState(state);
-  expect(v.parse(FirstSchema, JSON.parse(text))).toMatchObject({
-    inFlight: { instanceId: 'i-0b', address: '10.0.2.4', confirmedAtMs: null, evictedAtMs: null },
-  });
-  expect(read(text)).toEqual(state);
 });

@@ -22,7 +22,7 @@ const stateOf = (count: number): State => {
 };
 
 describe('the member lists in the state row', () => {
-  it.each([20, 21, 200])('are read back for %i members, with one array for equal lists', (count) => {
+  it.each([7, 200])('are read back for %i members, with one array for equal lists', (count) => {
     const state = stateOf(count);
     const loaded = read(textOfState(state));
     expect(JSON.stringify(loaded.sides.green.nodes)).not.toContain('listsAt');
@@ -35,8 +35,13 @@ describe('the member lists in the state row', () => {
     }
   });
 
-  it('keep the layout of earlier versions up to 20 members', () => {
-    expect(textOfState(stateOf(20))).not.toMatch(/memberLists|listsAt/);
+  it('are read where a member has them in full, as releases up to 0.8 wrote them', () => {
+    const row = JSON.parse(textOfState(stateOf(21)));
+    row.nodes['i-1-10'] = { ...row.nodes['i-1-10'], view: ['10.1.0.10'], lastView: null, listsAt: undefined };
+    expect(activeGroupState(read(JSON.stringify(row))).nodes['i-1-10']).toMatchObject({
+      view: ['10.1.0.10'],
+      lastView: null,
+    });
   });
 
   it('take room in line with the members', () => {

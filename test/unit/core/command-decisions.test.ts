@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { acceptedCommands, decideOperatorCommand } from '../../../src/core/commands.ts';
 import { withFacts } from '../../../src/core/derived/assess.ts';
 import type { Assessment } from '../../../src/core/model/actions.ts';
-import { type OperatorCommand, RESTART_MEMBER, RETAINED_GROUP } from '../../../src/core/model/observed/commands.ts';
+import type { OperatorCommand } from '../../../src/core/model/observed/commands.ts';
 import { tickOf } from '../../../src/core/plan.ts';
 import { all, type Change, evicting, node, observed, state, thirdInstance } from '../../support/core/changes.ts';
 import { failoverTo } from '../../support/core/failover.ts';
@@ -36,7 +36,7 @@ const resultOf = (command: Command, situation: Assessment): string | undefined =
   return record?.status === 'refused' ? /I\d+/.exec(record.detail)?.[0] : (record?.status ?? 'waits');
 };
 
-const RESTART = { kind: 'replace', instanceId: RESTART_MEMBER, member: 'i-3' } as const;
+const RESTART = { kind: 'restart', instanceId: 'i-3' } as const;
 const FAILOVER = { kind: 'failover', instanceId: null } as const;
 
 describe('a blocked command', () => {
@@ -58,7 +58,7 @@ describe('a blocked command', () => {
     ],
     ['failover, while evidence is missing', 'waits', FAILOVER, blind],
     ['failover, after 20 s without evidence', 'I2', { ...FAILOVER, atMs: NOW_MS - 20_000 }, blind],
-    ['retire, without a retained group', 'I1', { kind: 'replace', instanceId: RETAINED_GROUP }, all()],
+    ['retire, without a retained group', 'I1', { kind: 'retire', instanceId: null }, all()],
   ])('%s: %s', (_, expected, command, change) => {
     expect(resultOf(command, change(HEALTHY))).toBe(expected);
   });
@@ -67,7 +67,7 @@ describe('a blocked command', () => {
 it.each<[string, Command]>([
   ['evict', { instanceId: 'i-9' }],
   ['replace', { kind: 'replace', instanceId: 'i-9' }],
-  ['restart', { ...RESTART, member: 'i-9' }],
+  ['restart', { ...RESTART, instanceId: 'i-9' }],
 ])('%s is refused for an instance that is not in the group', (_, command) => {
   expect(resultOf(command, HEALTHY)).toBe('I11');
 });
@@ -142,5 +142,5 @@ it('evict kills even a member that serves, and so needs no spare instance', () =
 });
 
 it('the result of a restart names its member', () => {
-  expect(stateAfter(RESTART, HEALTHY)?.orders).toMatchObject([{ member: 'i-3' }]);
+  expect(stateAfter(RESTART, HEALTHY)?.orders).toMatchObject([{ kind: 'restart', instanceId: 'i-3' }]);
 });

@@ -13,7 +13,7 @@ it.each([
 ] as const)('a deregistration is %s: confirmed %s, requested again %s', (outcome, isConfirmed, isRepeated) => {
   const member = { instanceId: 'i-3', address: '10.0.0.3', commandId: null };
   const times = { failingSinceMs: 0, untilMs: 0, askedAtMs: 0 };
-  const record = { ...member, ...times, service: null, isStartedAgain: false, isOut: false, deregistrations: 1 };
+  const record = { ...member, ...times, service: null, isOut: false, deregistrations: 1 };
   const { aside } = withRegistrationOutcomes({ ...quorate(), aside: [record] }, [
     { ...member, kind: 'deregister', outcome, detail: '', fence: null, hosts: [], startedAtMs: 0, finishedAtMs: 0 },
   ]);

@@ -20,21 +20,9 @@ export type CommandResult = CommandStatus & {
 /**
  * The kinds of operator command. `failover` switches to the standby group, or rebuilds the cluster in place, without
  * waiting for the tolerance. `move` is a planned switchover of a healthy cluster, which kills no member. `abort` rolls
- * back the failover or switchover in progress.
+ * back the failover or switchover in progress. `retire` shuts down the group that a failover has kept running.
  */
-export const OperatorCommandKind = v.picklist(['evict', 'replace', 'failover', 'move', 'abort']);
-
-/**
- * The command `retire` is stored as `replace` with this name in place of an instance id. Earlier versions cannot parse
- * a new command kind, but they can parse and refuse this form.
- */
-export const RETAINED_GROUP = 'retained-group';
-
-/**
- * The command `restart` is stored as `replace` with this name in place of an instance id, and with the real instance in
- * `member`. An earlier version then refuses the command instead of replacing the instance.
- */
-export const RESTART_MEMBER = 'restart-member';
+export const OperatorCommandKind = v.picklist(['evict', 'replace', 'restart', 'failover', 'move', 'abort', 'retire']);
 
 /** An operator's command. The loop checks it against the safety rules, and decides it once for each `id`. */
 export const OperatorCommand = v.looseObject({
@@ -43,7 +31,6 @@ export const OperatorCommand = v.looseObject({
   kind: OperatorCommandKind,
   /** `null`: the command applies to the whole fleet. */
   instanceId: v.nullable(InstanceId),
-  member: v.exactOptional(InstanceId),
   by: v.string(),
   reason: v.string(),
   atMs: v.number(),

@@ -88,7 +88,7 @@ const inEveryPhase = {
   because: v.string(),
   /** The expected session loss, reported before any action. */
   expected: v.string(),
-  /** The figure in `expected`. Absent: it has none, or a version up to 0.5 wrote it. */
+  /** The figure in `expected`. Absent: it has none. */
   expectedPercent: v.exactOptional(v.number()),
   begunBy: v.picklist(['loss', 'order']),
   /** A planned switchover. It becomes a failover if the cluster loses quorum. */

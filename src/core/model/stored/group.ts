@@ -258,15 +258,6 @@ const BackupConfig = v.looseObject({
   answer: v.exactOptional(v.string()),
 });
 
-/** An extract of `Backups` that only version 0.5 reads. */
-const Redundancy = v.looseObject({
-  /** The data is on the processes that ran on these instances at `sinceMs`. */
-  holders: v.array(InstanceId),
-  sinceMs: Ms,
-  /** On how many members each entry of each map is stored. */
-  copies: Count,
-});
-
 const MemberState = v.looseObject({
   address: Address,
   /** The availability zone, for display. */
@@ -299,8 +290,8 @@ const MemberState = v.looseObject({
   refusedAtMs: v.exactOptional(Ms),
   /** The host under which the member last listed itself, if that differs from its address. */
   listedAs: v.exactOptional(v.string()),
-  /** The probes that the current process has answered. Absent in rows of older versions. */
-  answered: v.exactOptional(Answered),
+  /** The probes that the current process has answered. */
+  answered: Answered,
   /**
    * The memory usage history of the current process. controller/memory-trends.ts stores it outside the fleet's state
    * row, because that row is written every 5 s.
@@ -342,8 +333,6 @@ const MemberState = v.looseObject({
       tookMs: v.number(),
       /** Even the fastest of the last replies took longer than users wait, so the cause is not a single hot key. */
       isTooSlow: OptionalTrue,
-      /** Always `null`. Versions up to 0.5 require the field. */
-      crawlingSinceMs: MsOrNull,
     }),
   ),
   /** The latest rechecks of a silent member, oldest first: `1` for an answer, `0` for none (diagnosis/late-responses.ts). */
@@ -378,7 +367,6 @@ export const GroupState = v.looseObject({
   clusterSinceMs: Ms,
   resync: v.optional(v.nullable(Resync), null),
   backups: v.exactOptional(Backups),
-  redundancy: v.exactOptional(Redundancy),
   /** `null` while the cluster has quorum, or while no prober can see it. */
   loss: v.optional(v.nullable(Loss), null),
   /**

@@ -37,7 +37,7 @@ const Holder = v.looseObject({
   /** The first of the process's recent failures. Unlike the member's timers, good answers in between do not move it. */
   unsteadySinceMs: v.exactOptional(Ms),
   goneAtMs: v.exactOptional(Ms),
-  /** Since when no new backups could be made before this process left. Replies offer it, and earlier versions read it. */
+  /** Since when no new backups could be made before this process left. */
   riskSinceMs: v.exactOptional(Ms),
   /** The number of members that held data when this process left. */
   of: v.exactOptional(v.number()),
@@ -79,15 +79,6 @@ const DataLoss = v.looseObject({
   atMs: Ms,
 });
 export type DataLoss = DataOf<typeof DataLoss>;
-
-/** Versions up to 0.5 stored only these texts. */
-const EARLIER_LOSS_CODES: Readonly<Record<string, string>> = {
-  'those created since the snapshot, from which a failover can restore the others': 'snapshot',
-  'a member that ran alone has served users without their sessions': 'loneMember',
-};
-
-export const lossCodeOf = (loss: DataLoss | undefined): string | undefined =>
-  loss && (loss.code ?? EARLIER_LOSS_CODES[loss.detail]);
 
 /** An estimated loss that waits for the next entry count (alerting/loss-check.ts). */
 const LossCheck = v.looseObject({
@@ -429,8 +420,6 @@ export const Incident = v.looseObject({
   impacts: v.exactOptional(v.array(v.string())),
   /** Why a failover failed, even if a later one succeeded. */
   failoverFailure: v.exactOptional(v.string()),
-  /** The members that held the data when the incident began, or when backups were last in sync. */
-  holders: v.exactOptional(Holders),
   loss: v.exactOptional(DataLoss),
   /**
    * The outcome for sessions if no `loss` is recorded: `kept` if every session is known to have had a copy, and

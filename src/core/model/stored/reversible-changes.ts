@@ -26,8 +26,7 @@ export type HealthCheckSuspension = DataOf<typeof HealthCheckSuspension>;
 
 /**
  * A member that has left the cluster, and is deregistered from the load balancer until it recovers or is evicted
- * (remediation/deregistered.ts). `untilMs`, `askedAtMs`, `service` and `isStartedAgain` are copies from the host's
- * record, kept only for status output and for earlier versions.
+ * (remediation/deregistered.ts).
  */
 export const DeregisteredMember = v.looseObject({
   instanceId: InstanceId,
@@ -41,11 +40,8 @@ export const DeregisteredMember = v.looseObject({
   isRefused: v.exactOptional(v.boolean()),
   /** The tick in which Quorate deregistered the member. Only the estimate of failing requests reads it. */
   outAtMs: v.exactOptional(v.number()),
-  askedAtMs: v.number(),
-  /** Always `null`. Earlier versions store their pending host query here. */
-  commandId: v.nullable(v.string()),
+  /** The state of its service, as its host last reported it while the member was failing. */
   service: v.nullable(v.string()),
-  isStartedAgain: v.optional(v.boolean(), false),
   /** How many times the deregistration was requested. */
   deregistrations: v.exactOptional(v.number()),
   /** Somebody else had already deregistered the member, so Quorate does not register it again. */

@@ -92,7 +92,7 @@ describe('the session loss by separated members', () => {
   const times = { failingSinceMs: T0, untilMs: T0, askedAtMs: T0 };
   const out = (more: Partial<DeregisteredMember> = {}): Change =>
     state({
-      aside: [{ ...THIRD, ...times, isOut: true, commandId: null, service: null, isStartedAgain: false, ...more }],
+      aside: [{ ...THIRD, ...times, isOut: true, service: null, ...more }],
     });
   const alone = node(3, { isAlone: true });
   const island = evicting(3, { condition: 'Island' });

@@ -89,7 +89,7 @@ it.each<[string, string, Facts]>([
 
 const IDLE: Facts = { incident: INCIDENT, third: { noTraffic: { sinceMs: T0 - 600_000, cause: 'unhealthy' } } };
 const ASKED = { ...THIRD, askedAtMs: T0, commandId: null };
-const OUT = { ...ASKED, failingSinceMs: T0, untilMs: T0, isOut: true, service: null, isStartedAgain: false };
+const OUT = { ...ASKED, failingSinceMs: T0, untilMs: T0, isOut: true, service: null };
 
 it.each<Row>([
   ['nothing explains it', 'page', {}],

@@ -84,10 +84,7 @@ describe('the sign at the targets', () => {
     address: w.addressOf(n),
     failingSinceMs: T0,
     untilMs: T0,
-    askedAtMs: T0,
-    commandId: null,
     service: null,
-    isStartedAgain: false,
     isOut,
     outAtMs,
   });

@@ -40,7 +40,7 @@ const everyone = (change: (n: number) => Change): Change => all(...[1, 2, 3].map
 const earlier = (kind: string, ...ns: number[]): Change =>
   summary({ signs: [{ kind, instanceIds: ns.map(w.idOf), count: ns.length, of: 3, sinceMs: T0 }] });
 const slow = (n: number, tookMs = 1_500, seenAtMs = T0): Change =>
-  memory(n, { late: { sinceMs: seenAtMs, seenAtMs, tookMs, crawlingSinceMs: null } });
+  memory(n, { late: { sinceMs: seenAtMs, seenAtMs, tookMs } });
 /** The application check has never passed on any member. */
 const neverPassed: Change = (each) => {
   const { usersFail: _, nodes, ...rest } = activeGroupState(each.state);

@@ -77,11 +77,7 @@ describe('a member within its tolerance', () => {
     ['is stalled', undefined, all()],
     ['has the stall of a killed member', 'futile', killedFor('stall')],
     ['is isolated as a killed member was', undefined, all(island, killedFor('isolation'))],
-    [
-      'is also slow',
-      'symptoms',
-      memory(3, { late: { sinceMs: T0, seenAtMs: T0, tookMs: 900, crawlingSinceMs: null } }),
-    ],
+    ['is also slow', 'symptoms', memory(3, { late: { sinceMs: T0, seenAtMs: T0, tookMs: 900 } })],
     ['has both stalled and failed for a while', 'symptoms', failedAfterStall(2_000)],
     ['has only stalled for a while', undefined, failedAfterStall(2_000, 0)],
     ['has failed, and only begins to stall', undefined, failedAfterStall(0)],

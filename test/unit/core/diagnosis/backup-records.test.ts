@@ -161,12 +161,12 @@ it('entries are not counted while a member fails', () => {
   expect([isDueWith(null), isDueWith(T0)]).toEqual([true, false]);
 });
 
-it('the redundancy is not recorded from entry counts alone, without the configured backups', () => {
+it('copies are not confirmed from entry counts alone, without the configured backups', () => {
   const counts = { atMs: T0, times: 1, copies: 2, short: [], largest: [] };
   const state = w.withActiveGroup(QUORATE, { backups: { ...backupsOf(activeGroupState(QUORATE)), counts } });
   const group = w.activeGroupAfter(
     withCountedCopies({ ...HEALTHY, state, policy: { ...w.POLICY, restartMajority: true } }),
   );
 
-  expect(group?.redundancy).toBeUndefined();
+  expect(group?.backups?.copies).toBeUndefined();
 });

@@ -107,18 +107,6 @@ describe('a stop by an operator', () => {
 
     expect(outageAfter(state, scene)?.wasStopped ?? false).toBe(wasStopped);
   });
-
-  it.each([
-    ['inactive', 'inactive'],
-    [null, undefined],
-  ])('that an earlier version has noted (%s) is taken over', (service, reported) => {
-    const { isExhausted: _, ...query } = HOST;
-    const aside = [
-      { ...query, failingSinceMs: T0, untilMs: T0 + 300_000, isOut: true, service, isStartedAgain: false },
-    ];
-
-    expect(hostOf(failed(DOWN, { ...QUORATE, aside }), 'i-3')?.report?.service).toBe(reported);
-  });
 });
 
 describe('an outage', () => {

@@ -182,7 +182,7 @@ it.each([
 });
 
 describe('slow responses', () => {
-  const LATE = { sinceMs: T0 - 30_000, seenAtMs: T0, tookMs: 900, crawlingSinceMs: T0 };
+  const LATE = { sinceMs: T0 - 30_000, seenAtMs: T0, tookMs: 900 };
   const observedAt = (nowMs: number) => ({ ...situation.observation, nowMs });
   const lateWith = (tookMs: number, fastestMs: number, nowMs = T0) => {
     const sights = { 3: { ...w.works(1, 2, 3), canary: takes(tookMs, fastestMs) } };

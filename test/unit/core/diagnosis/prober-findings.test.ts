@@ -98,7 +98,7 @@ describe('slow responses', () => {
 
   it('a missing reply is waited for only if the previous one missed the probe deadline too', () => {
     const isDueAfter = (tookMs: number) =>
-      isReplyDue(POLICY, { late: { sinceMs: T0, seenAtMs: T0, tookMs, crawlingSinceMs: null } }, T0 + 1_000);
+      isReplyDue(POLICY, { late: { sinceMs: T0, seenAtMs: T0, tookMs } }, T0 + 1_000);
 
     expect([isDueAfter(900), isDueAfter(300)]).toEqual([true, false]);
   });

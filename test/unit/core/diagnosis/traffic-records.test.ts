@@ -189,7 +189,7 @@ describe('failing requests', () => {
 
   it('include those of a member that takes longer than users wait', () => {
     const state = withNode(QUORATE, 'i-3', {
-      late: { sinceMs: T0, seenAtMs: T0, tookMs: 2_500, crawlingSinceMs: null },
+      late: { sinceMs: T0, seenAtMs: T0, tookMs: 2_500 },
     });
 
     expect(membersWhere(factsOf(state, observe([3], w.NO_ANSWER)), certainlyFailsUsers)).toEqual(['i-3']);

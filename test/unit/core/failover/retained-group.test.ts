@@ -1,6 +1,5 @@
 /** When the group that a failover kept running is scaled in, and when Quorate forgets it. */
 import { describe, expect, it } from 'vitest';
-import { RETAINED_GROUP } from '../../../../src/core/model/observed/commands.ts';
 import type { Instance, Inventory } from '../../../../src/core/model/observed/inventory.ts';
 import type { Retained } from '../../../../src/core/model/stored/failover.ts';
 import type { Policy } from '../../../../src/core/policy.ts';
@@ -53,9 +52,7 @@ describe('retiring a retained group', () => {
   const beside = [w.instance(11, { lifecycle: 'Terminating' }), w.instance(12, STANDBY)];
 
   it('begins with the command', () => {
-    const orders = [
-      { id: 'o-1', kind: 'replace', instanceId: RETAINED_GROUP, by: 'ana', reason: 'checked', atMs: T0 },
-    ] as const;
+    const orders = [{ id: 'o-1', kind: 'retire', instanceId: null, by: 'ana', reason: 'checked', atMs: T0 }] as const;
     const { state } = stepWith({ group: { ...holding(11), desired: 1 }, more: { orders } });
     expect(state.retained?.retiring?.orderId).toBe('o-1');
   });

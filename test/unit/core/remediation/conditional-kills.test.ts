@@ -61,7 +61,7 @@ const HUNG = assessmentOf({ 3: HANGS });
 const NEARLY_DUE = assessmentOf({ 3: HANGS }, 9);
 const TWO_HUNG = assessmentOf({ 2: HANGS, 3: HANGS });
 const fast = policy({ witnessedToleranceMs: 3_000 });
-const slowPeer = memory(2, { late: { sinceMs: T0, seenAtMs: T0, tookMs: 900, crawlingSinceMs: null } });
+const slowPeer = memory(2, { late: { sinceMs: T0, seenAtMs: T0, tookMs: 900 } });
 const DEBT = { failedMs: 2_000, faultMs: null, sinceMs: T0, owedMs: 1_000, atMs: T0 };
 const resyncing = group(() => ({ resync: { sinceMs: T0, safeRounds: 0 } }));
 const suspected = (n: number, change: Partial<Suspicion>): Change =>

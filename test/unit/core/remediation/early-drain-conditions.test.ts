@@ -58,11 +58,7 @@ it.each<[string, boolean, Change]>([
     false,
     node(2, { suspicion: { evidence: 'stuck', sinceMs: T0, ripeAtMs: T0 + 30_000, cause: '' } }),
   ],
-  [
-    'another member is slow',
-    false,
-    memory(2, { late: { sinceMs: T0, seenAtMs: T0, tookMs: 900, crawlingSinceMs: null } }),
-  ],
+  ['another member is slow', false, memory(2, { late: { sinceMs: T0, seenAtMs: T0, tookMs: 900 } })],
   ['another member has failed recently', false, memory(2, { owed: { 'probe-a': DEBT } })],
   ['another member has only just recovered', false, memory(2, { worksSinceMs: T0 + 4_000 })],
   ['no other target is healthy', false, noOtherTarget],

@@ -81,8 +81,7 @@ it.each<[string, string, Parameters<typeof planOf>]>([
 describe('the restart of a member that has rejoined', () => {
   const initial = thirdInstance({ target: 'initial' });
   const record = { ...THIRD, failingSinceMs: T0, untilMs: NOW_MS, askedAtMs: 0, commandId: null, service: null };
-  const deregistered = (wasOut: boolean): Change =>
-    state({ aside: [{ ...record, isOut: true, isStartedAgain: true, wasOut }] });
+  const deregistered = (wasOut: boolean): Change => state({ aside: [{ ...record, isOut: true, wasOut }] });
   const scene = w.withVictim({ ...w.works(1, 2, 3), application: w.REFUSED });
   const failing = observed({ rounds: judged(UP.state, w.observationAt(NOW_MS, scene)).rounds });
   const neverPassed: Change = (each) => {
@@ -100,7 +99,7 @@ describe('the restart of a member that has rejoined', () => {
     [
       'Quorate has yet to register another member',
       true,
-      state({ aside: [{ ...record, instanceId: 'i-2', isOut: true, isStartedAgain: true }] }),
+      state({ aside: [{ ...record, instanceId: 'i-2', isOut: true }] }),
     ],
     [
       'the inventory predates its registration',

@@ -18,7 +18,7 @@ const assess = (nodes: Timeline['nodes'], more: Partial<Timeline> = {}): Assessm
 };
 const NOW_MS = T0 + 12_000;
 const SUSPICION = { evidence: 'silence', sinceMs: T0, ripeAtMs: T0 + 99_000, cause: '' } as const;
-const LATE = { sinceMs: T0, seenAtMs: NOW_MS, tookMs: 900, crawlingSinceMs: null };
+const LATE = { sinceMs: T0, seenAtMs: NOW_MS, tookMs: 900 };
 const SPOT = { impairments: [{ kind: 'spotNotice', code: 'terminate', atMs: null }] } as const;
 const withPolicy =
   (change: Partial<Policy>): Change =>

@@ -28,7 +28,7 @@ const assess = (nodes: Timeline['nodes'], more: Partial<Timeline> = {}): Assessm
 const NOW_MS = T0 + 12_000;
 const THIRD = { instanceId: 'i-3', address: addressOf(3) };
 const SUSPICION = { evidence: 'silence', sinceMs: T0, ripeAtMs: T0 + 99_000, cause: '' } as const;
-const LATE = { sinceMs: T0, seenAtMs: NOW_MS, tookMs: 900, crawlingSinceMs: null };
+const LATE = { sinceMs: T0, seenAtMs: NOW_MS, tookMs: 900 };
 const RESTART: Restart = {
   ...THIRD,
   fence: 1,
@@ -57,10 +57,7 @@ const RECORD: DeregisteredMember = {
   failingSinceMs: T0,
   untilMs: T0,
   isOut: false,
-  askedAtMs: 0,
-  commandId: null,
   service: null,
-  isStartedAgain: false,
 };
 const withPolicy =
   (change: Partial<Policy>): Change =>

@@ -48,10 +48,7 @@ const RECORD: DeregisteredMember = {
   failingSinceMs: T0,
   untilMs: T0,
   isOut: false,
-  askedAtMs: 0,
-  commandId: null,
   service: null,
-  isStartedAgain: false,
 };
 const withPolicy =
   (change: Partial<Policy>): Change =>
