@@ -134,7 +134,7 @@ const REMEDIES: Readonly<Record<string, string>> = {
   UnrecognizedClientException: 'are these the credentials of the account with the deployment?',
 };
 
-export const DENIED = new Set(['AccessDenied', 'AccessDeniedException', 'UnauthorizedOperation', 'NotAuthorized']);
+const DENIED = new Set(['AccessDenied', 'AccessDeniedException', 'UnauthorizedOperation', 'NotAuthorized']);
 
 /** Remedies by the kind of policy that AWS names. A permission of the caller helps only if one is missing. */
 const DENIAL_REMEDIES: readonly (readonly [cause: RegExp, remedy: string])[] = [
