@@ -104,7 +104,7 @@ tell_member() { # pid
   echo "$told" | grep -xE "($properties|zones|lite|rest|imports|protection|discovery)=.*"
   # The other member may hold any map, even one that this member has a configuration for.
   if has_second_member "$1" "$told"; then echo second=yes && told='map=?'; fi
-  # Earlier versions of this script printed no size limits, so their absence alone shows nothing.
+  # Without this line, the previous release's audit takes the size limits for not read.
   echo size-limits=read
   # The maps come last, because SSM truncates long output. A missing `done` shows that the list is incomplete.
   echo "$told" | grep -E '^(size-limit|map)='

@@ -35,8 +35,8 @@ export const WATCHDOGS: readonly Watchdog[] = [
 export const watchdogsOn = (settings: HostSettings): readonly Watchdog[] =>
   WATCHDOGS.filter(({ setting }) => settings[setting] === 'yes');
 
-/** Whether the host has answered for every watchdog. The documents of 0.7.0 and older answer for none. */
+/** Whether the host has answered for every watchdog. */
 export const areWatchdogsRead = (settings: HostSettings): boolean =>
   WATCHDOGS.every(({ setting }) => settings[setting] === 'yes' || settings[setting] === 'no');
 
-export const WATCHDOGS_UNREAD_REASON = 'systemd did not report WatchdogSec, or the deployed version does not look yet';
+export const WATCHDOGS_UNREAD_REASON = 'systemd did not report WatchdogSec';

@@ -8,7 +8,7 @@ import { HEARTBEAT, hasTimeToStop, isRead, propertyOf, SHUTDOWN_POLICY, stopsGra
 import { sessionMaps } from './maps.ts';
 import type { Unread } from './part.ts';
 import type { RecoverySettings } from './recovery-settings.ts';
-import { describeSizeLimits, limitedMaps, readsSizeLimits } from './size-limits.ts';
+import { describeSizeLimits, limitedMaps } from './size-limits.ts';
 
 interface Assumption extends Pick<Unread, 'what' | 'why'> {
   readonly settings: readonly (keyof RecoverySettings)[];
@@ -67,12 +67,6 @@ const ASSUMPTIONS: readonly Assumption[] = [
     why: 'a member that fails loses the writes that they lack',
     settings: ['backups'],
     isMadeOn: (host, { fleet }) => sessionMaps(host, fleet.sessions).some((map) => map.backups > map.syncBackups),
-  },
-  {
-    what: 'no session map has a size limit',
-    why: 'the deployed version does not read size limits yet: deploy this one',
-    settings: SIZE_LIMIT_SETTINGS,
-    isMadeOn: (host) => host.settings['configuration'] !== undefined && !readsSizeLimits(host),
   },
   {
     what: 'each zone is a partition group',

@@ -7,9 +7,6 @@ import type { HostFacts, MapFacts } from './facts.ts';
 import { entryFor, sessionMaps } from './maps.ts';
 import { listed } from './part.ts';
 
-/** Whether the host's script reads size limits. Up to version 0.7.0 it does not. */
-export const readsSizeLimits = ({ settings }: HostFacts): boolean => settings['size-limits'] === 'read';
-
 /** The maps with a size limit that may hold sessions. */
 export const limitedMaps = (host: HostFacts, { sessions }: Fleet): readonly MapFacts[] =>
   sessionMaps(host, sessions).filter(({ sizeLimit }) => sizeLimit !== undefined);

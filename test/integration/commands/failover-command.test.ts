@@ -49,7 +49,7 @@ const REPORT = {
   atMs: NOW_MS,
   mode: 'act',
   verdict: 'fine',
-  cluster: { condition: 'Quorate', meaning: 'all is well', because: 'all member slots are filled' },
+  cluster: { condition: 'Quorate', label: 'Healthy', meaning: 'all is well', because: 'all member slots are filled' },
   kind: 'failover',
   path: 'move',
   because: 'asked for',
@@ -93,7 +93,7 @@ describe('quorate failover --dry-run', () => {
     ]);
     expect(exit).toBe(0);
     expect(out.split('\n')).toEqual([
-      'api  Quorate: all member slots are filled',
+      'api  Healthy: all member slots are filled',
       'command    would be accepted:',
       '           npx --no-install quorate failover --fleet api \\',
       `           --fleets ${FLEETS} --reason "..."`,

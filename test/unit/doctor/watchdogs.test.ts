@@ -71,7 +71,7 @@ describe.each([
 });
 
 describe.each([
-  ['an older document', ''],
+  ['no answer', ''],
   ['a systemd that does not answer', 'monit=no\nWatchdogSec=unknown'],
 ])('with %s', (_, lines) => {
   it('doctor reports the watchdog as not checked, and keeps its exit code', () => {

@@ -14,7 +14,6 @@ describe.each([
   ['the configuration file is in effect', hosts(/=member(.*)sessions 1/s, '=file$1default 2'), LOSS],
   ['the entries have their configured backups', TWO_BACKUPS, LOSS],
   ['asynchronous backups have caught up', hosts('sessions 1 0', 'default 0 2'), LOSS],
-  ['no session map has a size limit', hosts('size-limits=read\n', ''), LOSS],
   ['no session is evicted', hosts('map=', 'size-limit=PER_PARTITION 50\nmap='), LOSS],
   ['each zone is a partition group', hosts('ZONE_AWARE', 'CUSTOM'), LOSS],
 ])('that %s', (what, changes, figure) => {
