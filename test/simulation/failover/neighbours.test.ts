@@ -5,6 +5,7 @@
 import { beforeAll, describe, expect, inject, it } from 'vitest';
 import { runLoop } from '../../../src/controller/loop.ts';
 import { activeGroupState, type State } from '../../../src/core/model/state.ts';
+import { T0 } from '../../support/core/observations.ts';
 import { hasPreviousRelease } from '../../support/package/releases.ts';
 import { afterAction, command, event, FAULTS, inPhase, once } from '../stories/faults.ts';
 import { endingOf } from '../stories/play.ts';
@@ -22,7 +23,8 @@ const ABORT = command('abort')(0);
 const SILENT_STANDBY: Trouble = { at: at(), what: 'application', seenBy: 'probers', side: 'green', lastsMs: Infinity };
 
 const STORIES: readonly (readonly [name: string, phases: string, Partial<Script>, readonly Trouble[]])[] = [
-  ['a failover', 'launch form copy switch drain retire', {}, TWO_HANG],
+  ['a failover', 'launch form copy switch drain', {}, TWO_HANG],
+  ['a failover after a total loss', 'drain retire', {}, ALL_CRASH],
   ['a switchover', 'launch form copy switch drain retire', {}, [SWITCHOVER]],
   ['a restore', 'restore switch', { policy: { vault: { everyMs: 60_000, maxAgeMs: 3_600_000 } } }, ALL_CRASH],
   ['a rebuild', 'replace form settle', { failover: 'rebuild' }, ALL_CRASH],
@@ -36,7 +38,31 @@ const HANDOVERS = STORIES.flatMap(([name, phases, ...rest]) =>
 );
 
 const isOver = ({ state }: Stage): boolean =>
-  state?.failover === null && state.evictions.length === 0 && activeGroupState(state).cluster === 'Quorate';
+  state?.failover === null &&
+  state.retained === undefined &&
+  state.evictions.length === 0 &&
+  activeGroupState(state).cluster === 'Quorate';
+
+/** The previous release destroys hung members of the old group, also when it runs alone. This version must never do so. */
+const LOSS_BY_PREVIOUS = /: i-\d+ may return, and holds entries that were not copied$/;
+
+/** Wraps a loop, and notes each of its actions with the time, as a harm names them. */
+const noting =
+  (loop: typeof runLoop, notes: { readonly atS: number; readonly text: string }[]): typeof runLoop =>
+  async (deps, options) => {
+    const perform: typeof deps.actuator.perform = async (act, ...rest) => {
+      const target = 'target' in act ? act.target.instanceId : 'side' in act ? act.side : '';
+      notes.push({ atS: (deps.clock.nowMs() - T0) / 1_000, text: ` s: ${act.kind} ${target}: ` });
+      return await deps.actuator.perform(act, ...rest);
+    };
+    return await loop({ ...deps, actuator: Object.assign(Object.create(deps.actuator), { perform }) }, options);
+  };
+
+/** The previous release does not record what the old group holds, so an upgrade during the drain may keep that group. */
+const RETIRES_KEPT_GROUP = once(
+  ({ state }) => state?.failover === null,
+  event(0, (stage) => stage.inject(...(stage.state?.retained ? [command('retire')(0)] : []))),
+);
 
 /** Expects a story to end well with a change of version in each direction: once as a deploy and once as a rollback. */
 const expectHandover = async (
@@ -45,16 +71,25 @@ const expectHandover = async (
   troubles: readonly Trouble[],
   fleet: Partial<Script> = {},
 ): Promise<void> => {
-  for (const [from, to] of [[other, runLoop] as const, [runLoop, other] as const]) {
-    const deploys = (loop: typeof runLoop, atS = 0): Trouble => event(atS, (stage) => stage.deploy(loop));
+  for (const isUpgrade of [true, false]) {
+    const theirs: Parameters<typeof noting>[1] = [];
+    const [from, to] = isUpgrade ? [noting(other, theirs), runLoop] : [runLoop, noting(other, theirs)];
+    const deploys = (loop: typeof runLoop, atS: number): Trouble => event(atS, (stage) => stage.deploy(loop));
     const ends = once(
       isOver,
       event(15, ({ over }) => over.abort()),
     );
-    const handover = once(({ state }) => state !== null && isDue(state), deploys(to), ends);
+    const change = event(0, (stage) => {
+      if (isUpgrade && stage.state?.failover?.phase === 'drain') stage.inject(RETIRES_KEPT_GROUP);
+      stage.deploy(to);
+    });
+    const handover = once(({ state }) => state !== null && isDue(state), change, ends);
     const { script } = story('a handover', 25, fleet, [deploys(from, -31), handover, ...troubles]);
     const played = await drive(script);
-    expect({ ...endingOf(played), wrongs: played.wrongs }).toMatchObject({ serving: 3, left: [], wrongs: [] });
+    const isOfPrevious = (wrong: string): boolean =>
+      theirs.some(({ atS, text }) => wrong.includes(text) && Math.abs(Number.parseFloat(wrong) - atS) < 1);
+    const wrongs = played.wrongs.filter((each) => !(isOfPrevious(each) && LOSS_BY_PREVIOUS.test(each)));
+    expect({ ...endingOf(played), wrongs }).toMatchObject({ serving: 3, left: [], wrongs: [] });
   }
 };
 
