@@ -1,5 +1,5 @@
 /** Reads the text of a fleets file from disk. */
-import { closeSync, openSync, readSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readSync } from 'node:fs';
 import { fileInvalid } from '../controller/errors.ts';
 import { field } from './field.ts';
 
@@ -22,7 +22,9 @@ export const readFleetsText = (path: string): string => {
     bytes = readUpTo(path, BYTES_MAX + 1);
   } catch (error) {
     const code = String(field(error, 'code'));
-    throw fileInvalid(path, UNREADABLE[code] ?? `cannot be read (${code})`);
+    const other = code === 'ENOENT' ? misnamed(path) : undefined;
+    const why = UNREADABLE[code] ?? `cannot be read (${code})`;
+    throw fileInvalid(path, other ? `no such file, but there is ${other}: rename it` : why);
   }
   if (bytes.length > BYTES_MAX) {
     throw fileInvalid(path, 'is larger than 1 MB, the limit for a fleets file: is it the right file?');
@@ -30,6 +32,13 @@ export const readFleetsText = (path: string): string => {
   if (bytes.includes(0)) throw fileInvalid(path, 'has NUL bytes, as UTF-16 and binary files do: save it as UTF-8');
   return new TextDecoder().decode(bytes).replaceAll(/\r\n?/g, '\n');
 };
+
+/**
+ * The file under a name that an editor may have given it. It is never read, but it must be refused, because a command
+ * would otherwise go to a parent folder's deployment, or to the default one.
+ */
+export const misnamed = (path: string): string | undefined =>
+  [path.replace(/\.yml$/, '.yaml'), `${path}.txt`].find((name) => existsSync(name));
 
 /** Reads at most `limit` bytes. The file's size is not checked beforehand, because a pipe or device has none. */
 const readUpTo = (path: string, limit: number): Uint8Array => {

@@ -50,7 +50,7 @@ const isBlock = (value: unknown): value is object =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** The line `deploy:` at the left margin, with the indented lines, comments and empty lines after it. */
-const DEPLOY_BLOCK = /^deploy:.*(?:\n(?:[ #].*)?$)*/m;
+const DEPLOY_BLOCK = /^deploy:[^\n]*(?:\n+[ #][^\n]*)*/m;
 /** An indented field, with the lines after it that are indented further or are items of its list. */
 const NESTED_FIELD = /^( +)(\w+):.*(?:\n\1[ -].*)*/gm;
 const SELECTOR_KEY = /\b(deploy|stage|region|account)["']?\s*:/i;

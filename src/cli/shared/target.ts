@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import type { Identity } from '../../aws/sdk/identity.ts';
 import { allowingForProxy } from '../../aws/sdk/operator.ts';
-import { readFleetsText } from '../../config/fleets-text.ts';
+import { misnamed, readFleetsText } from '../../config/fleets-text.ts';
 import { type DeploymentSelector, readDeploymentSelector } from '../../config/read-place.ts';
 import { followAwsCli } from '../../config/settings.ts';
 import { type DeploymentTarget, describeTarget } from '../../config/target.ts';
@@ -50,7 +50,7 @@ export const resolveTarget = async (given: GivenOptions, access: Access, warn: W
 /** Finds the nearest fleets file in this folder or a parent folder, as npx does for the package. */
 export const findFleetsFile = (folder: string = process.cwd()): string => {
   const file = join(folder, DEFAULT_FLEETS);
-  if (existsSync(file)) return relative(process.cwd(), file);
+  if (existsSync(file) || misnamed(file) !== undefined) return relative(process.cwd(), file);
   return dirname(folder) === folder ? DEFAULT_FLEETS : findFleetsFile(dirname(folder));
 };
 
@@ -94,7 +94,7 @@ const accountIn = ({ account }: GivenOptions): string | undefined => {
  * @throws ConfigInvalid
  */
 const readDeployLocation = (file: string, isPinned: boolean): DeploymentSelector | null => {
-  if (!existsSync(file)) return null;
+  if (!existsSync(file) && misnamed(file) === undefined) return null;
   try {
     return readDeploymentSelector(file);
   } catch (error) {

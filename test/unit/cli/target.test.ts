@@ -1,8 +1,10 @@
 /** Tests that a CLI command reaches the intended deployment or fails, and never reaches another deployment. */
-import { copyFileSync, mkdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { wrapped } from '../../../src/cli/shared/layout.ts';
+import { findFleetsFile } from '../../../src/cli/shared/target.ts';
+import { readFleetsText } from '../../../src/config/fleets-text.ts';
 import { newFile, quorate, quorateAt, watched } from '../../support/cli/cli.ts';
 import { COMMANDS } from '../../support/cli/commands.ts';
 import { ACCOUNT, startFunctions } from '../../support/cli/functions.ts';
@@ -34,6 +36,15 @@ describe('the deployment of a command', () => {
       expect(error).toContain('stagng.yml: no such file');
     },
   );
+
+  it.each(['fleets.yaml', 'fleets.yml.txt'])("is not a parent folder's if this folder has a %s", (name) => {
+    const folder = join(dirname(newFile('')), `misnamed-${name}`, 'staging');
+    mkdirSync(folder, { recursive: true });
+    copyFileSync(fileWith('stage: prod'), join(folder, '..', 'fleets.yml'));
+    writeFileSync(join(folder, name), '');
+
+    expect(() => readFleetsText(findFleetsFile(folder))).toThrow(`${name}: rename it`);
+  });
 
   it.each([
     ['a broken file', ['--fleets', newFile('deploy: ["')]],

@@ -300,6 +300,7 @@ describe('a character that YAML would take for part of a name', () => {
     'deploy:\n  stage:\u00a0staging\n',
     'deploy:\n  sta\u200bge: staging\n',
     'deploy:\n  stage: “staging”\n',
+    'deploy:\n  stage: sta\u2028ging\n',
   ])('never leads to the default stage: %j', (deploy) => {
     expect(() => readDeploymentSelector(newFile(`${deploy}${withLines()}`))).toThrow(/:\d: found .* in column /);
   });
