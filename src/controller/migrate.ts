@@ -1,6 +1,6 @@
 /**
  * The one reader of old forms. Whatever a release has stored passes through here when it is loaded, before it is
- * validated. Every step leaves today's form unchanged. A field that only needs a default has it in its schema instead.
+ * validated. Every step leaves what this version writes unchanged. A field that only needs a default has it in its schema instead.
  */
 import * as v from 'valibot';
 import { RESTART_MEMBER, RETAINED_GROUP, withCiMarks } from './previous-release.ts';

@@ -19,10 +19,8 @@ export const BlockJson = v.object({
   reason: v.string(),
   /** When the block expires. `null`: it lasts until something changes. */
   untilMs: v.nullable(v.number()),
-  /**
-   * `name` is the command that overrides the rule. `cause` is the text of `reason` without the mention of that command.
-   */
-  override: v.exactOptional(v.object({ name: v.string(), cause: v.string() })),
+  /** `name` is the command that overrides the rule. `cause` repeats `reason`, for the CLI of the previous release. */
+  override: v.exactOptional(v.object({ name: v.string(), cause: v.exactOptional(v.string()) })),
   /** Identifies a special cause, such as `syncing`: backups are getting back in sync. */
   code: v.exactOptional(v.string()),
 });

@@ -114,7 +114,7 @@ export const blocksSilentLastCopy = (situation: Assessment, member: MemberFacts)
 export const blocksFailoverOfLastCopy = (situation: Assessment, path: 'move' | 'rebuild'): readonly SafetyBlock[] => {
   const [kept] = situation.nodes.flatMap(({ facts }) => blocksForPreferredData(situation, facts));
   if (kept !== undefined && path === 'rebuild')
-    return [withOverride(blockedBy('I13', `${kept.override?.cause}, so the rebuild needs your approval`), 'failover')];
+    return [withOverride(blockedBy('I13', `${kept.reason}, so the rebuild needs your approval`), 'failover')];
   const [last] = situation.nodes
     .flatMap(({ facts }) => waitFor(situation, facts) ?? [])
     .toSorted((a, b) => b.untilMs - a.untilMs);

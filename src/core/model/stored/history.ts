@@ -20,7 +20,7 @@ const StoredBlock = v.looseObject({
   instanceId: v.nullable(InstanceId),
   reason: v.string(),
   untilMs: MsOrNull,
-  override: v.exactOptional(v.looseObject({ name: v.string(), cause: v.string() })),
+  override: v.exactOptional(v.looseObject({ name: v.string(), cause: v.exactOptional(v.string()) })),
   code: v.exactOptional(v.string()),
   expectedPercent: v.exactOptional(v.number()),
 });
