@@ -57,7 +57,7 @@ export const record = async (script: Partial<Script>, parts: Partial<RecorderPar
 };
 
 export const EVICTION: Partial<Script> = { troubles: [FAULTS.hang(3, 30)] };
-export const FAILOVER: Partial<Script> = { troubles: [FAULTS.hang(2, 30), FAULTS.hang(3, 30)] };
+export const FAILOVER: Partial<Script> = { heartbeatMs: 60_000, troubles: [FAULTS.hang(2, 30), FAULTS.hang(3, 30)] };
 /** The eviction scenario with a rate limit of zero, which blocks every eviction. */
 export const BLOCKED: Partial<Script> = { ...EVICTION, policy: { fleetKillsMax: 0 } };
 

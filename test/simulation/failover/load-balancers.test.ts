@@ -90,7 +90,7 @@ describe('new targets that are unhealthy after the switch', () => {
     const played = await playBehind(NO_RULE, [standbyBlocked(180_000), ...SWITCHOVER]);
     expect(secondOf(played, 'scale blue')).toBeGreaterThanOrEqual(180);
     const [block] = played.reports.flatMap(({ plan }) => blocksOf(plan));
-    expect(block).toMatchObject({ rail: 'I10', reason: expect.stringMatching(/quorate abort/) });
+    expect(block).toMatchObject({ rail: 'I10', override: { name: 'abort' } });
     const page = played.messages.find(({ kind }) => kind === 'page');
     expect(page?.text).toContain('too few targets of the new group are healthy');
     expect(page?.atMs).toBeLessThan(at(secondOf(played, 'switch')! + 60));

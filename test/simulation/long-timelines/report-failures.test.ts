@@ -89,9 +89,9 @@ it('lists a member twice if it fails again after its restart', async () => {
 });
 
 it('groups members that fail together, and does not wait for the old group to drain', async () => {
-  const report = await reportOn({ ...FAILOVER, ...PRODUCTION, untilMs: T0 + 550_000 });
-  expect(failuresIn(report)).toEqual(['i-2,i-3 32 42 93 96 211']);
-  expect(report.summary.durationMs).toBeLessThan(181_000);
+  const report = await reportOn({ ...FAILOVER, ...PRODUCTION, backupCount: 2, untilMs: T0 + 550_000 });
+  expect(failuresIn(report)).toEqual(['i-2,i-3 32 42 53 55 170']);
+  expect(report.summary.durationMs).toBeLessThan(141_000);
 });
 
 it.each([
