@@ -7,6 +7,8 @@
 
 import { type Assessment, blockedUnlessEvicted, type SafetyBlock } from '../model/actions.ts';
 import type { MemberFacts } from '../model/derived-facts.ts';
+import type { InstanceId } from '../model/observed/identity.ts';
+import { activeGroupState } from '../model/state.ts';
 import { remainingCopy } from './remaining-copy.ts';
 
 export const blocksDroppedMember = (situation: Assessment, member: MemberFacts): readonly SafetyBlock[] => {
@@ -40,11 +42,19 @@ const reasonToWait = (situation: Assessment, member: MemberFacts): string | null
  * meanwhile, its host refuses the kill.
  */
 export const mayStallSurvivors = (
-  { policy, facts }: Assessment,
-  { runsOutsideCluster, isStopping }: MemberFacts,
-): boolean =>
-  runsOutsideCluster &&
-  !isStopping &&
-  policy.prefer === 'mitigation' &&
-  policy.sessions &&
-  facts.cluster.majority.some((id) => facts.members.get(id)?.isUnstable === true);
+  { policy, facts, state }: Assessment,
+  { instanceId, runsOutsideCluster, isStopping }: MemberFacts,
+): boolean => {
+  const { nodes } = activeGroupState(state);
+  // A gap between ticks restarts the timers of all members at once, and is no sign that one has missed a probe.
+  const hasMissedProbes = (id: InstanceId): boolean =>
+    facts.members.get(id)?.isUnstable === true &&
+    (nodes[id]?.worksSinceMs ?? Infinity) > (nodes[instanceId]?.failingSinceMs ?? Infinity);
+  return (
+    runsOutsideCluster &&
+    !isStopping &&
+    policy.prefer === 'mitigation' &&
+    policy.sessions &&
+    facts.cluster.majority.some(hasMissedProbes)
+  );
+};

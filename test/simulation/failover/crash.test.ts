@@ -7,7 +7,7 @@
 import { describe, expect, it } from 'vitest';
 import { inFlightOf } from '../../../src/core/model/evictions.ts';
 import { aroundWrites, type Crash, crashAt } from '../stories/crashes.ts';
-import { command, FAULTS, failingAction, inPhase } from '../stories/faults.ts';
+import { command, FAULTS, failingAction, inPhase, processFault } from '../stories/faults.ts';
 import { actionsOf, endingOf, play } from '../stories/play.ts';
 import { story } from '../stories/story.ts';
 import { drive, type Played, type Script } from '../world/drive.ts';
@@ -17,12 +17,13 @@ import { BLUE_KEPT, FULL_COPIES } from './common.ts';
 
 const { hang, crash } = FAULTS;
 const TWO_HANG = [hang(2), hang(3)];
+const outOfMemory = processFault({ kind: 'zombie', goodIn10: 0, isExhausted: true });
 const ALL_CRASH = [crash(1), crash(2), crash(3)];
 const SWITCHOVER = command('move')(0);
 const NO_DISCOVERY: Trouble = { at: at(), what: 'discovery', side: 'green', lastsMs: Infinity };
 
 const STORIES: readonly (readonly [string, Partial<Script>, readonly Trouble[], 'blue' | 'green'])[] = [
-  ['two of three hang', FULL_COPIES, TWO_HANG, 'green'],
+  ['two of three are out of memory', {}, [outOfMemory(2), outOfMemory(3)], 'green'],
   ['two of three hang, and their group is kept', { heartbeatMs: 90_000 }, TWO_HANG, 'green'],
   ['all crash', {}, ALL_CRASH, 'green'],
   [

@@ -57,7 +57,7 @@ it('a failover with prefer: data waits beyond the deadline', async () => {
 it('a failover with prefer: data stops waiting for a copy that stalls after the deadline', async () => {
   const replication = { copyMs: 9 * MINUTE_MS, stallsAfterMs: 2 * MINUTE_MS };
   const played = await play(8, { policy: { copyDeadlineMs, prefer: 'data' }, replication }, TWO_HANG);
-  expect(rollbackReasonsOf(played)).toEqual(['healthy members still hold sessions that were not copied']);
+  expect(rollbackReasonsOf(played)).toEqual(['session replication has not caught up']);
 });
 
 it('the successor of a worker gets as long to start as the first worker', async () => {

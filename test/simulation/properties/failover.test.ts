@@ -4,6 +4,7 @@
  */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { BLUE_KEPT } from '../failover/common.ts';
 import { crashAt } from '../stories/crashes.ts';
 import { command, event, FAULTS, failingAction } from '../stories/faults.ts';
 import { endingOf } from '../stories/play.ts';
@@ -68,7 +69,11 @@ it('one cluster has all traffic in the end, and no group was removed while it ha
       // The users' judge is left out, because a crashed controller sends no message and updates no status.
       const played = await drive(story('a random failover', 40, fleet, troubles).script);
       expect([abandonedIn(played), played.wrongs]).toEqual([[], []]);
-      expect(endingOf(played)).toMatchObject({ serving: nodes, left: [] });
+      // Hung members keep their group, and so does a failback that fails.
+      const mayKeep =
+        (first !== 'switchover' && first.fault === 'hang') || later.some(({ name }) => name === 'an abort');
+      const left = mayKeep && played.state?.retained !== undefined ? BLUE_KEPT.left : [];
+      expect(endingOf(played)).toMatchObject({ serving: nodes, left });
     }),
     { numRuns: 25 },
   );

@@ -288,6 +288,7 @@ describe('a failover may kill a dropped member that no longer accepts connection
   it.each<[string, boolean, Change]>([
     ['its host reports the same process, and a survivor misses probes', true, all()],
     ['the survivors are stable', false, memory(1, { worksSinceMs: 0 })],
+    ['a gap between ticks has restarted all timers', false, memory(3, { failingSinceMs: NOW_MS })],
     ['one prober cannot reach a survivor', false, memory(1, { worksSinceMs: 0, streaks })],
     ['no prober has connected to it since it failed', false, memory(3, { streaks })],
     ['no sessions are copied', false, policy({ sessions: false })],
