@@ -141,9 +141,7 @@ export const retire = (tick: PlanContext, failover: Failover): PlanAndState => {
   const scaleIn = { kind: 'scale', side: failover.from, min: 0, desired: 0 } as const;
   const hasInstances = old.ok && old.value.desired > 0;
   if (isOver && hasInstances && blocksGroupWithTraffic(tick, scaleIn).length > 0)
-    return retain(tick, { ...failover, changed: left }, [
-      'sessions of the users whom the load balancer still sends there',
-    ]);
+    return retain(tick, { ...failover, changed: left }, ['sessions of users who are still routed there']);
   if (isOver && left.length === 0) return planUndo(tick, { ...failover, changed: [] });
   const isAsked = old.ok && old.value.desired === 0 && old.value.min === 0;
   const scale = isAsked ? [] : [scaleIn];
