@@ -38,8 +38,9 @@ export const runScenario = async (scenario: string): Promise<ScenarioResult> => 
   // `test:full` looks for unused IAM permissions in the results of all scenarios.
   if (process.env['MEASUREMENTS'] !== undefined) await writeResults(process.env['MEASUREMENTS'], [result]);
   expect(shortcomings(result), `the run's logs are beside ${recording}`).toEqual([]);
-  // The scenarios suspend member processes. The report can say so only if evidence was collected from the hosts.
-  expect(readFileSync(report!, 'utf8')).toContain('The process was suspended');
+  // The scenarios suspend member processes. The report can say so only from the evidence that a kill collects.
+  const hasKilled = result.acts.some(({ kind }) => kind === 'kill');
+  expect(readFileSync(report!, 'utf8').includes('The process was suspended')).toBe(hasKilled);
   expect(await mustRun(process.execPath, [PATHS.cli, 'replay', recording])).toContain('No difference');
   return result;
 };
