@@ -96,7 +96,7 @@ export class Aws {
       if (trouble.what === 'scaleIn' && group.desired > 3) group.scaleIn(node, nowMs);
       if (trouble.what === 'console') node.terminatedAtMs = nowMs + 2_000;
       if (trouble.what === 'detach') group.detach(node, nowMs);
-      if (trouble.what === 'spot') node.reclaimedAtMs = nowMs + SPOT_NOTICE_MS;
+      if (trouble.what === 'spot') node.reclaimedAtMs = Math.min(node.reclaimedAtMs, nowMs + SPOT_NOTICE_MS);
       if (trouble.what === 'ended') this.#end(node, NOTICE_MS);
       if (trouble.what === 'terminating') {
         group.terminate(node, nowMs, trouble.lastsMs);
