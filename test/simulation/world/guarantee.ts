@@ -33,6 +33,8 @@ export class Guarantee {
   readonly #orderedAtMs = new Map<Node, number>();
   /** Instances that Quorate is terminating. */
   readonly #terminated = new Set<Node>();
+  /** When Quorate last started each member's service. */
+  readonly #startedAtMs = new Map<string, number>();
   readonly #fences = new Set<number>();
   #switchedAtMs = NEVER;
 
@@ -64,7 +66,11 @@ export class Guarantee {
       ...doomed.map((node) => about(node, this.#uncopied(node, doomed, failover))),
       // A group that no longer receives traffic is retired as a whole, so only its data is checked.
       ...responsive.map((node) => (isRetired(node) ? null : about(node, this.#oneKill(node)))),
-      ...doomed.map((node) => (isRetired(node) || isRefused(node) ? null : about(node, this.#restartGrace(node)))),
+      ...doomed.map((node) =>
+        isRetired(node) || isRefused(node) || this.#isUnneededSpare(act, node)
+          ? null
+          : about(node, this.#restartGrace(node)),
+      ),
     ];
     for (const node of doomed) {
       const hasFailed = node.unit === 'failed' && node.returnsFromMs === NEVER;
@@ -85,6 +91,7 @@ export class Guarantee {
   /** Call this after an action that took effect. */
   note(act: Action): void {
     if (act.kind === 'switch') this.#switchedAtMs = this.#truth.nowMs;
+    if (act.kind === 'start') this.#startedAtMs.set(act.target.instanceId, this.#truth.nowMs);
     if (act.kind === 'kill' || act.kind === 'fence') return;
     for (const node of this.#destroyedBy(act)) this.#terminated.add(node);
   }
@@ -136,6 +143,13 @@ export class Guarantee {
     return applies && this.#mayReturn(node) && this.#lastCopy(node, [...doomed, node]) !== null
       ? violation('uncopied', `${node.instanceId} may return, and holds entries that were not copied`)
       : null;
+  }
+
+  /** Whether Quorate ends an instance that it has added, and the group has its full size without it. */
+  #isUnneededSpare(act: Action, node: Node): boolean {
+    const truth = this.#truth;
+    const isAdded = node.launchedAtMs > truth.fleet.startAtMs;
+    return act.kind === 'replace' && act.shrink && isAdded && truth.staying().length > truth.fleet.nodes;
   }
 
   #isDoomed(node: Node): boolean {
@@ -190,8 +204,11 @@ export class Guarantee {
   #restartGrace(node: Node): Violation | null {
     const truth = this.#truth;
     const { nowMs } = truth;
-    const sinceMs = nowMs - node.returnsFromMs;
-    const isReturning = node.process === 'dead' && sinceMs >= 0;
+    // The processes of a crash loop share one grace, as do those that follow Quorate's start without joining.
+    const startedAtMs = this.#startedAtMs.get(node.instanceId) ?? NEVER;
+    const failedStartMs = startedAtMs > node.goodSinceMs ? startedAtMs : NEVER;
+    const sinceMs = nowMs - Math.min(node.returnsFromMs, node.respawnsFromMs, failedStartMs);
+    const isReturning = node.process === 'dead' && nowMs >= node.returnsFromMs;
     if (!isReturning || sinceMs >= truth.policy.startupGraceMs) return null;
     const orderedAtMs = this.#orderedAtMs.get(node) ?? -Infinity;
     const isRefused = (truth.hosts.refusals.get(node) ?? -Infinity) >= orderedAtMs;

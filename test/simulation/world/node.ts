@@ -77,6 +77,8 @@ export interface Node {
   unit: 'failed' | 'inactive';
   /** When the pending restart of the service began or will begin; `NEVER` if no restart is pending. */
   returnsFromMs: number;
+  /** When systemd first restarted the service in the member's present failure; `NEVER` if it has not. */
+  respawnsFromMs: number;
   /** When an operator last stopped the service. It stays stopped until `returnsFromMs`. */
   stoppedAtMs: number;
   /** The last moment at which systemd reported the service as failed. */
@@ -144,6 +146,7 @@ export const launched = (launch: Launch, bootMs: number): Node => {
     hostUpAtMs: launch.launchedAtMs + LAUNCH_MS,
     unit: 'failed',
     returnsFromMs: NEVER,
+    respawnsFromMs: NEVER,
     stoppedAtMs: NEVER,
     failedAtMs: -NEVER,
     isMasked: false,

@@ -36,6 +36,8 @@ export const MERGE_MS = 12_000;
 
 /** The time from asking systemd to start the service until its JVM runs. */
 const SPAWN_MS = 1_000;
+/** A member that has been healthy for this long has ended its failure. It is the default of `stableAfter`. */
+const RECOVERED_AFTER_MS = 10_000;
 export const APPLICATION_START_MS = 15_000;
 /** The standby group's instances and addresses are numbered from here. */
 const FIRST_GREEN = 100;
@@ -268,6 +270,7 @@ export class Nodes {
       else if (nowMs >= node.droppedAtMs) this.#rejoin(node, nowMs);
       else turn(node, this.#lost.includes(node) ? 'cut' : 'up', nowMs);
     }
+    if (node.badSinceMs === null && nowMs - node.goodSinceMs >= RECOVERED_AFTER_MS) node.respawnsFromMs = NEVER;
     if (node.process === 'cut' && node.severedUntilMs !== -NEVER) this.#liveSevered(node, nowMs);
     if (node.process === 'island' && nowMs >= node.mergesAtMs && !this.firewalls.rejects(node, nowMs)) {
       this.#rejoin(node, nowMs);
@@ -363,6 +366,7 @@ export class Nodes {
   #respawn(node: Node, nowMs: number): void {
     const sinceMs = Math.min(node.returnsFromMs, nowMs);
     node.returnsFromMs = NEVER;
+    node.respawnsFromMs = Math.min(node.respawnsFromMs, nowMs);
     this.data.lose(node, nowMs, 'crashed');
     // A process that did not live to join has not ended the restart that was pending.
     if (this.restart(node, { how: 'restart', downMs: 0, bootMs: APPLICATION_START_MS }, nowMs))
@@ -395,6 +399,7 @@ export class Nodes {
     node.spawnedAtMs = startsAtMs + SPAWN_MS;
     node.bootedAtMs = startsAtMs + bootMs;
     node.restartCount = isRequested || how !== 'restart' ? 0 : node.restartCount + 1;
+    if (node.restartCount === 0) node.respawnsFromMs = NEVER;
     return true;
   }
 
@@ -459,7 +464,8 @@ export class Nodes {
     if (cut !== null && nowMs >= cut.untilMs) {
       this.#cut = null;
       this.#lost = [];
-      const apart = there.filter(({ process }) => process === 'cut');
+      // A severed member stays apart until its own fault ends.
+      const apart = there.filter(({ process, severedUntilMs }) => process === 'cut' && severedUntilMs === -NEVER);
       const inside = there.filter(({ zone }) => zone === cut.zone);
       const merging = apart.length > 0 ? apart : inside;
       if (cut.isSplit) this.#merging = { nodes: merging, atMs: nowMs + this.mergeMs };
