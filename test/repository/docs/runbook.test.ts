@@ -19,6 +19,7 @@ import type { Wording } from '../../../src/views/briefing/row.ts';
 
 import { SECTIONS } from '../../../src/views/briefing/sections.ts';
 import { TRADE_OFFS } from '../../simulation/search/trade-offs.ts';
+import { EXCEPTIONS } from '../../simulation/world/unended.ts';
 import { rebuildCommands } from '../../support/runbook.ts';
 import { headingsOf, read, rowNamesIn, sectionOf } from './manual.ts';
 
@@ -50,6 +51,12 @@ describe('the manual', () => {
   it('states each trade-off of the random search, and no other', () => {
     const stated = [...read('docs/rules.md').matchAll(/<!--trade-off:([\w-]+)-->/g)];
     expect(stated.map(([, id]) => id)).toEqual(TRADE_OFFS.map(({ story }) => story.name));
+  });
+
+  it('lists the exceptions of the judge of outages in its words, and no other', () => {
+    const section = read('docs/rules.md').split('### Outages that Quorate does not end')[1]!.split('\n#')[0]!;
+    const items = [...section.replaceAll(/<!--.*?-->/g, '').matchAll(/^- (.+)$/gm)];
+    expect(items.map(([, item]) => item)).toEqual(Object.keys(EXCEPTIONS));
   });
 
   it('has a row for every audit finding', () => {

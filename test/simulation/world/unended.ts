@@ -1,11 +1,12 @@
 /**
  * The judge that obliges Quorate to act: if restarts would end an outage without losing data, it ends within 12 minutes
- * of the last fault or the dependency's return, plus the current retry interval. `EXCEPTIONS` is the list of
- * docs/rules.md.
+ * of the last fault or the dependency's return, plus the current retry interval. `EXCEPTIONS` has the cases in
+ * which it need not.
  */
 import type { TickReport } from '../../../src/controller/ports.ts';
 import { ASSUMED_IN_SYNC_MS } from '../../../src/core/diagnosis/backups.ts';
 import { blocksOf } from '../../../src/core/model/actions.ts';
+import { SYMPTOM_GONE_AFTER_MS } from '../../../src/core/safety/remedy.ts';
 import { T0 } from '../../support/core/observations.ts';
 import { affectsApplication, returnOf } from './fault-ends.ts';
 import type { Trouble } from './faults.ts';
@@ -66,15 +67,13 @@ const countOf = ({ broken }: Situation, ...kinds: readonly Failure[]): number =>
   [...broken.values()].filter((each) => kinds.includes(each)).length;
 
 const wouldRestartsCure = ({ truth, broken }: Situation): boolean => {
-  const { nowMs, fleet } = truth;
+  const { nowMs } = truth;
   const staying = truth.staying();
   const { partitions } = truth.groups[truth.active].data;
   const keepsData = (node: Node): boolean => broken.get(node) !== 'hung' && broken.get(node) !== 'stalled';
   return (
     truth.begun().every((fault) => isCurable(truth, fault)) &&
     staying.every((node) => isHostUp(node, nowMs) && node.crashesAfterMs === NEVER && node.process !== 'island') &&
-    staying.length > 1 &&
-    fleet.backupCount !== 0 &&
     partitions.every(({ holders }) => holders.some(keepsData))
   );
 };
@@ -85,35 +84,65 @@ const retriesIn = (acts: readonly Done[]): number => {
   return Math.max(0, ...[...Map.groupBy(stops, (id) => id).values()].map(({ length }) => length - 1));
 };
 
-/** An overload after every server is cured needs no entry, because no restart would end it. */
-const EXCEPTIONS: Readonly<Record<string, (it: Situation) => boolean>> = {
-  'rate limits': ({ truth: { policy }, earlierOutages, last }) =>
-    (earlierOutages > 0 || policy.fleetKillsMax * policy.seatKillsMax === 0) &&
-    last !== undefined &&
-    blocksOf(last.plan).some(({ rail }) => rail === 'I9'),
+const isOverRateLimit = ({ truth: { policy }, earlierOutages, last }: Situation): boolean =>
+  (earlierOutages > 0 || policy.fleetKillsMax * policy.seatKillsMax === 0) &&
+  last !== undefined &&
+  blocksOf(last.plan).some(({ rail }) => rail === 'I9');
+
+const lacksCountedCopies = ({ truth: { fleet } }: Situation): boolean =>
+  [
+    !fleet.reportsBackups,
+    fleet.hidesBackupCount,
+    fleet.hidesEntryCounts,
+    fleet.reportsNoMaps,
+    fleet.hasRaisedBackups,
+  ].includes(true);
+
+const areBackupsInSync = ({ truth: { groups, active } }: Situation): boolean => groups[active].data.isInSync;
+
+const stalledIn = ({ broken }: Situation): readonly Node[] =>
+  [...broken].flatMap(([node, failure]) => (failure === 'stalled' ? node : []));
+
+/** Whether the member stalled so soon after the end of another stalled one that the two stalls look like one that moved. */
+const followsStall = ({ truth }: Situation, node: Node): boolean => {
+  const stalls = truth.begun().filter((fault) => fault.what === 'strain' && isStall(fault));
+  const fromMs = (node.badSinceMs ?? NEVER) - SYMPTOM_GONE_AFTER_MS;
+  return truth.groups[truth.active].data.departures.some(
+    ({ node: other, atMs, how }) =>
+      how === 'ended' &&
+      other !== node &&
+      atMs > fromMs &&
+      stalls.some((fault) => fault.at < atMs && truth.hit(fault, other)),
+  );
+};
+
+/** The outages that Quorate need not end. The keys are the items of docs/rules.md, "Outages that Quorate does not end". */
+export const EXCEPTIONS: Readonly<Record<string, (it: Situation) => boolean>> = {
+  'The rate limit is reached, or its tries are used up.': (it) =>
+    isOverRateLimit(it) || retriesIn(it.acts) >= RETRIES_MAX,
   // A pause, and the tags that keep Quorate away, are lasting faults, which no restart cures.
-  "operators' holds": ({ truth }) =>
+  'An operator holds it back, as with a pause, a tag, a deployment or a stopped service.': ({ truth }) =>
     truth.policy.leavesDegraded === true ||
     truth.maintenance.isActive ||
     truth.aws.isRefreshing ||
     truth.staying().some((node) => isStopped(node, truth.nowMs)),
-  'prefer: data': ({ truth }) => truth.policy.prefer === 'data',
-  'a hung majority': (it) =>
+  'The fleet has `prefer: data`, no backups or one member.': ({ truth }) =>
+    truth.policy.prefer === 'data' || truth.fleet.backupCount === 0 || truth.staying().length <= 1,
+  'Half or more of the members fail, and several hang.': (it) =>
     2 * countOf(it, 'hung', 'stalled', 'down') >= it.truth.staying().length && countOf(it, 'hung', 'stalled') > 1,
   // Until backups are in sync, the member that has left counts as a failure too.
-  'several failures without counted copies': ({ truth: { fleet, groups, active }, broken }) =>
-    (broken.size > 1 || !groups[active].data.isInSync) &&
-    [
-      !fleet.reportsBackups,
-      fleet.hidesBackupCount,
-      fleet.hidesEntryCounts,
-      fleet.reportsNoMaps,
-      fleet.hasRaisedBackups,
-    ].includes(true),
-  'backups that were never confirmed': ({ truth: { fleet }, brokenSinceMs }) =>
+  'Several members fail without counted copies.': (it) =>
+    (it.broken.size > 1 || !areBackupsInSync(it)) && lacksCountedCopies(it),
+  'Backups were never confirmed to be in sync.': ({ truth: { fleet }, brokenSinceMs }) =>
     !fleet.reportsBackups && brokenSinceMs - fleet.startAtMs < ASSUMED_IN_SYNC_MS,
-  'several members that are slow or pause': (it) => countOf(it, 'slow', 'stalled') > 1,
-  'tries that are used up': ({ acts }) => retriesIn(acts) >= RETRIES_MAX,
+  'Several members are slow, stalled or pause.': (it) => countOf(it, 'slow', 'stalled') > 1,
+  'A member is stalled while backups are being rebuilt.': (it) => countOf(it, 'stalled') > 0 && !areBackupsInSync(it),
+  'A member stalls within 5 minutes of the eviction of another stalled member.': (it) =>
+    stalledIn(it).some((node) => followsStall(it, node)),
+  'In a fleet of two, only some partitions of a member are stalled.': (it) =>
+    it.truth.staying().length === 2 &&
+    stalledIn(it).some(({ strains }) => strains.filter(isStall).every(({ isPartial }) => isPartial)),
+  'Every server is cured, but the fleet stays overloaded.': ({ broken }) => broken.size === 0,
 };
 
 export interface Unended {
@@ -151,7 +180,7 @@ export class OutageWatch {
     this.#brokenSinceMs = broken.size === 0 ? NEVER : Math.min(this.#brokenSinceMs, nowMs);
     const acts = broken.size === 0 ? [] : allActs.filter(({ atMs }) => atMs >= this.#brokenSinceMs);
     const it = { truth, broken, acts, brokenSinceMs: this.#brokenSinceMs, earlierOutages: this.#earlierOutages, last };
-    const isOwed = broken.size > 0 && wouldRestartsCure(it) && !Object.values(EXCEPTIONS).some((holds) => holds(it));
+    const isOwed = !Object.values(EXCEPTIONS).some((holds) => holds(it)) && wouldRestartsCure(it);
     this.#curableSinceMs = isOwed ? Math.min(this.#curableSinceMs, nowMs) : NEVER;
     this.dueAtMs = isOwed ? this.#deadlineOf(acts) : NEVER;
     if (!isOwed || failingShare <= OUTAGE_SHARE) return;
