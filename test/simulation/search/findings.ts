@@ -1,6 +1,7 @@
 /** Plays one story, and lists what is wrong in it by the rules of the judges. */
 
 import type { Breach } from '../../../lab/user-judge/view.ts';
+import { ALERT_TIMES } from '../../../src/core/alerting/times.ts';
 import { T0 } from '../../support/core/observations.ts';
 import { drive, type Played, type Script, unendedIn } from '../world/drive.ts';
 import { leftOversIn, unrecoveredIn } from '../world/ending.ts';
@@ -40,9 +41,24 @@ export interface Judged {
 export const lossPagesOf = ({ messages }: Played): Played['messages'] =>
   messages.filter(({ kind, briefing }) => kind === 'page' && ['lost', 'allLost'].includes(briefing.data?.state ?? ''));
 
+const isUnpagedLoss = ({ rule }: Breach): boolean => rule === 'loss-not-paged';
+
+/** A page for a loss may wait for an entry count. A story that ends during that wait is played again, beyond the wait. */
+const breachesIn = async (script: Script, { breaches, truth }: Played): Promise<readonly Breach[]> => {
+  const lostAtS = Math.max(...breaches.filter(isUnpagedLoss).map(({ atS }) => atS));
+  const untilMs = T0 + lostAtS * 1_000 + ALERT_TIMES.lossCheckMaxMs;
+  // A story's own code may count its calls, and so cannot run twice.
+  if (untilMs <= truth.nowMs || script.adapt !== undefined || script.recorder !== undefined) return breaches;
+  const longer = await drive({ ...script, untilMs });
+  return [
+    ...breaches.filter((each) => !isUnpagedLoss(each)),
+    ...longer.breaches.filter((each) => isUnpagedLoss(each) && each.atS <= lostAtS),
+  ];
+};
+
 export const judge = async (script: Script): Promise<Judged> => {
   const played = await drive(script);
-  const { harms, breaches, truth } = played;
+  const { harms, truth, users } = played;
   const comparison = script.hasTwin ? compareWithTwin(script, played) : null;
   if (script.isWithoutFaults && comparison !== null)
     return { script, played, comparison, findings: needlessIn(played, comparison.twin) };
@@ -51,6 +67,7 @@ export const judge = async (script: Script): Promise<Judged> => {
   const isRepaired = script.healAtMs !== undefined;
   const unrecovered = isRepaired ? unrecoveredIn(played) : [];
   const unended = await unendedIn(script, played);
+  const breaches = await breachesIn(script, played);
   const lostPercent = script.isCurable ? Math.ceil(100 * missedShareOf(played)) : 0;
   const findings = [
     // A harmful action takes several steps, each of which breaks the same rule.
@@ -60,9 +77,9 @@ export const judge = async (script: Script): Promise<Judged> => {
     ...atEnd('worse', comparison?.verdict === 'worse' ? [comparison.detail] : []),
     ...(unended === null ? [] : [{ rule: 'unended', ...unended } as const]),
     ...atEnd('lost-sessions', lostPercent > 0 ? [`${lostPercent} % of the sessions are lost`] : []),
-    ...(missedShareOf(played) > 0 ? [] : lossPagesOf(played)).map(
+    ...(users.loggedOutShare > 0 ? [] : lossPagesOf(played)).map(
       ({ atMs, subject }) =>
-        ({ rule: 'false-loss-page', atMs, detail: `"${subject}", but no session is lost` }) as const,
+        ({ rule: 'false-loss-page', atMs, detail: `"${subject}", but nobody has missed a session` }) as const,
     ),
     ...atEnd('not-recovered', unrecovered),
     ...atEnd('left-over', isRepaired && unrecovered.length === 0 ? leftOversIn(played, script) : []),
