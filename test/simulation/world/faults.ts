@@ -108,6 +108,15 @@ interface Slowdown {
   readonly capacity: number;
 }
 
+/** A network partition that isolates one zone from all others. */
+export interface Cut {
+  readonly zone: string;
+  readonly untilMs: number;
+  /** When the partitions drop each other's members. */
+  readonly splitsAtMs: number;
+  isSplit: boolean;
+}
+
 export type Trouble =
   | Strain
   | (Restart & { readonly at: number; readonly what: 'service'; readonly nodes: readonly number[] })

@@ -182,6 +182,12 @@ export const cannotReturn = (node: Node): boolean =>
 export const isPoweredOff = ({ poweredOff }: Node, nowMs: number): boolean =>
   poweredOff !== null && nowMs < poweredOff.toMs;
 
+/** A member that has been healthy for this long has ended its failure. It is the default of `stableAfter`. */
+const RECOVERED_AFTER_MS = 10_000;
+
+export const hasRecovered = ({ badSinceMs, goodSinceMs }: Node, nowMs: number): boolean =>
+  badSinceMs === null && nowMs - goodSinceMs >= RECOVERED_AFTER_MS;
+
 export const isBooted = (node: Node, nowMs: number): boolean => nowMs >= node.bootedAtMs;
 
 /** Whether an operator has stopped the service, and has not started it again yet. */

@@ -5,12 +5,13 @@
 import type { GroupColor } from '../../../src/core/model/observed/identity.ts';
 import * as w from '../../support/core/observations.ts';
 import { Data } from './data.ts';
-import type { BadLaunch, Fault, Restart } from './faults.ts';
+import type { BadLaunch, Cut, Fault, Restart } from './faults.ts';
 import { Firewalls } from './firewalls.ts';
 import type { Size } from './fleet.ts';
 import { Lists } from './lists.ts';
 import {
   hasAddress,
+  hasRecovered,
   isAnswering,
   isBooted,
   isHostUp,
@@ -36,8 +37,6 @@ export const MERGE_MS = 12_000;
 
 /** The time from asking systemd to start the service until its JVM runs. */
 const SPAWN_MS = 1_000;
-/** A member that has been healthy for this long has ended its failure. It is the default of `stableAfter`. */
-const RECOVERED_AFTER_MS = 10_000;
 export const APPLICATION_START_MS = 15_000;
 /** The standby group's instances and addresses are numbered from here. */
 const FIRST_GREEN = 100;
@@ -45,15 +44,6 @@ const FIRST_GREEN = 100;
 const ZONES = ['a', 'b', 'c'] as const;
 /** The zones that have a prober. */
 const PROBED: readonly string[] = ['a', 'b'];
-
-/** A network partition that isolates one zone from all others. */
-interface Cut {
-  readonly zone: string;
-  readonly untilMs: number;
-  /** When the partitions drop each other's members. */
-  readonly splitsAtMs: number;
-  isSplit: boolean;
-}
 
 export class Nodes {
   readonly all: Node[] = [];
@@ -270,7 +260,7 @@ export class Nodes {
       else if (nowMs >= node.droppedAtMs) this.#rejoin(node, nowMs);
       else turn(node, this.#lost.includes(node) ? 'cut' : 'up', nowMs);
     }
-    if (node.badSinceMs === null && nowMs - node.goodSinceMs >= RECOVERED_AFTER_MS) node.respawnsFromMs = NEVER;
+    if (hasRecovered(node, nowMs)) node.respawnsFromMs = NEVER;
     if (node.process === 'cut' && node.severedUntilMs !== -NEVER) this.#liveSevered(node, nowMs);
     if (node.process === 'island' && nowMs >= node.mergesAtMs && !this.firewalls.rejects(node, nowMs)) {
       this.#rejoin(node, nowMs);
