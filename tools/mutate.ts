@@ -4,6 +4,7 @@ import { Command, Option } from 'commander';
 import { areAllCaught } from './mutations/check-named.ts';
 import { checkOperands } from './mutations/check-operands.ts';
 import { MUTATIONS } from './mutations/named.ts';
+import { GRID_MUTATIONS } from './mutations/named-for-grid.ts';
 import { SEARCH_MUTATIONS } from './mutations/named-for-search.ts';
 import { CORE, drawSample, operandsAt } from './mutations/operands.ts';
 import { reportLines, reportOf } from './mutations/report.ts';
@@ -11,6 +12,7 @@ import { wholeFrom } from './test/number-options.ts';
 import { filesIn, IN_PROCESS_TESTS } from './test/projects.ts';
 
 interface Options {
+  readonly grid?: true;
   readonly search?: true;
   readonly random?: number;
   readonly seed?: number;
@@ -22,12 +24,8 @@ interface Options {
 const command: Command = new Command('npm run test:mutations --')
   .description('Plants faults in the source. Without --random, fails unless each named fault is caught.')
   .argument('[name...]', 'only these named faults')
-  .addOption(
-    new Option(
-      '--search',
-      'switch safety rules off and break guarantees, which the random search must notice',
-    ).conflicts('random'),
-  )
+  .addOption(new Option('--grid', 'break guarantees, which must turn the grid red').conflicts(['random', 'search']))
+  .addOption(new Option('--search', 'switch safety rules off, which the random search must notice').conflicts('random'))
   .option('--random <N>', `drop N random operands of && and || in ${CORE}, and report the share caught`, wholeFrom(1))
   .option('--seed <S>', 'the same seed draws the same operands from the same source (default: a new one)', wholeFrom(0))
   .option('--in <place...>', 'draw only from these folders or files, or at FILE:LINE[:COLUMN]')
@@ -36,15 +34,16 @@ const command: Command = new Command('npm run test:mutations --')
   .showHelpAfterError('(npm run test:mutations -- --help lists the options)')
   .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2));
 
-const checkNamed = (names: readonly string[], { search, ...others }: Options): number => {
+const checkNamed = (names: readonly string[], { grid, search, ...others }: Options): number => {
   const [stray] = Object.keys(others);
   if (stray !== undefined) command.error(`error: --${stray} needs --random`);
-  const known = search ? SEARCH_MUTATIONS : MUTATIONS;
+  const catcher = grid ? 'grid' : search ? 'search' : 'tests';
+  const known = { grid: GRID_MUTATIONS, search: SEARCH_MUTATIONS, tests: MUTATIONS }[catcher];
   const knownNames = known.map(({ name }) => name);
   const unknown = names.find((name) => !knownNames.includes(name));
   if (unknown !== undefined) command.error(`error: no fault is named ${unknown}. There are: ${knownNames.join(', ')}`);
   const selected = known.filter(({ name }) => names.length === 0 || names.includes(name));
-  return areAllCaught(selected, search === true) ? 0 : 1;
+  return areAllCaught(selected, catcher) ? 0 : 1;
 };
 
 const testFilesAt = (path: string): readonly string[] => {

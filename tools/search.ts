@@ -1,8 +1,10 @@
-/** `npm run test:search`: plays random stories on all cores, and fails on a finding that must be zero, or over a budget (test/simulation/README.md). */
+/** `npm run test:search`: plays random stories on all cores, and fails on harm or on a rate that has clearly risen (test/simulation/README.md). */
 import { randomInt } from 'node:crypto';
 import { Command, Option } from 'commander';
+import { breaksGuarantee } from '../test/simulation/search/classes.ts';
 import { SET_UPS, type SetUp } from '../test/simulation/search/draw.ts';
 import type { Outcome, Task } from '../test/simulation/search/play.ts';
+import { readRates, saveRates } from '../test/simulation/search/rates.ts';
 import { describeStory, faultlessLines, progressLine, summaryLines } from '../test/simulation/search/report.ts';
 import { Tally } from '../test/simulation/search/tally.ts';
 import { Threads } from '../test/simulation/search/threads.ts';
@@ -19,6 +21,7 @@ interface Options {
   readonly withoutFaults?: true;
   readonly curable?: true;
   readonly bail?: true;
+  readonly saveRates?: true;
   readonly json?: true;
 }
 
@@ -52,7 +55,8 @@ const options = new Command('npm run test:search --')
       'withoutFaults',
     ),
   )
-  .option('--bail', 'stop at the first new class, and shrink only new classes')
+  .option('--bail', 'stop as soon as the search has failed, and shrink only what fails it')
+  .addOption(new Option('--save-rates', 'make the rates of this search the known ones').conflicts(['story', 'bail']))
   .option('--json', 'print the result as JSON, and the progress to stderr')
   .showHelpAfterError()
   .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2))
@@ -61,8 +65,13 @@ const options = new Command('npm run test:search --')
 
 const { seed, setUp, withoutFaults, curable, bail, json } = options;
 const say = json ? console.error : console.log;
-const tally = new Tally();
-const threads = new Threads();
+const kind = [withoutFaults && '--without-faults', curable && '--curable', setUp && `--set-up ${setUp}`].filter(
+  Boolean,
+);
+const ratesKey = kind.join(' ') || 'default';
+// One story that was chosen for its finding says nothing about a rate.
+const tally = new Tally(options.story === undefined ? readRates(ratesKey) : undefined);
+const threads = new Threads<Task, Outcome>(new URL('../test/simulation/search/worker.ts', import.meta.url));
 const startedAtMs = performance.now();
 const elapsedS = (): number => (performance.now() - startedAtMs) / 1_000;
 
@@ -75,7 +84,7 @@ function* storiesToPlay(): Generator<Extract<Task, { seed: number }>> {
   const { story: first = 0, stories = options.story === undefined ? Infinity : 1, minutes } = options;
   for (let number = first; number < first + stories; number += 1) {
     const isTimeUp = stories === Infinity && elapsedS() >= 60 * minutes;
-    if (isInterrupted || isTimeUp || (bail && tally.newClasses.length > 0)) return;
+    if (isInterrupted || isTimeUp || (bail && tally.failingClasses.length > 0)) return;
     yield { seed, number, setUp, withoutFaults, curable };
   }
 }
@@ -86,7 +95,15 @@ await threads.run(storiesToPlay(), (outcome, { number }) => tally.add(outcome, n
 clearInterval(progress);
 const seconds = elapsedS();
 
-const toShrink = bail ? tally.newClasses : tally.classes;
+if (options.saveRates) {
+  const classes = Object.fromEntries(tally.classes.map((found) => [found.name, found.stories.length]));
+  saveRates(ratesKey, { seed, stories: tally.stories, classes });
+}
+
+const { failingClasses } = tally;
+const toShrink = tally.classes.filter(
+  (found) => failingClasses.includes(found) || (!bail && (breaksGuarantee(found) || options.story !== undefined)),
+);
 const shrunk = new Map<string, Outcome>();
 
 function* storiesToShrink(): Generator<{ readonly example: Outcome; readonly className: string }> {
@@ -98,21 +115,22 @@ await threads.run(storiesToShrink(), (outcome, { className }) =>
 );
 await threads.end();
 
-const { stories, ticks, simulatedMs, withFindings, verdicts, losingMore, elbTwin, costs, budgets, failures } = tally;
+const { stories, ticks, simulatedMs, withFindings, verdicts, losingMore, elbTwin, costs, failures } = tally;
 if (json) {
   const classes = tally.classes.map(({ example, ...found }) => ({
     ...found,
+    fails: failingClasses.some(({ name }) => name === found.name),
     example: describeStory(found.name, shrunk.get(found.name) ?? example),
   }));
   const search = { seed, setUp, withoutFaults, curable, seconds, stories, ticks, simulatedMs, withFindings };
-  const result = { ...search, verdicts, losingMore, elbTwin, costs, classes, budgets, failures };
+  const { meanLoss, lossPages } = tally;
+  const result = { ...search, verdicts, losingMore, elbTwin, costs, meanLoss, lossPages, classes, failures };
   console.log(JSON.stringify(result, null, 2));
 } else {
-  // The new classes come last, next to the summary.
+  // The worst classes come last, next to the summary.
   for (const { name, example } of toShrink.toReversed()) say(`\n${describeStory(name, shrunk.get(name) ?? example)}`);
   say(`\n${(withoutFaults ? faultlessLines : summaryLines)(tally, seconds).join('\n')}`);
-  const kind = `${withoutFaults ? ' --without-faults' : ''}${curable ? ' --curable' : ''}${setUp ? ` --set-up ${setUp}` : ''}`;
-  say(`To play one story again: npm run test:search -- --seed ${seed}${kind} --story N`);
+  say(`To play one story again: npm run test:search -- ${[`--seed ${seed}`, ...kind].join(' ')} --story N`);
   const failed = ['FAILED (test/simulation/README.md, "Random search", says what to do):', ...failures].join('\n  ');
   say(`\n${failures.length === 0 ? 'Passed.' : failed}`);
 }

@@ -1,10 +1,10 @@
-/** Safety rules that are switched off and guarantees that are broken, to show that the random search notices. `tools/mutate.ts --search` plants them. */
+/** Safety rules that are switched off, to show that the random search notices. `tools/mutate.ts --search` plants them. */
 import type { Rule } from '../../test/simulation/search/findings.ts';
 import type { Mutation } from './named.ts';
 
 export interface SearchMutation extends Mutation {
-  /** The new class that the search must find (test/simulation/search/classes.ts). */
-  readonly caughtBy: Rule | 'worse: loses more sessions' | 'needless-page in a routine deployment';
+  /** The class on which the search must fail (test/simulation/search/classes.ts). */
+  readonly caughtBy: Rule;
 }
 
 export const SEARCH_MUTATIONS: readonly SearchMutation[] = [
@@ -57,22 +57,6 @@ export const SEARCH_MUTATIONS: readonly SearchMutation[] = [
     caughtBy: 'pause',
   },
   {
-    name: 'unpaged-loss',
-    fault: 'the estimate of a loss assumes one backup more than there is',
-    file: 'src/core/data/loss.ts',
-    from: 'const copies = Math.min(backups + 1, of);',
-    to: 'const copies = Math.min(backups + 2, of);',
-    caughtBy: 'loss-not-paged',
-  },
-  {
-    name: 'missed-page',
-    fault: 'an outage pages a minute late',
-    file: 'src/core/alerting/problems.ts',
-    from: 'nowMs >= (pageAtMs ?? Infinity) + pageDelayOf(situation) &&',
-    to: 'nowMs >= (pageAtMs ?? Infinity) + pageDelayOf(situation) + 60_000 &&',
-    caughtBy: 'no-page',
-  },
-  {
     name: 'serving-member',
     fault: 'a member is drained although a peer reaches it and one prober finds it healthy',
     file: 'src/core/remediation/early-drain.ts',
@@ -87,13 +71,5 @@ export const SEARCH_MUTATIONS: readonly SearchMutation[] = [
     from: 'if (activeGroupState(state).isUnreadable === true) return',
     to: 'if (false) return',
     caughtBy: 'last-copy',
-  },
-  {
-    name: 'false-page',
-    fault: 'every departure of a member is paged as a loss of sessions',
-    file: 'src/core/alerting/data-loss.ts',
-    from: 'loss: ownerlessData(tick) ?? unrestoredData(tick) ?? checked.loss,',
-    to: "loss: gone.length > 0 ? { extent: 'some', percent: 100, detail: '' } : checked.loss,",
-    caughtBy: 'needless-page in a routine deployment',
   },
 ];

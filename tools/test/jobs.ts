@@ -96,6 +96,9 @@ const TEST: readonly Job[] = [
   },
 ];
 
+/** The cells of the grid that two cores play in two minutes. */
+export const GRID_SAMPLE = 240;
+
 const CI: readonly Job[] = [
   {
     name: 'check',
@@ -107,17 +110,18 @@ const CI: readonly Job[] = [
   {
     name: 'stories',
     title:
-      "the other pinned stories, simulated failovers, replays with less evidence, and the random search's own tests",
+      'the other pinned stories, simulated failovers, replays with less evidence, and the tests of the grid and the search',
     tier: 'ci',
-    paths: ['test/simulation/{stories,failover,less-evidence,search}'],
+    paths: ['test/simulation/{stories,failover,less-evidence,grid,search}'],
     environment: { STORIES: 'rest' },
     reads: ['docs'],
   },
   {
-    name: 'search',
-    title: 'a fixed set of random stories',
+    name: 'grid-sample',
+    title: 'a fixed sample of the grid of fault pairs',
     tier: 'ci',
-    script: ['tools/search.ts', '--seed', '1', '--stories', '120', '--bail'],
+    script: ['tools/grid.ts', '--sample', `${GRID_SAMPLE}`],
+    reads: ['code'],
   },
   {
     name: 'failover',
@@ -144,6 +148,12 @@ const RELEASE: readonly Job[] = [
     title: 'property tests, long timelines, and a copy of ten million sessions in simulated time',
     tier: 'release',
     paths: ['test/simulation/{long-timelines,properties,large-copy}'],
+  },
+  {
+    name: 'search',
+    title: 'a fixed set of random stories',
+    tier: 'release',
+    script: ['tools/search.ts', '--seed', '1', '--stories', '120', '--bail'],
   },
   {
     name: 'npm-package',

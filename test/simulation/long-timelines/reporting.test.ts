@@ -268,8 +268,8 @@ it.each([
 ])('$name', async ({ script }) => {
   const findings = classify(await judge({ skipsCalmTicks: true, ...script }));
 
-  // A false page for lost sessions has a budget of its own, and is not what these stories are about.
-  expect(findings.filter(({ standing, budget }) => standing !== 'trade-off' && budget !== 'lossPages')).toEqual([]);
+  // A false page for lost sessions is not what these stories are about.
+  expect(findings.filter(({ standing, name }) => standing !== 'trade-off' && name !== 'false-loss-page')).toEqual([]);
 });
 
 it('a second loss of quorum pages, although the fleet has not recovered in between', async () => {

@@ -1,8 +1,10 @@
 import { describe, expect, it } from 'vitest';
+import { FAULTS } from '../stories/faults.ts';
 import type { Story } from '../stories/story.ts';
+import { at } from '../world/faults.ts';
 import { classify } from './classes.ts';
 import { judge } from './findings.ts';
-
+import { ordinaryStory } from './stories.ts';
 import { TRADE_OFFS } from './trade-offs.ts';
 
 const classesIn = async ({ script }: Story) =>
@@ -12,6 +14,20 @@ describe('a trade-off still happens in its story', () => {
   it.each(TRADE_OFFS.map(({ story }) => [story.name, story] as const))('%s', async (name, story) => {
     expect(await classesIn(story)).toContain(`trade-off worse: ${name}`);
   });
+});
+
+it.each([
+  [false, 'breach worse: loses more sessions'],
+  [true, 'tolerated worse: luckier twin'],
+])('one twin that loses less, with ELB health checks: %s, is a %s', async (hasElbChecks, expected) => {
+  const judged = await judge(ordinaryStory('', {}, [FAULTS.gc(2)]).script);
+  const [{ standing, name }] = classify({
+    ...judged,
+    script: { ...judged.script, hasElbChecks },
+    comparison: { ...judged.comparison!, by: 'sessions', losesMore: true },
+    findings: [{ rule: 'worse', atMs: at(), detail: '' }],
+  }) as [ReturnType<typeof classify>[number]];
+  expect(`${standing} ${name}`).toBe(expected);
 });
 
 it('there are at most five trade-offs', () => {

@@ -1,54 +1,80 @@
-/** Gives each finding its class, which decides whether it fails the search. */
+/** Gives each finding its class, which decides whether it fails the grid or the search. */
+import type { Script } from '../world/drive.ts';
+import type { Trouble } from '../world/faults.ts';
 import { isRoutine } from '../world/unobservable.ts';
-import { type BudgetName, hasLoad } from './budgets.ts';
 import type { Finding, Judged, Rule } from './findings.ts';
+import { causeOf, departuresOfLosses } from './ground-truth.ts';
 import { TRADE_OFFS } from './trade-offs.ts';
 
 /**
- * - `new`: must be zero, so it fails the search.
- * - `trade-off`: Quorate is worse than doing nothing, as the manual says (trade-offs.ts). That has a budget too.
- * - `budget`: a few are allowed (budgets.ts).
+ * Worst first. The search fails on one `harm`, and reports the others as rates. The grid also fails on a `breach`.
+ * - `harm`: Quorate's own action has harmed a running member, or lost data.
+ * - `breach`: another guarantee is broken.
+ * - `trade-off`: Quorate is worse than doing nothing, as the manual says (trade-offs.ts).
+ * - `tolerated`: no guarantee covers it.
  */
-export type Standing = 'new' | 'trade-off' | 'budget';
+export const STANDINGS = ['harm', 'breach', 'trade-off', 'tolerated'] as const;
+export type Standing = (typeof STANDINGS)[number];
 
 export interface ClassedFinding {
   readonly name: string;
   readonly standing: Standing;
-  readonly budget?: BudgetName;
   readonly detail: string;
 }
 
+type Class = Omit<ClassedFinding, 'detail'>;
+
+export const breaksGuarantee = ({ standing }: Class): boolean => standing === 'harm' || standing === 'breach';
+
+export const LOSES_MORE = 'worse: loses more sessions';
+
 const PAGES: readonly Rule[] = ['repeated-page', 'needless-page'];
+const TOLERATED: readonly Rule[] = [
+  ...PAGES,
+  ...(['false-alarm', 'outage-not-stated', 'closed-in-outage', 'status-disagrees', 'no-message'] as const),
+  ...(['false-loss-page', 'more-rejected', 'longer-overload'] as const),
+];
+const DEPLOYMENTS: readonly Trouble['what'][] = ['deployment', 'refresh', 'rolling'];
 
-/** A rule that is not listed must be zero. */
-const BUDGET_OF: Partial<Record<Rule, BudgetName>> = {
-  'false-alarm': 'statements',
-  'outage-not-stated': 'statements',
-  'closed-in-outage': 'statements',
-  'status-disagrees': 'statements',
-  'no-message': 'statements',
-  'repeated-page': 'statements',
-  'needless-page': 'statements',
-  'false-loss-page': 'lossPages',
-  'more-rejected': 'overload',
-  'longer-overload': 'overload',
-};
+/**
+ * Whether ELB health checks or a deployment end members in both worlds. Which world loses more then depends on seconds,
+ * so only the means of many such stories are compared (mean-loss.ts).
+ */
+export const endsMembersByItself = ({ hasElbChecks, troubles }: Script): boolean =>
+  hasElbChecks === true || troubles.some(({ what }) => DEPLOYMENTS.includes(what));
 
-const worseClassOf = (judged: Judged): Omit<ClassedFinding, 'detail'> => {
-  const budget = hasLoad(judged.script) ? 'worseUnderLoad' : 'worse';
+/** A loss is Quorate's own if it took out one of the members with which the data went, or moved the traffic away. */
+const standingOfLoss = ({ played }: Judged): Standing =>
+  played.acts.some(({ act }) => act.kind === 'switch') ||
+  departuresOfLosses(played).some((loss) => loss.some((each) => causeOf(played, each) !== undefined))
+    ? 'harm'
+    : 'breach';
+
+const worseClassOf = (judged: Judged): Class => {
   const tradeOff = TRADE_OFFS.find(({ holds }) => holds(judged));
-  if (tradeOff !== undefined) return { name: `worse: ${tradeOff.story.name}`, standing: 'trade-off', budget };
-  return judged.comparison?.losesMore === true
-    ? { name: 'worse: loses more sessions', standing: 'new' }
-    : { name: 'worse', standing: 'budget', budget };
+  if (tradeOff !== undefined) return { name: `worse: ${tradeOff.story.name}`, standing: 'trade-off' };
+  if (judged.comparison?.losesMore !== true) return { name: 'worse', standing: 'tolerated' };
+  if (endsMembersByItself(judged.script)) return { name: 'worse: luckier twin', standing: 'tolerated' };
+  return lossClassOf(LOSES_MORE, judged);
 };
 
-const classOf = (judged: Judged, { rule }: Finding): Omit<ClassedFinding, 'detail'> => {
+const lossClassOf = (name: string, judged: Judged): Class => {
+  const standing = standingOfLoss(judged);
+  return { name: standing === 'harm' ? `${name}, by Quorate's action` : name, standing };
+};
+
+const classOf = (judged: Judged, { rule, harm }: Finding): Class => {
   if (rule === 'worse') return worseClassOf(judged);
+  if (rule === 'lost-sessions') return lossClassOf(rule, judged);
+  if (rule === 'action-without-harm') return { name: rule, standing: 'harm' };
+  if (harm !== undefined && rule !== 'no-back-off') {
+    // A member that is down or still booting serves nobody, and holds no data.
+    const isDown = harm.member?.process === 'dead' || harm.member?.hasJoined === false;
+    return isDown ? { name: `${rule}, while down`, standing: 'breach' } : { name: rule, standing: 'harm' };
+  }
   if (PAGES.includes(rule) && isRoutine(judged.script))
-    return { name: `${rule} in a routine deployment`, standing: 'new' };
-  const budget = BUDGET_OF[rule];
-  return budget === undefined ? { name: rule, standing: 'new' } : { name: rule, standing: 'budget', budget };
+    return { name: `${rule} in a routine deployment`, standing: 'breach' };
+  return { name: rule, standing: TOLERATED.includes(rule) ? 'tolerated' : 'breach' };
 };
 
 /** The first finding of each class in the story. */
@@ -56,3 +82,10 @@ export const classify = (judged: Judged): readonly ClassedFinding[] =>
   judged.findings
     .map((finding) => ({ ...classOf(judged, finding), detail: finding.detail }))
     .filter(({ name }, index, all) => all.findIndex((each) => each.name === name) === index);
+
+/** A story that throws has not been judged, so it fails the grid and the search. */
+export const exceptionOf = (error: unknown): ClassedFinding => ({
+  name: 'exception',
+  standing: 'harm',
+  detail: (error instanceof Error && error.stack) || String(error),
+});

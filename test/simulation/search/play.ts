@@ -1,9 +1,10 @@
 /** The two tasks of a search: playing a story, and shrinking one. Their results are plain data. */
 import { lineOf } from '../stories/line.ts';
 import { type Comparison, compareWithElbTwin, type World } from '../world/twin.ts';
-import { type ClassedFinding, classify } from './classes.ts';
+import { breaksGuarantee, type ClassedFinding, classify, exceptionOf } from './classes.ts';
 import { drawCurable, drawStory, drawWithoutFaults, drawWithSetUp, type SetUp } from './draw.ts';
 import { type Judged, judge, lossPagesOf } from './findings.ts';
+import { type Losses, lossesForMeanOf } from './mean-loss.ts';
 import { shrink } from './shrink.ts';
 import { type RandomStory, scriptOf } from './stories.ts';
 
@@ -48,6 +49,8 @@ export interface Outcome {
   readonly lossPages: number;
   /** Absent for a story without a twin. */
   readonly twins?: Twins;
+  /** Set if the story's loss counts only towards a mean. */
+  readonly losses?: Losses;
   readonly findings: readonly ClassedFinding[];
   /** The actions, messages and outage, as in a pinned line. */
   readonly line: string;
@@ -61,6 +64,7 @@ export const playStory = async (story: RandomStory): Promise<Outcome> => {
     const losesMore = comparison?.losesMore ?? false;
     const simulatedMs = played.truth.nowMs - judged.script.startAtMs;
     const twins = comparison && !judged.script.isWithoutFaults && { twins: twinsOf(judged, comparison) };
+    const losses = judged.script.isWithoutFaults ? undefined : lossesForMeanOf(judged);
     return {
       story,
       ticks,
@@ -69,12 +73,12 @@ export const playStory = async (story: RandomStory): Promise<Outcome> => {
       losesMore,
       lossPages: lossPagesOf(played).length,
       ...twins,
+      ...(losses && { losses }),
       findings: classify(judged),
       line: lineOf('played', played),
     };
   } catch (error) {
-    const detail = (error instanceof Error && error.stack) || String(error);
-    const findings = [{ name: 'exception', standing: 'new', detail } as const];
+    const findings = [exceptionOf(error)];
     return { story, ticks: 0, simulatedMs: 0, verdict: null, losesMore: false, lossPages: 0, findings, line: '' };
   }
 };
@@ -97,8 +101,8 @@ export const perform = async (task: Task): Promise<Outcome> => {
     return await playStory(setUp === undefined ? drawStory(seed, number) : drawWithSetUp(seed, number, setUp));
   }
   const { example, className } = task;
-  const isKnown = ({ name, standing }: ClassedFinding): boolean =>
-    standing !== 'new' || example.findings.some((each) => each.name === name);
+  const isKnown = (finding: ClassedFinding): boolean =>
+    !breaksGuarantee(finding) || example.findings.some(({ name }) => name === finding.name);
   // A shrunk story shows the class, and no failure that the search did not find.
   const holds = async (story: RandomStory): Promise<boolean> => {
     const { findings } = await playStory(story);

@@ -1,14 +1,15 @@
 /** The text that a search prints. */
+import { describeMeanLoss } from './mean-loss.ts';
 import { type Outcome, WORLDS } from './play.ts';
 import { printStory } from './print.ts';
-import type { FoundClass, Tally, Verdicts } from './tally.ts';
+import type { Tally, Verdicts } from './tally.ts';
 
 const NUMBERS_SHOWN = 4;
 
 const percent = (count: number, of: number): string => `${((100 * count) / Math.max(1, of)).toFixed(1)} %`;
 
-export const progressLine = ({ stories, verdicts, classes, newClasses }: Tally, seconds: number): string =>
-  `  ${Math.round(seconds)} s: ${stories} stories, ${verdicts.worse} worse than without Quorate, ${classes.length} classes, ${newClasses.length} new`;
+export const progressLine = ({ stories, verdicts, classes, failingClasses }: Tally, seconds: number): string =>
+  `  ${Math.round(seconds)} s: ${stories} stories, ${verdicts.worse} worse than without Quorate, ${classes.length} classes, ${failingClasses.length} failing`;
 
 /** A story, ready to be pasted, below comments that say what happens in it. */
 export const describeStory = (name: string, { story, line, findings }: Outcome): string => {
@@ -20,7 +21,7 @@ export const describeStory = (name: string, { story, line, findings }: Outcome):
 };
 
 /** Aligns the first column left and the others right, and adds an empty line. */
-const table = (rows: readonly (readonly string[])[]): readonly string[] => {
+export const table = (rows: readonly (readonly string[])[]): readonly string[] => {
   const widthOf = (column: number): number => Math.max(...rows.map((row) => row[column]!.length));
   const pad = (cell: string, column: number): string =>
     column === 0 ? cell.padEnd(widthOf(0)) : cell.padStart(widthOf(column));
@@ -64,28 +65,23 @@ const twinLines = ({ elbTwin, costs }: Tally): readonly string[] => [
   ]),
 ];
 
-const budgetLines = ({ budgets }: Tally): readonly string[] =>
-  budgets.map(
-    ({ title, used, of, unit, share }) =>
-      `${title}: ${used} of ${of} ${unit} (${percent(used, of)}; the budget is ${100 * share} %).`,
-  );
+const rateLines = ({ classes, stories, known }: Tally): readonly string[] => {
+  const rows = classes.map(({ name, standing, stories: numbers }) => [
+    `${standing.padEnd(9)}  ${name}`,
+    `${numbers.length}`,
+    percent(numbers.length, stories),
+    known === undefined ? 'none' : percent(known.classes[name] ?? 0, known.stories),
+    numbers.slice(0, NUMBERS_SHOWN).join(' '),
+  ]);
+  return rows.length === 0 ? [] : table([['Class', 'Stories', 'Rate', 'Known rate', 'First numbers'], ...rows]);
+};
 
 export const summaryLines = (tally: Tally, seconds: number): readonly string[] => {
-  const { stories, ticks, ordinary, verdicts, classes } = tally;
-  const width = Math.max('Class'.length, ...classes.map(({ name }) => name.length));
-  const row = (standing: string, name: string, ...figures: readonly string[]): string =>
-    [standing.padEnd(9), name.padEnd(width), ...figures.map((each) => each.padStart(11))].join('  ');
-  const rowOf = (found: FoundClass): string => {
-    const { length } = found.stories;
-    const figures = [`${length}`, percent(length, stories), percent(found.ordinary, ordinary)];
-    return `${row(found.standing, found.name, ...figures)}  ${found.stories.slice(0, NUMBERS_SHOWN).join(' ')}`;
-  };
+  const { stories, ticks, ordinary, verdicts, lossPages, meanLoss } = tally;
   const shares = Object.entries(verdicts).map(([verdict, count]) => `${percent(count, ordinary)} ${verdict}`);
   return [
     ...(ordinary > 0 ? twinLines(tally) : []),
-    ...(classes.length > 0
-      ? [`${row('', 'Class', 'Stories', 'Of all', 'Of ordinary')}  First numbers`, ...classes.map(rowOf), '']
-      : []),
+    ...rateLines(tally),
     `${stories} stories and ${ticks} ticks in ${Math.round(seconds)} s: ${(stories / seconds).toFixed(1)} stories a second.`,
     ...(ordinary === 0
       ? []
@@ -93,16 +89,13 @@ export const summaryLines = (tally: Tally, seconds: number): readonly string[] =
           `${ordinary} ordinary stories, compared with doing nothing: ${shares.join(', ')}.`,
           `Stories that lose more sessions than their twin: ${tally.losingMore} (${percent(tally.losingMore, ordinary)}).`,
         ]),
-    ...budgetLines(tally),
+    ...(meanLoss.stories > 0 ? [describeMeanLoss(meanLoss)] : []),
+    `Pages for lost sessions although none was lost: ${lossPages.needless} of ${lossPages.all} (${percent(lossPages.needless, lossPages.all)}).`,
   ];
 };
 
 export const faultlessLines = (tally: Tally, seconds: number): readonly string[] => [
-  ...tally.classes.map(
-    (found) =>
-      `${found.name}: ${found.stories.length} stories, first ${found.stories.slice(0, NUMBERS_SHOWN).join(' ')}`,
-  ),
+  ...rateLines(tally),
   `${tally.stories} stories without faults and ${(tally.simulatedMs / 3_600_000).toFixed(1)} simulated hours in ${Math.round(seconds)} s.`,
   `Stories in which Quorate did not leave a working fleet alone: ${tally.withFindings} (${percent(tally.withFindings, tally.stories)}).`,
-  ...budgetLines(tally),
 ];

@@ -3,8 +3,8 @@ import { spawnSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
 import { FAULTS, poolFills } from '../stories/faults.ts';
 import { at } from '../world/faults.ts';
-import type { BudgetName } from './budgets.ts';
-import { drawStory, drawWithoutFaults } from './draw.ts';
+import type { Standing } from './classes.ts';
+import { drawStory } from './draw.ts';
 import { type Outcome, playStory } from './play.ts';
 import { printStory } from './print.ts';
 import { summaryLines } from './report.ts';
@@ -50,11 +50,11 @@ describe('a search', () => {
     findings: [],
     line: '',
   };
-  const failuresWith = (budget: BudgetName | undefined, found: number, of: number, story = passed.story) => {
-    const tally = new Tally();
-    const finding = { name: 'worse', detail: '', ...(budget ? { standing: 'budget', budget } : { standing: 'new' }) };
+  const failuresWith = (standing: Standing, found: number, of: number, knownOf1000?: number) => {
+    const known = { seed: 1, stories: 1_000, classes: { ...(knownOf1000 && { some: knownOf1000 }) } };
+    const tally = new Tally(knownOf1000 === undefined ? undefined : known);
     for (let number = 0; number < of; number += 1)
-      tally.add({ ...passed, story, findings: number < found ? [finding] : [] } as Outcome, number);
+      tally.add({ ...passed, findings: number < found ? [{ name: 'some', standing, detail: '' }] : [] }, number);
     return tally.failures;
   };
 
@@ -76,24 +76,23 @@ describe('a search', () => {
     expect([outcome.verdict, tally.failures]).toEqual(['equal', []]);
   });
 
-  it('fails on one finding that must be zero', () => {
-    expect(failuresWith(undefined, 1, 1_000)).toEqual(['a finding of the rule worse, which must be zero']);
+  it('fails on one harm, however often that is known to happen', () => {
+    expect(failuresWith('harm', 1, 1_000, 50)).toEqual(['some: one such story fails the search']);
   });
 
+  // The limits are the least counts whose binomial tail is below 0.0001.
   it.each([
-    ['statements', 20, passed.story],
-    ['lossPages', 100, passed.story],
-    ['worse', 20, passed.story],
-    ['worseUnderLoad', 80, drawStory(1, 4)],
-    ['overload', 5, drawWithoutFaults(1, 0)],
-  ] as const)('has a budget for %s of %i in 1,000', (budget, allowed, story) => {
-    expect(failuresWith(budget, allowed, 1_000, story)).toEqual([]);
-    expect(failuresWith(budget, allowed + 1, 1_000, story)).toHaveLength(1);
+    ['breach', 0, 1_000, 14],
+    ['breach', 0, 100, 4],
+    ['tolerated', 20, 1_000, 53],
+    ['trade-off', 500, 3_000, 1_807],
+  ] as const)('fails on a %s of %i in 1,000 once %i stories have %i', (standing, known, of, limit) => {
+    expect(failuresWith(standing, limit - 1, of, known)).toEqual([]);
+    expect(failuresWith(standing, limit, of, known)).toEqual(['some: its rate has clearly risen']);
   });
 
-  it('of a few stories gets the allowance of 500', () => {
-    expect(failuresWith('statements', 10, 100)).toEqual([]);
-    expect(failuresWith('statements', 11, 100)).toHaveLength(1);
+  it('without known rates only reports them', () => {
+    expect(failuresWith('breach', 500, 1_000)).toEqual([]);
   });
 });
 

@@ -1,25 +1,16 @@
 /** Adds up the outcomes of a search, and decides whether it has failed. */
-import { BUDGETS, type Budget } from './budgets.ts';
-import type { ClassedFinding, Standing } from './classes.ts';
+import { type ClassedFinding, STANDINGS } from './classes.ts';
 import { faultClassesOf } from './fault-classes.ts';
+import { type Losses, type MeanLoss, meanLossOf } from './mean-loss.ts';
 import { type Cost, type Outcome, WORLDS } from './play.ts';
+import { hasClearlyRisen, type Rates } from './rates.ts';
 
 export interface FoundClass extends Pick<ClassedFinding, 'name' | 'standing'> {
   /** The numbers of the stories in which the class was found. */
   readonly stories: number[];
-  /** How many of those stories are ordinary. */
-  ordinary: number;
   /** The story that is quickest to play, and so to shrink. */
   example: Outcome;
 }
-
-export interface UsedBudget extends Pick<Budget, 'title' | 'share' | 'unit'> {
-  readonly name: string;
-  used: number;
-  of: number;
-}
-
-const WORST_FIRST: readonly Standing[] = ['new', 'trade-off', 'budget'];
 
 const noVerdicts = () => ({ better: 0, equal: 0, worse: 0, incomparable: 0 });
 const NO_COST: Cost = { lostShare: 0, loggedOutShare: 0, undoneLogouts: 0, lostWrites: 0, failedSeconds: 0 };
@@ -40,8 +31,16 @@ export class Tally {
   readonly elbTwin = { verdicts: noVerdicts(), byFault: {} as Record<string, Verdicts> };
   /** Sums over the stories that are comparable with both twins. */
   readonly costs = { stories: 0, quorate: noCosts(), twin: noCosts(), elbTwin: noCosts() };
-  readonly #budgets = new Map<Budget, UsedBudget>();
+  /** The pages for lost sessions, and those of them in stories that lose none. */
+  readonly lossPages = { all: 0, needless: 0 };
+  /** The rates of an earlier search of this kind. Without them, no rate fails the search. */
+  readonly known: Rates | undefined;
+  readonly #losses: Losses[] = [];
   readonly #classes = new Map<string, FoundClass>();
+
+  constructor(known?: Rates) {
+    this.known = known;
+  }
 
   add(outcome: Outcome, number: number): void {
     this.stories += 1;
@@ -51,23 +50,14 @@ export class Tally {
     if (outcome.findings.length > 0) this.withFindings += 1;
     if (outcome.losesMore) this.losingMore += 1;
     if (outcome.verdict !== null) this.verdicts[outcome.verdict] += 1;
-    this.#addToBudgets(outcome);
+    if (outcome.losses !== undefined) this.#losses.push(outcome.losses);
+    this.lossPages.all += outcome.lossPages;
+    if (outcome.findings.some(({ name }) => name === 'false-loss-page')) this.lossPages.needless += outcome.lossPages;
     for (const { name, standing } of outcome.findings) {
-      const found = this.#classes.get(name) ?? { name, standing, stories: [], ordinary: 0, example: outcome };
+      const found = this.#classes.get(name) ?? { name, standing, stories: [], example: outcome };
       found.stories.push(number);
-      if (outcome.story.kind === 'ordinary') found.ordinary += 1;
       if (outcome.ticks < found.example.ticks) found.example = outcome;
       this.#classes.set(name, found);
-    }
-  }
-
-  #addToBudgets(outcome: Outcome): void {
-    for (const [name, budget] of Object.entries<Budget>(BUDGETS)) {
-      const { title, share, unit, counts, uses } = budget;
-      const known = this.#budgets.get(budget) ?? { name, title, share, unit, used: 0, of: 0 };
-      known.of += counts(outcome);
-      if (outcome.findings.some((each) => each.budget === name)) known.used += uses?.(outcome) ?? 1;
-      this.#budgets.set(budget, known);
     }
   }
 
@@ -93,26 +83,32 @@ export class Tally {
   }
 
   get classes(): readonly FoundClass[] {
-    const rank = ({ standing }: FoundClass): number => WORST_FIRST.indexOf(standing);
+    const rank = ({ standing }: FoundClass): number => STANDINGS.indexOf(standing);
     return [...this.#classes.values()].toSorted((a, b) => rank(a) - rank(b) || b.stories.length - a.stories.length);
   }
 
-  /** The budgets that apply to this kind of search. */
-  get budgets(): readonly UsedBudget[] {
-    return [...this.#budgets.values()].filter(({ of }) => of > 0);
+  get meanLoss(): MeanLoss {
+    return meanLossOf(this.#losses);
   }
 
-  get newClasses(): readonly FoundClass[] {
-    return this.classes.filter(({ standing }) => standing === 'new');
+  /** The classes that fail the search. */
+  get failingClasses(): readonly FoundClass[] {
+    const { known } = this;
+    return this.classes.filter(
+      ({ name, standing, stories }) =>
+        standing === 'harm' || (known !== undefined && hasClearlyRisen(name, stories.length, this.stories, known)),
+    );
   }
 
   /** Why the search has failed; empty if it has passed. */
   get failures(): readonly string[] {
     return [
-      ...this.newClasses.map(({ name }) => `a finding of the rule ${name}, which must be zero`),
-      ...[...this.#budgets]
-        .filter(([{ atLeast }, { used, share, of }]) => used > share * Math.max(of, atLeast))
-        .map(([, { title, share, unit }]) => `${title}: over ${100 * share} % of the ${unit}`),
+      ...this.failingClasses.map(({ name, standing }) =>
+        standing === 'harm' ? `${name}: one such story fails the search` : `${name}: its rate has clearly risen`,
+      ),
+      ...(this.meanLoss.isWorse
+        ? ['with ELB health checks or a deployment, the mean loss is higher with Quorate']
+        : []),
     ];
   }
 }

@@ -1,4 +1,4 @@
-import { PAIRS } from './grid.ts';
+import { PAIRS } from './combinations.ts';
 import { pin } from './pin.ts';
 
 pin('pairs', PAIRS);

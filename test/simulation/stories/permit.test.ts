@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 import { activeGroupState, INITIAL_STATE } from '../../../src/core/model/state.ts';
 import { POLICY, T0 } from '../../support/core/observations.ts';
 import { drive, type Played } from '../world/drive.ts';
-import { SINGLES } from './grid.ts';
+import { SINGLES } from './combinations.ts';
 import { NAMED } from './named.ts';
 
 const play = async (name: string): Promise<Played> =>

@@ -1,4 +1,4 @@
-import { SINGLES } from './grid.ts';
+import { SINGLES } from './combinations.ts';
 import { pin } from './pin.ts';
 
 pin('singles', SINGLES);

@@ -19,7 +19,7 @@ export const ENDS_WITHIN_MS = 720_000;
 export const FIRST_RETRY_MS = 60_000;
 export const RETRIES_MAX = 5;
 /** The share of failing requests that gets a message (lab/user-judge). */
-const OUTAGE_SHARE = 0.05;
+export const OUTAGE_SHARE = 0.05;
 /** Above this load, the fleet may be overloaded although every server works. */
 export const LOAD_MAX = 0.85;
 

@@ -1,8 +1,8 @@
-/** Plays an ordinary story beside its twin, and fails the running test on anything that the search would report. */
+/** Plays an ordinary story beside its twin, and fails the running test if a guarantee is broken. */
 
 import { expect } from 'vitest';
 import type { SeenMessage } from '../../../../lab/user-judge/view.ts';
-import { classify } from '../../search/classes.ts';
+import { breaksGuarantee, classify } from '../../search/classes.ts';
 import { judge } from '../../search/findings.ts';
 import { ordinaryStory, type Settings } from '../../search/stories.ts';
 import type { Played } from '../../world/drive.ts';
@@ -14,7 +14,7 @@ export const playOrdinary = async (fleet: Settings, troubles: readonly Trouble[]
 
 export const playJudged = async ({ script }: Story): Promise<Played> => {
   const judged = await judge(script);
-  expect(classify(judged).filter(({ standing }) => standing === 'new')).toEqual([]);
+  expect(classify(judged).filter(breaksGuarantee)).toEqual([]);
   return judged.played;
 };
 

@@ -1,0 +1,5 @@
+/** A thread of the grid. */
+import { serve } from '../search/threads.ts';
+import { playCell } from './play.ts';
+
+await serve(playCell);
