@@ -10,7 +10,7 @@ import { graceOf } from '../facts/grace.ts';
 import { inService, isDraining } from '../facts/instance.ts';
 import { hasProcessJoined } from '../facts/membership.ts';
 import { passesForAnyProber } from '../facts/probes.ts';
-import { certainlyFailsUsers, membersWhere, possiblyFailsUsers } from '../facts/serving.ts';
+import { certainlyFailsUsers, membersWhere, possiblyFailsUsers, possiblyServes } from '../facts/serving.ts';
 import { isHealthyTarget } from '../facts/targets.ts';
 import type { Assessment } from '../model/actions.ts';
 import { isSlotFilledFrom, NO_QUORUM_CONDITIONS, quorumOf } from '../model/diagnosis.ts';
@@ -189,8 +189,10 @@ const outageOf = (
   const { lastTickMs } = activeGroupState(before);
   const intervalMs = (before.summary?.suspects ?? []).length > 0 ? policy.suspectTickEveryMs : policy.tickEveryMs;
   const areTargetsSilent = inventory.ok && areAllTargetsSilent(inventory.value);
-  const sample = { nowMs, lastTickMs, intervalMs, signs: signs.map(shortened), isRipe, areTargetsSilent };
-  const outage = outageAfter(before.summary?.outage, sample);
+  const serving = nodes.filter((node) => node.facts.isHealthy && possiblyServes(node.facts));
+  const doMostMembersFail = serving.length < facts.cluster.expected.length / 2;
+  const sample = { nowMs, lastTickMs, intervalMs, isRipe, areTargetsSilent, doMostMembersFail };
+  const outage = outageAfter(before.summary?.outage, { ...sample, signs: signs.map(shortened) });
   // An outage ends at the third good tick at the earliest, however far apart the ticks are.
   if (outage === undefined || !(isOngoing(outage, nowMs) || nowMs - outage.seenAtMs < 2.5 * (nowMs - lastTickMs)))
     return { outage, forms: [] };

@@ -40,6 +40,8 @@ interface OutageSample {
   readonly isRipe: boolean;
   /** The load balancer's check times out on every target, so a sign at one of them may hide the failure of all. */
   readonly areTargetsSilent?: boolean;
+  /** Fewer than half of the expected members serve, counting those that the load balancer has taken out. */
+  readonly doMostMembersFail?: boolean;
 }
 
 const sum = (values: readonly number[]): number => values.reduce((total, each) => total + each, 0);
@@ -59,7 +61,7 @@ const upperBoundOf = (signs: readonly Sign[]): number =>
 
 /** @returns `undefined` once no failure has been seen for the whole window */
 export const outageAfter = (known: Outage | undefined, sample: OutageSample): Outage | undefined => {
-  const { nowMs, lastTickMs, signs, isRipe, areTargetsSilent = false } = sample;
+  const { nowMs, lastTickMs, signs, isRipe, areTargetsSilent = false, doMostMembersFail = false } = sample;
   const breakMs = nowMs - (known?.seenAtMs ?? -Infinity);
   if (signs.length === 0) return breakMs < WINDOW_MS ? known : undefined;
   // Signs in two ticks in a row are one failure, even if they differ.
@@ -85,8 +87,10 @@ export const outageAfter = (known: Outage | undefined, sample: OutageSample): Ou
   const waitedMs = Math.max(0, ...firstChecks.map(({ sinceMs }) => fromMs - sinceMs + ONSET_MS));
   const affected = withTime(earlier, nowMs, weight * Math.min(passedMs + waitedMs, TICK_MAX_MS), mostMs);
   const sinceMs = same?.sinceMs ?? Math.max(fromMs + Math.min(ONSET_MS, passedMs), nowMs - TICK_MAX_MS);
-  // Nothing is in doubt about checks that fail on up to half of the targets, as those that a deployment closes do.
-  const isMinor = signs.every(({ kind }) => kind === 'application') && mostShare <= 0.5;
+  // A deployment closes the checks of up to half of the members. Such checks are in doubt only beside a further failure,
+  // with which over half of the minute's requests may fail.
+  const isAlone = !doMostMembersFail && recentMsOf(affected, nowMs) === 0;
+  const isMinor = signs.every(({ kind }) => kind === 'application') && mostShare <= 0.5 && isAlone;
   // Members that may only be unreadable have had their page, which is about quorum.
   const isLongDoubt =
     !isMinor &&
