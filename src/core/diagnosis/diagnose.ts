@@ -42,12 +42,7 @@ import { neighbourAfter } from './neighbour.ts';
 import { noTrafficAfter } from './no-traffic.ts';
 import { cutsAfter, withoutLinksOf } from './peers.ts';
 import { answeredAfter, judgementFor, NO_ANSWERS, type Process, processIn } from './process.ts';
-import {
-  applicationFailureAfter,
-  applicationResultAfter,
-  onlyMemberFailingRequests,
-  requestFailuresAfter,
-} from './request-failures.ts';
+import { applicationFailureAfter, onlyMemberFailingRequests, requestFailuresAfter } from './request-failures.ts';
 import { canaryRejectedSince, sameAddresses, unansweredIn, type Verdict, verdictOf, withSharedLists } from './round.ts';
 import { mayShortenWaits } from './short-waits.ts';
 import { slowCheckAfter } from './slow-checks.ts';
@@ -102,7 +97,6 @@ const diagnoseGroup = (
       ...each.memory,
       strayingSinceMs: islandSince({ ...each, isWorking: each.verdict.verdict === 'works' }, members, nowMs),
       ...applicationFailureAfter(each, { ...operations, ...state }, unserved, nowMs),
-      ...applicationResultAfter(each, rounds),
       ...noTrafficAfter(each, state, nowMs),
       ...memoryUsageOf(state.nodes[each.instance.instanceId], each, operations, observation),
     },

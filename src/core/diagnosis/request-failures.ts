@@ -4,8 +4,7 @@
  * Failures count only after requests have been seen to succeed, so a wrong path in the fleets file is not an outage.
  */
 
-import { findingsOf } from '../facts/findings.ts';
-import { certainlyFailsUsers, hasNoConnection, possiblyFailsUsers, possiblyServes } from '../facts/serving.ts';
+import { certainlyFailsUsers, possiblyFailsUsers, possiblyServes } from '../facts/serving.ts';
 import { getsTraffic, isCheckedTarget, isUnhealthyTarget } from '../facts/targets.ts';
 import type { ClusterDiagnosis, Diagnosis } from '../model/diagnosis.ts';
 import type { BasicFacts, GroupFacts } from '../model/facts.ts';
@@ -130,19 +129,8 @@ export const applicationFailureAfter = (
   return { unservedSinceMs: alone === instanceId ? (before ?? nowMs) : null };
 };
 
-/** Tracks `hasApplicationFailed`. Checks that get no connection leave it as it is. */
-export const applicationResultAfter = (
-  { instance: { instanceId }, memory }: TrackedMember,
-  rounds: Observation['rounds'],
-): Pick<MemberState, 'hasApplicationFailed'> => {
-  const connected = findingsOf(instanceId, rounds).filter((each) => !hasNoConnection(each));
-  if (connected.length === 0) return {};
-  const hasApplicationFailed = connected.every(({ application }) => application.answer !== 'ok');
-  return hasApplicationFailed || memory.hasApplicationFailed === true ? { hasApplicationFailed } : {};
-};
-
 interface TrackedMember {
   readonly facts: Pick<BasicFacts, 'serving' | 'grace' | 'membership'>;
   readonly instance: Pick<Instance, 'instanceId'>;
-  readonly memory: Pick<MemberState, 'unservedSinceMs' | 'hasApplicationFailed'>;
+  readonly memory: Pick<MemberState, 'unservedSinceMs'>;
 }

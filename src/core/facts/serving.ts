@@ -17,11 +17,7 @@ export const servingOf = (instanceId: InstanceId, memory: MemberState, observati
   const isOnlySlow = repeat === 'passed' && answers.every(({ answer }) => answer === 'silent');
   const failed = isOnlySlow ? [] : answers.filter(({ answer }) => answer !== 'ok');
   const reached = findings.filter((each) => !isSilent(each));
-  const isOnlyBlocked =
-    memory.hasApplicationFailed !== true &&
-    reached.length > 0 &&
-    reached.every(hasNoConnection) &&
-    isHealthyTarget(instance);
+  const isOnlyBlocked = getsNoConnection(instanceId, observation) && areProbersBlocked(observation);
   const applicationOf = (): Serving['application'] => {
     if (findings.length === 0) return 'unknown';
     if (failed.length === findings.length)
@@ -42,12 +38,25 @@ export const servingOf = (instanceId: InstanceId, memory: MemberState, observati
   };
 };
 
+/** The probers that reach the member get no connection to its application. */
+const getsNoConnection = (instanceId: InstanceId, { rounds }: Observation): boolean => {
+  const reached = findingsOf(instanceId, rounds).filter((each) => !isSilent(each));
+  return reached.length > 0 && reached.every(hasNoConnection);
+};
+
+/** Any healthy target can show that. A new member's own target stays unhealthy for minutes after its application has started. */
+const areProbersBlocked = (observation: Observation): boolean =>
+  observation.inventory.ok &&
+  observation.inventory.value.instances.some(
+    (each) => isHealthyTarget(each) && getsNoConnection(each.instanceId, observation),
+  );
+
 /**
  * Whether failed application checks show that users' requests fail. Three kinds of failed check do not:
  * - The member's own probes got no answer either, so the cause is the member or the path to it.
  * - The check has missed the probe deadline, and its repeat with a longer one has not ended yet.
- * - The check gets no connection to a healthy target, as when a security group blocks the probers. An application whose
- *   accept queue is full gives no connection either, but its checks have failed before, so they keep counting.
+ * - The check gets no connection, and the probers are blocked, as by a security group. An application whose
+ *   accept queue is full gives no connection either, but the load balancer then finds its target unhealthy.
  */
 const affectsUsers = (reached: readonly ProbeResult[], memory: MemberState, isOnlyBlocked: boolean): boolean =>
   reached.length > 0 && !awaitsRepeat(memory) && !isOnlyBlocked;
@@ -56,7 +65,7 @@ const affectsUsers = (reached: readonly ProbeResult[], memory: MemberState, isOn
 const statusesIn = (check: ProbeResult['application']): readonly number[] =>
   check.answer === 'wrong' && check.cause === 'status' ? (/\b\d{3}\b/.exec(check.detail) ?? []).map(Number) : [];
 
-export const hasNoConnection = ({ application }: ProbeResult): boolean =>
+const hasNoConnection = ({ application }: ProbeResult): boolean =>
   application.answer === 'silent' && application.cause === 'connectTimeout';
 
 type Served = Pick<BasicFacts, 'serving'> | undefined;

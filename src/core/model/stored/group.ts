@@ -306,8 +306,6 @@ const MemberState = v.looseObject({
   strayingSinceMs: v.optional(MsOrNull, null),
   /** Since when the application check has failed on this member alone. Absent until the check has first passed. */
   unservedSinceMs: v.exactOptional(MsOrNull),
-  /** The last application check that got a connection, or was refused one, failed. Absent: none has failed yet. */
-  hasApplicationFailed: v.exactOptional(v.boolean()),
   /**
    * Set while the member is healthy, but the load balancer sends it no requests (diagnosis/no-traffic.ts). `cause` is
    * the instance's lifecycle state if that is not `InService`, and otherwise its target state.
