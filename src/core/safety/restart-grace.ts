@@ -8,6 +8,7 @@ import { isStopUnclear } from '../diagnosis/host-reports.ts';
 import { isPossiblyKilled, killStateOf } from '../facts/operation.ts';
 import { type Assessment, blockedUnlessEvicted, type SafetyBlock } from '../model/actions.ts';
 import type { MemberFacts } from '../model/derived-facts.ts';
+import { instanceIn } from '../model/observation.ts';
 import { isSame } from '../model/observed/identity.ts';
 import { isRestarting } from '../model/restarts.ts';
 import { evictionsOf, hostOf } from '../model/state.ts';
@@ -35,12 +36,14 @@ const MAY_BE_STOPPED =
 /**
  * Whether the member is down because Quorate is removing it, in which case it gets no restart grace. That is so if
  * Quorate is replacing it gracefully and its spare has joined, has stopped or fenced it, or has sent a kill since its last start or reboot (`changedAtMs`).
- * The kill must have succeeded, or have passed its deadline without the host refusing it.
+ * The kill must have succeeded, or have passed its deadline without the host refusing it. An instance that EC2 has
+ * started during the failure is on its way back, whatever was done to the process that had failed.
  */
 const isRemovedByQuorate = ({ state, observation }: Assessment, node: MemberFacts): boolean => {
-  const { changedAtMs = 0 } = hostOf(state, node.instanceId)?.outage ?? {};
+  const { changedAtMs = 0, sinceMs = Infinity } = hostOf(state, node.instanceId)?.outage ?? {};
   const { retirement, fences } = state;
   if (retirement?.instanceId === node.instanceId && !['spare', 'undo'].includes(retirement.phase)) return true;
+  if ((instanceIn(observation, node.instanceId)?.launchedAtMs ?? 0) > sinceMs) return false;
   // A fence that is being lifted has shut out an earlier process. That of a member that is being restarted is about to be.
   const isFenced = fences.some((each) => isSame(node)(each) && each.hosts.every(({ wanted }) => wanted === 'fence'));
   if (isFenced && !isRestarting(state, node.instanceId)) return true;
