@@ -75,11 +75,10 @@ const lastCopyReasonOf = (situation: Assessment, member: MemberFacts): string | 
   const { instanceId, membership, backups, suspicion, isResponsive, mayBeRunning } = member;
   const isCovered = backups === 'empty' || situation.facts.cluster.covered.includes(instanceId);
   if (suspicion === null || isResponsive || !mayBeRunning || (membership === 'unlisted' && isCovered)) return null;
-  const { seats, resync } = activeGroupState(situation.state);
+  const { seats } = activeGroupState(situation.state);
   const { majority, synced } = situation.facts.cluster;
   if (seats.length === 1 && majority.length === 0) return `${instanceId} holds the only copy of the data`;
-  if (synced.length === 0 && resync !== null)
-    return `${instanceId} may hold the only copy of some data (a member has left, and backups were never confirmed)`;
+  if (synced.length === 0) return `${instanceId} may hold the only copy of some data (backups were never confirmed)`;
   return membership === 'unlisted' && backups === 'unsynced'
     ? `${instanceId} may hold the only copy of some data (it left the cluster while another member had failed)`
     : (waitFor(situation, member)?.reason ?? null);
