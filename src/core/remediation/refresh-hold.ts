@@ -1,6 +1,6 @@
 /**
  * Decides when an instance refresh must wait. Auto Scaling takes the next instance once a new one has passed its health
- * check and its warm-up, whether or not its member has joined and serves. It does the same in a rollback, and when it
+ * check and its warm-up, whether or not its member serves and backups are in sync. It does the same in a rollback, and when it
  * replaces root volumes instead of instances. reversible/suspensions.ts suspends the refresh meanwhile.
  */
 
@@ -75,9 +75,10 @@ const holdOf = (
     (each) => !joined.includes(each) && !unjoined.includes(each) && hasFailed(tick, each.instanceId),
   );
   const expected = desired - new Set([...discarded, ...failedOld, ...instances.filter(isReplacingRootVolume)]).size;
+  const awaited = [...waiting, ...awaitingBackups(tick, refresh, staying)];
   const isNeeded = isHolding(known)
-    ? waiting.length > 0 || joined.length < expected || isMigrating(tick)
-    : waiting.some((each) => mayTakeNextSoon(refresh, each, observation.nowMs));
+    ? awaited.length > 0 || joined.length < expected
+    : awaited.some((each) => mayTakeNextSoon(refresh, each, observation.nowMs));
   // Suspending the refresh is pointless if no instance is left to protect. It is also not begun if the cluster cannot
   // be read, because no new member would ever be seen to join.
   const isUseful =
@@ -95,13 +96,27 @@ const holdOf = (
   };
 };
 
-/** The longest wait for a new member's data. Backups that stay out of sync have a page of their own. */
+/** The longest wait for backups. If they stay out of sync, they have a page of their own before it ends. */
 const MIGRATION_MAX_MS = 300_000;
 
-/** Whether the members report that a new one has yet to get its data. */
-const isMigrating = ({ state: { summary }, observation }: PlanContext): boolean =>
-  summary?.isOutOfSync === true &&
-  (summary.holders ?? []).some(({ emptySinceMs = -Infinity }) => observation.nowMs - emptySinceMs < MIGRATION_MAX_MS);
+/**
+ * The refresh's latest instance, while the members report that backups are out of sync. The wait counts from the end of
+ * its warm-up, or from its join if that is later, so that an old member which keeps crashing cannot prolong it.
+ */
+const awaitingBackups = (
+  tick: PlanContext,
+  refresh: ActiveRefresh,
+  staying: readonly Instance[],
+): readonly Instance[] => {
+  const { state, observation } = tick;
+  const [latest] = staying
+    .filter((each) => deployedAtMs(tick, refresh, each) >= refresh.startedAtMs)
+    .toSorted((a, b) => deployedAtMs(tick, refresh, b) - deployedAtMs(tick, refresh, a));
+  if (latest === undefined || state.summary?.isOutOfSync !== true) return [];
+  const joinedAtMs = activeGroupState(state).nodes[latest.instanceId]?.listedSinceMs ?? 0;
+  const sinceMs = Math.max(deployedAtMs(tick, refresh, latest) + refresh.warmupMs, joinedAtMs);
+  return observation.nowMs - sinceMs < MIGRATION_MAX_MS ? [latest] : [];
+};
 
 /** A new member must serve for this long, because a resumed refresh takes the next instance at once. */
 const STEADY_MS = 30_000;
