@@ -5,7 +5,7 @@ import { canServeWithoutMember, isRepairable } from '../diagnosis/quorum-loss.ts
 import { factsOfGroup } from '../facts/compute.ts';
 import { findingsOf } from '../facts/findings.ts';
 import { graceEndOf } from '../facts/grace.ts';
-import { departureOf, isInstanceDown, isLeaving } from '../facts/instance.ts';
+import { departureOf, isHeldByHook, isInstanceDown, isLeaving } from '../facts/instance.ts';
 import { hasJoined, isPossiblyListed } from '../facts/membership.ts';
 import { isUnhealthyTarget } from '../facts/targets.ts';
 import type { Assessment, Diagnosed } from '../model/actions.ts';
@@ -14,6 +14,7 @@ import type { Diagnosis } from '../model/diagnosis.ts';
 import type { BasicFacts } from '../model/facts.ts';
 import { instanceIn } from '../model/observation.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
+import type { Instance, Inventory } from '../model/observed/inventory.ts';
 import { passedSelfTest, type UnservedData } from '../model/observed/probes.ts';
 import { isEmptyAfterCrashes } from '../model/restarts.ts';
 import { activeGroupState, hostOf } from '../model/state.ts';
@@ -133,7 +134,7 @@ const memberFacts = (
     isFailedLaunch: slot === undefined && isFailedLaunch(diagnosed, instanceId, memory),
     isGone: isDeadAndUnlisted(diagnosed, instanceId, memory),
     isLeaving: instance !== undefined && isLeaving(instance),
-    isDeparting: instance !== undefined && inventory.ok && departureOf(instance, inventory.value, nowMs) !== null,
+    departsAtMs: instance !== undefined && inventory.ok ? departsAtMsOf(instance, inventory.value, memory) : null,
     reachesNoPeer: reachesNoPeer(diagnosed, instanceId),
     isOneOfTwo: isOneOfTwo(diagnosed, instanceId),
     isEmptyIsland: isEmptyIsland(diagnosed, instanceId, memory),
@@ -148,6 +149,17 @@ const memberFacts = (
     isStopping: hostOf(state, instanceId)?.report?.isStopping === true,
     backups: backupCoverOf(diagnosed, instanceId, memory),
   };
+};
+
+/** An instance whose time is unknown, or that a lifecycle hook holds, can end at any moment. */
+const departsAtMsOf = (
+  instance: Instance,
+  inventory: Inventory,
+  { drainingSinceMs = 0 }: MemberState,
+): number | null => {
+  const departure = departureOf(instance, inventory, drainingSinceMs);
+  if (departure === null) return null;
+  return isHeldByHook(instance) ? 0 : (departure.atMs ?? 0);
 };
 
 /** One unhealthy member can fail the load balancer's check on all members, so that check counts only while it passes on the healthy ones. */

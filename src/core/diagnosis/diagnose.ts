@@ -24,6 +24,7 @@ import { backupsAfter } from './backups.ts';
 import { bootsAfter, healthCheckGraceIn, inServiceAfter } from './boots.ts';
 import { withCheckFailure } from './check-failures.ts';
 import { clusterOf, memberSlotsAfter, quorumLossAfter, withOutsiders } from './cluster.ts';
+import { drainingAfter } from './draining.ts';
 import { type ShortWaits, withFailingTime } from './failure-budget.ts';
 import {
   areMostRunningOutOfMemory,
@@ -348,6 +349,7 @@ const judgeInstance = (
       ...listsAfter({ ...before, instanceId }, verdict, observation.rounds),
       hasWorked: before.hasWorked || verdict.verdict === 'works',
       ...inServiceAfter(instance, before, observation.nowMs),
+      ...drainingAfter(instance, before, state.lastTickMs),
       ...process,
       ...(late && { late }),
       ...(rechecks && { rechecks }),

@@ -71,8 +71,8 @@ export interface MemberFacts extends BasicFacts, Pick<Diagnosis, 'instanceId' | 
   readonly isLeaving: boolean;
   /** The member has served, and somebody other than Quorate or Auto Scaling has deregistered its target. */
   readonly isDeregisteredByOthers: boolean;
-  /** The instance still runs, but AWS is terminating it or has announced that. */
-  readonly isDeparting: boolean;
+  /** The earliest time at which AWS may end the running instance; `null`: it is neither terminating it, nor has announced that. */
+  readonly departsAtMs: number | null;
   /** The member passes its probes, but its links to all other healthy members are cut. */
   readonly reachesNoPeer: boolean;
   /** The cluster consists of this member and one healthy other. */

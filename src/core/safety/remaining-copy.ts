@@ -1,6 +1,6 @@
 /**
  * The one question that the rules for data (I4, I13) ask: if this member went now, together with all that have failed,
- * would a copy of every map entry remain on members that will stay?
+ * would a copy of every map entry remain on members that will stay until it has new backups?
  */
 
 import { backupsOf } from '../diagnosis/backups.ts';
@@ -22,12 +22,29 @@ interface RemainingCopy {
   readonly otherLoss: string | null;
 }
 
+/** The time assumed for an eviction and new backups, unless the cluster has needed longer. It is half of a Spot notice. */
+const NEW_BACKUPS_MIN_MS = 60_000;
+/** The room for new backups that take longer than they last did. */
+const NEW_BACKUPS_FACTOR = 2;
+
+/**
+ * The time up to which a departing member's copies are lost with those of `member`. Hazelcast makes no backups while a
+ * member fails, so only that member's eviction lets the departing ones hand their copies on, one after the other.
+ */
+const copiedByMsOf = ({ facts, state, policy, observation }: Assessment, member: MemberFacts): number => {
+  if (member.isHealthy || policy.prefer === 'data') return Infinity;
+  const { resyncMs = 0 } = backupsOf(activeGroupState(state));
+  const departing = [...facts.members.values()].filter((each) => each !== member && each.departsAtMs !== null);
+  return observation.nowMs + departing.length * Math.max(NEW_BACKUPS_MIN_MS, NEW_BACKUPS_FACTOR * resyncMs);
+};
+
 /** @param responding members that still respond, and so keep their copies although they are not reliable */
 export const remainingCopy = (
-  { facts, state, policy, observation }: Assessment,
+  situation: Assessment,
   member: MemberFacts,
   responding: readonly InstanceId[] = [],
 ): RemainingCopy => {
+  const { facts, state, policy, observation } = situation;
   const { instanceId } = member;
   const { synced } = facts.cluster;
   const hasCopies = ({ name, isIntact, isSameProcess }: SyncedMember): boolean =>
@@ -37,15 +54,18 @@ export const remainingCopy = (
     !facts.cluster.canServe && isBeingStopped(policy, state, name, observation.nowMs);
   const hasFailed = (each: SyncedMember): boolean =>
     !hasCopies(each) || endsAlone(each) || state.evictions.some(isSame({ instanceId: each.name }));
-  // Copies on departing instances count only where waiting would save nothing: the member is silent, outside the
+  // Copies on departing instances always count where waiting would save nothing: the member is silent, outside the
   // cluster, or is to hand its data over because it departs too. The sooner it goes, the more time new backups have.
-  const isWorthKeeping = member.isResponsive && member.isListed && !(member.isDeparting && member.isHealthy);
+  const isWorthKeeping = member.isResponsive && member.isListed && !(member.departsAtMs !== null && member.isHealthy);
   const isUnclear = ({ name }: SyncedMember): boolean => {
     const instance = instanceIn(observation, name);
     return instance !== undefined && standingOf(instance) === 'unknown';
   };
-  const departs = (each: SyncedMember): boolean =>
-    isWorthKeeping && (facts.members.get(each.name)?.isDeparting === true || isUnclear(each));
+  const departsTooSoon = ({ name }: SyncedMember): boolean => {
+    const atMs = facts.members.get(name)?.departsAtMs ?? null;
+    return atMs !== null && atMs < copiedByMsOf(situation, member);
+  };
+  const departs = (each: SyncedMember): boolean => isWorthKeeping && (departsTooSoon(each) || isUnclear(each));
   const lost = synced.filter((each) => each.name === instanceId || hasFailed(each) || departs(each));
 
   const others = lost.filter(({ name }) => name !== instanceId);

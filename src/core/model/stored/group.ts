@@ -265,6 +265,8 @@ const MemberState = v.looseObject({
   firstSeenMs: Ms,
   /** When the instance left the lifecycle state `Pending`; `null`: it has not yet. Absent: it was never seen there. */
   inServiceSinceMs: v.exactOptional(MsOrNull),
+  /** The earliest time at which Auto Scaling may have begun to terminate the instance; 0: unknown. Absent: it has not. */
+  drainingSinceMs: v.exactOptional(Ms),
   /** Quorate has had the instance terminated as an unneeded spare. Its member runs on for as long as it drains. */
   isDismissed: v.exactOptional(v.literal(true)),
   /** The member was healthy at least once. */
