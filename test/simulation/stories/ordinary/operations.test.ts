@@ -69,8 +69,8 @@ it('a member that was killed in vain during an instance refresh is started again
   expect(actionsOf(played, 'kill', 'start', 'replace')).toEqual(['kill i-2', 'start i-2']);
 });
 
-it('a stalled member is not killed while a refresh terminates its only backups, even if it is next', async () => {
-  expect(actionsOf(await playOrdinary({}, POISON_IN_REFRESH), 'kill')).toEqual([]);
+it('a stalled member is not killed while a refresh terminates its only backups within seconds, even if it is next', async () => {
+  expect(actionsOf(await playOrdinary({ drainMs: 60_000 }, POISON_IN_REFRESH), 'kill')).toEqual([]);
 });
 
 it('a fenced member that may hold the last copy is replaced only when an operator evicts it', async () => {

@@ -207,6 +207,7 @@ describe('after a loss (I4)', () => {
 
   it('does not wait for a member that cannot hand over its data, unless data is preferred', () => {
     expect(killedS(18, { sick: w.hung })).toBe(12);
-    expect(killedS(18, { sick: w.hung, policy: DATA_FIRST })).toBe(19);
+    // No backups are made while a member hangs, whatever the others report.
+    expect(killedS(18, { sick: w.hung, policy: DATA_FIRST })).toBeUndefined();
   });
 });
