@@ -8,6 +8,7 @@ import { GRID, shuffled } from '../test/simulation/grid/cells.ts';
 import { namesMatching } from '../test/simulation/grid/patterns.ts';
 import { describeCell, type Row } from '../test/simulation/grid/play.ts';
 import { summaryLines, summaryOf } from '../test/simulation/grid/report.ts';
+import { isException } from '../test/simulation/search/classes.ts';
 import { Threads } from '../test/simulation/search/threads.ts';
 import { GRID_WORKER, readRows, rowsFile, storeRow } from './test/grid-rows.ts';
 import { wholeFrom } from './test/number-options.ts';
@@ -98,7 +99,9 @@ if (json) {
   const sorted = rows.toSorted((a, b) => a.name.localeCompare(b.name));
   console.log(JSON.stringify({ ...summary, isComplete, rows: sorted }, null, 2));
 } else {
-  for (const name of only !== undefined && names.length === 1 ? names : []) say(`\n${await describeCell(name)}`);
+  const shown =
+    only !== undefined && names.length === 1 ? rows.filter(({ findings }) => !findings.some(isException)) : [];
+  for (const { name } of shown) say(`\n${await describeCell(name)}`);
   const verdict = summary.isGreen ? (isComplete ? 'Passed' : 'Interrupted, and green so far') : 'FAILED';
   say(['', ...summaryLines(summary), `${verdict}: ${rows.length} of the grid's ${GRID.size} cells.`].join('\n'));
 }

@@ -1,7 +1,7 @@
 /** Reads accepted.yml, and compares it with what the grid has found. */
 import * as v from 'valibot';
 import { parse, parseDocument } from 'yaml';
-import { breaksGuarantee } from '../search/classes.ts';
+import { breaksGuarantee, isException } from '../search/classes.ts';
 import { namesMatching, patternsOf } from './patterns.ts';
 import type { Row } from './play.ts';
 
@@ -46,9 +46,11 @@ export const mismatchesOf = (rows: readonly Row[], accepted: readonly AcceptedCl
       .filter(({ name }) => !accepted.some(({ finding, stories }) => finding === name && stories.has(story)))
       .map(({ name, detail }) => ({ name, story, detail })),
   ),
+  // A story that has thrown shows nothing about its finding.
   outdated: rows.flatMap(({ name: story, findings }) =>
     accepted
-      .filter(({ finding, stories }) => stories.has(story) && !findings.some(({ name }) => name === finding))
+      .filter(({ stories }) => stories.has(story))
+      .filter(({ finding }) => !findings.some((each) => each.name === finding || isException(each)))
       .map(({ name }) => ({ name, story })),
   ),
 });

@@ -62,6 +62,7 @@ describe('the list of accepted findings', () => {
     const prunedBy = (...rows: readonly Row[]) => pruned(text, mismatchesOf(rows, accepted).outdated);
     expect(prunedBy(row(one), row(other, UNENDED))).toBe(text.replace('2,40', '40'));
     expect(parseAccepted(prunedBy(row(one), row(other)))).toEqual([]);
+    expect(prunedBy(row(one, ['exception', 'harm']))).toBe(text);
   });
 
   it('needs a reason for each class', () => {

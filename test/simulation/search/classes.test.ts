@@ -17,17 +17,16 @@ describe('a trade-off still happens in its story', () => {
 });
 
 it.each([
-  [false, 'breach worse: loses more sessions'],
-  [true, 'tolerated worse: luckier twin'],
-])('one twin that loses less, with ELB health checks: %s, is a %s', async (hasElbChecks, expected) => {
-  const judged = await judge(ordinaryStory('', {}, [FAULTS.gc(2)]).script);
-  const [{ standing, name }] = classify({
+  ['have replaced nobody', FAULTS.gc(2), 'breach worse: loses more sessions'],
+  ['have replaced a member', FAULTS.crash(2), 'tolerated worse: luckier twin'],
+])('one twin that loses less, where ELB health checks %s', async (_, fault, expected) => {
+  const judged = await judge(ordinaryStory('', { hasElbChecks: true, policy: { mode: 'shadow' } }, [fault]).script);
+  const classes = classify({
     ...judged,
-    script: { ...judged.script, hasElbChecks },
     comparison: { ...judged.comparison!, by: 'sessions', losesMore: true },
     findings: [{ rule: 'worse', atMs: at(), detail: '' }],
-  }) as [ReturnType<typeof classify>[number]];
-  expect(`${standing} ${name}`).toBe(expected);
+  });
+  expect(classes.map(({ standing, name }) => `${standing} ${name}`)).toEqual([expected]);
 });
 
 it('there are at most five trade-offs', () => {

@@ -37,11 +37,20 @@ const TOLERATED: readonly Rule[] = [
 const DEPLOYMENTS: readonly Trouble['what'][] = ['deployment', 'refresh', 'rolling'];
 
 /**
- * Whether ELB health checks or a deployment end members in both worlds. Which world loses more then depends on seconds,
- * so only the means of many such stories are compared (mean-loss.ts).
+ * Whether ELB health checks or a deployment can end members in both worlds. Which world loses more then depends on
+ * seconds, so the means of many such stories are compared (mean-loss.ts).
  */
 export const endsMembersByItself = ({ hasElbChecks, troubles }: Script): boolean =>
   hasElbChecks === true || troubles.some(({ what }) => DEPLOYMENTS.includes(what));
+
+/** Whether they did: a health check has replaced a member in either world, or a deployment began before the last loss. */
+const mayBeLuck = ({ script, played, comparison }: Judged): boolean => {
+  const lostAtMs = played.users.lostShares.at(-1)?.atMs ?? -Infinity;
+  return (
+    [played, comparison!.twin].some(({ truth }) => truth.aws.replacements.length > 0) ||
+    script.troubles.some(({ what, at }) => DEPLOYMENTS.includes(what) && at <= lostAtMs)
+  );
+};
 
 /** A loss is Quorate's own if it took out one of the members with which the data went, or moved the traffic away. */
 const standingOfLoss = ({ played }: Judged): Standing =>
@@ -54,7 +63,7 @@ const worseClassOf = (judged: Judged): Class => {
   const tradeOff = TRADE_OFFS.find(({ holds }) => holds(judged));
   if (tradeOff !== undefined) return { name: `worse: ${tradeOff.story.name}`, standing: 'trade-off' };
   if (judged.comparison?.losesMore !== true) return { name: 'worse', standing: 'tolerated' };
-  if (endsMembersByItself(judged.script)) return { name: 'worse: luckier twin', standing: 'tolerated' };
+  if (mayBeLuck(judged)) return { name: 'worse: luckier twin', standing: 'tolerated' };
   return lossClassOf(LOSES_MORE, judged);
 };
 
@@ -89,3 +98,5 @@ export const exceptionOf = (error: unknown): ClassedFinding => ({
   standing: 'harm',
   detail: (error instanceof Error && error.stack) || String(error),
 });
+
+export const isException = ({ name }: ClassedFinding): boolean => name === 'exception';
