@@ -11,6 +11,7 @@ import { isCapacityShort } from '../core/alerting/problems.ts';
 import { repeatedSilencesOf } from '../core/alerting/repeated-silences.ts';
 import {
   FIRST_CHECK,
+  LAST_CHECK,
   MEMBER_PORT,
   NO_TARGET_HEALTH,
   OLD_LISTS,
@@ -195,6 +196,8 @@ const describeClaim = ({ state, signs = [], agoMs = 0, isRecurring, counts }: Us
     return `${seen}. Target health is unknown. Until clients avoid it, ${partOf(first)} of the requests fail`;
   if (first.onlyBy === FIRST_CHECK)
     return `${seen} within the probe deadline, so Quorate repeats it with a longer one. It may only be slow`;
+  if (first.onlyBy === LAST_CHECK)
+    return `${seen}, and now gets no connection. Either its port is blocked for the probers, or requests still fail`;
   if (first.onlyBy === MEMBER_PORT)
     return `${seen}, but the application check passes. Quorate may be unable to read the members. If not, all requests fail`;
   if (first.onlyBy === OLD_LISTS)

@@ -10,7 +10,7 @@ import { mayOnlyBeUnreadable } from '../diagnosis/unreadable.ts';
 import { isLeaving } from '../facts/instance.ts';
 import { hasProcessJoined, isListedByAny } from '../facts/membership.ts';
 import { PATIENCE_MS, passesForAnyProber } from '../facts/probes.ts';
-import { awaitsRepeat, certainlyFailsUsers, possiblyFailsUsers } from '../facts/serving.ts';
+import { awaitsRepeat, certainlyFailsUsers, possiblyFailsUsers, TRAFFIC_DUE_MS } from '../facts/serving.ts';
 import {
   getsTraffic,
   isDeregistered,
@@ -180,6 +180,8 @@ const findingsAt = (
 export const NO_TARGET_HEALTH = 'the probes';
 /** The source of a sign at an application check whose repeat has not ended yet. */
 export const FIRST_CHECK = 'the first check';
+/** The source of a sign at an application that has failed its check, and to which the probers now get no connection. */
+export const LAST_CHECK = 'the last check with a connection';
 /** The source of a sign at a member that may only be unreadable, and whose application passes its check. */
 export const MEMBER_PORT = 'the member port';
 /** The source of a sign at an owner while the members are unreadable. */
@@ -341,8 +343,12 @@ const atTarget = (situation: Assessment, instance: Instance): Finding | null => 
   } as const;
   // Recent failures have used up some of the time in which a message is due.
   const briefMs = state.summary?.outage === undefined ? 2 * PATIENCE_MS : PATIENCE_MS;
+  if (node.facts.serving.isOnlyBlocked)
+    return mayHaveFullQueue(situation, instance)
+      ? { ...about, kind: 'application', briefMs, onlyBy: LAST_CHECK }
+      : null;
   if (atMs !== undefined && awaitsRepeat(memory ?? {}))
-    return node.facts.serving.isOnlyBlocked ? null : { ...failing, sinceMs: atMs, briefMs, onlyBy: FIRST_CHECK };
+    return { ...failing, sinceMs: atMs, briefMs, onlyBy: FIRST_CHECK };
   if (!certainlyFailsUsers(node.facts)) return null;
   const { errors } = node.facts.serving;
   // A pause of the whole process times the check out too. Users wait longer than a probe, so it must last as a silence must.
@@ -351,6 +357,18 @@ const atTarget = (situation: Assessment, instance: Instance): Finding | null => 
   const mayBeOnPurpose = errors.includes('status') && unservedSinceMs != null;
   return { ...failing, briefMs: mayBeOnPurpose ? REROUTE_MS : 0 };
 };
+
+/**
+ * A full accept queue looks like a blocked port, until the load balancer has had the time to notice it. So the failure of
+ * a check stays stated for that long.
+ */
+const mayHaveFullQueue = ({ state, observation }: Assessment, instance: Instance): boolean =>
+  wasFailingRequests(
+    state.summary?.signs?.filter(
+      ({ kind, sinceMs }) => kind === 'application' && observation.nowMs - sinceMs < TRAFFIC_DUE_MS,
+    ),
+    instance,
+  );
 
 /**
  * The instances that receive requests. These are the healthy targets, or all registered ones if there is no healthy target, because the load balancer then fails open. Where target health is unknown, a member that fails is assumed to get requests for `AVOIDED_MS`.
