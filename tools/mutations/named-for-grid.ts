@@ -23,7 +23,7 @@ export const GRID_MUTATIONS: readonly Mutation[] = [
     name: 'leaving-copies',
     fault: 'the copies on a leaving member never count',
     file: 'src/core/safety/remaining-copy.ts',
-    from: "if (member.isHealthy || policy.prefer === 'data') return Infinity;",
+    from: "if (member.isHealthy || !doesAnyStay || policy.prefer === 'data') return Infinity;",
     to: 'return Infinity;',
     caughtBy: 'long-outage',
   },

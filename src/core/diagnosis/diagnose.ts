@@ -349,7 +349,7 @@ const judgeInstance = (
       ...listsAfter({ ...before, instanceId }, verdict, observation.rounds),
       hasWorked: before.hasWorked || verdict.verdict === 'works',
       ...inServiceAfter(instance, before, observation.nowMs),
-      ...drainingAfter(instance, before, state.lastTickMs),
+      ...drainingAfter(instance, before, state),
       ...process,
       ...(late && { late }),
       ...(rechecks && { rechecks }),

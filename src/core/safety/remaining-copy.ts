@@ -22,20 +22,24 @@ interface RemainingCopy {
   readonly otherLoss: string | null;
 }
 
-/** The time assumed for an eviction and new backups, unless the cluster has needed longer. It is half of a Spot notice. */
+/** The least time for an eviction and new backups, however quick the last ones were. It is half of a Spot notice. */
 const NEW_BACKUPS_MIN_MS = 60_000;
-/** The room for new backups that take longer than they last did. */
-const NEW_BACKUPS_FACTOR = 2;
+/** The time assumed while Quorate has not seen the cluster make new backups. A Spot notice must be fresh to leave it. */
+const UNMEASURED_BACKUPS_MS = 90_000;
 
 /**
  * The time up to which a departing member's copies are lost with those of `member`. Hazelcast makes no backups while a
- * member fails, so only that member's eviction lets the departing ones hand their copies on, one after the other.
+ * member fails, so only that member's eviction lets the departing ones hand their copies to one that stays, in turn.
  */
 const copiedByMsOf = ({ facts, state, policy, observation }: Assessment, member: MemberFacts): number => {
-  if (member.isHealthy || policy.prefer === 'data') return Infinity;
-  const { resyncMs = 0 } = backupsOf(activeGroupState(state));
-  const departing = [...facts.members.values()].filter((each) => each !== member && each.departsAtMs !== null);
-  return observation.nowMs + departing.length * Math.max(NEW_BACKUPS_MIN_MS, NEW_BACKUPS_FACTOR * resyncMs);
+  const others = [...facts.members.values()].filter((each) => each !== member);
+  const departing = others.filter(({ departsAtMs }) => departsAtMs !== null);
+  const doesAnyStay = others.some(({ isReliable, departsAtMs }) => isReliable && departsAtMs === null);
+  if (member.isHealthy || !doesAnyStay || policy.prefer === 'data') return Infinity;
+  const { resyncMs } = backupsOf(activeGroupState(state));
+  // The evicted member's return makes Hazelcast plan its migrations anew, which can double their time.
+  const turnMs = resyncMs === undefined ? UNMEASURED_BACKUPS_MS : Math.max(NEW_BACKUPS_MIN_MS, 2 * resyncMs);
+  return observation.nowMs + departing.length * turnMs;
 };
 
 /** @param responding members that still respond, and so keep their copies although they are not reliable */

@@ -28,6 +28,13 @@ it.each<[string, Settings, Trouble, number]>([
   expect(pagesOf(played)[0]?.atMs).toBeLessThan(at(atS + 58));
 });
 
+it('applications that hang until their accept queues are full page within a minute', async () => {
+  const hang = { at: at(), what: 'application', seenBy: 'everyone', endsWithProcess: true, lastsMs: Infinity } as const;
+  const full = { at: at(5), what: 'applicationPortBlocked', lastsMs: 600_000 } as const;
+  const played = await play(2, { ...RESTARTS, healthCheck: DEFAULT_CHECK }, hang, full);
+  expect(pagesOf(played)[0]?.atMs).toBeLessThan(at(60));
+});
+
 it('a blocked port blames no new member whose target is not healthy yet', async () => {
   const blocked = { at: at(150), what: 'applicationPortBlocked', lastsMs: 200_000 } as const;
   const played = await play(6, { ...RESTARTS, healthCheck: DEFAULT_CHECK }, FAULTS['ec2-ends'](2), blocked);
@@ -60,8 +67,13 @@ it('with prefer: data, a member is left to a person if backups were never confir
 describe('a refresh beside an old member that keeps crashing', () => {
   const fleet = {
     ...RESTARTS,
-    ...{ nodes: 4, hasElbChecks: true, healthCheck: FASTEST_CHECK, restartsAlways: true },
-    ...{ resyncMs: 45_000, drainMs: 30_000, bootMs: 30_000 },
+    nodes: 4,
+    hasElbChecks: true,
+    healthCheck: FASTEST_CHECK,
+    restartsAlways: true,
+    resyncMs: 45_000,
+    drainMs: 30_000,
+    bootMs: 30_000,
   };
   const troubles = [
     { at: at(10), what: 'refresh', everyMs: 240_000 },
@@ -96,7 +108,18 @@ describe('a stalled member beside one that AWS is taking away', () => {
   });
 
   it.each<[string, Settings, readonly Trouble[]]>([
-    ['under a minute is left', {}, [spot(0), FAULTS.stall(2, 70)]],
+    ['under 90 s are left, and the time for backups is unknown', {}, [spot(0), FAULTS.stall(2, 30)]],
+    ['no other member stays', { nodes: 2, bootMs: 400_000 }, [FAULTS.stall(2), spot(2)]],
+    [
+      'the drain began while the inventory was unreadable',
+      { nodes: 5 },
+      [{ at: at(), what: 'inventoryError', lastsMs: 270_000 }, drains(2), FAULTS.stall(2, 275)],
+    ],
+    [
+      'the leaving member had nothing to drain',
+      { nodes: 5 },
+      [{ at: at(), what: 'deregistered', nodes: [0] }, drains(60), FAULTS.stall(2, 62)],
+    ],
     ['the fleet prefers data', { policy: { prefer: 'data' } }, [FAULTS.stall(2), spot(2)]],
     ['the drain began before Quorate ran', { nodes: 5, startAtMs: at(200) }, [drains(2), FAULTS.stall(2, 240)]],
     [
