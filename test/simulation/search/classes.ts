@@ -79,7 +79,9 @@ const classOf = (judged: Judged, { rule, harm }: Finding): Class => {
   if (harm !== undefined && rule !== 'no-back-off') {
     // A member that is down or still booting serves nobody, and holds no data.
     const isDown = harm.member?.process === 'dead' || harm.member?.hasJoined === false;
-    return isDown ? { name: `${rule}, while down`, standing: 'breach' } : { name: rule, standing: 'harm' };
+    // The rule `healthy-member` goes by the member's process, but one whose application fails serves nobody either.
+    const servesNobody = isDown || (rule === 'healthy-member' && harm.wasFailingUsers === true);
+    return servesNobody ? { name: `${rule}, while not serving`, standing: 'breach' } : { name: rule, standing: 'harm' };
   }
   if (PAGES.includes(rule) && isRoutine(judged.script))
     return { name: `${rule} in a routine deployment`, standing: 'breach' };

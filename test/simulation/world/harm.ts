@@ -42,6 +42,8 @@ export interface Harm extends Violation {
   readonly act: Action;
   /** A copy of the harmed member, as it was at the time. Absent if the action concerns no member. */
   readonly member?: Readonly<Node>;
+  /** The member's application was failing its users' requests at the time. */
+  readonly wasFailingUsers?: boolean;
 }
 
 export const violation = (rule: HarmRule, why: string): Violation => ({ rule, why });

@@ -239,7 +239,11 @@ export class Stage {
       const target = this.truth.find(instanceOf(act));
       const byStop = target && isAutomaticStop(act, this.state) ? this.#guarantee.checkStop(target) : null;
       const wrong = byStop ?? harmOf(this.truth, act, this.state, this.#remedies);
-      const own = wrong === null ? [] : [{ ...wrong, ...(target && { member: { ...target } }) }];
+      const about = (node: Node) => ({
+        member: { ...node },
+        wasFailingUsers: this.truth.failsApplication(node, 'users'),
+      });
+      const own = wrong === null ? [] : [{ ...wrong, ...(target && about(target)) }];
       for (const each of [...this.#guarantee.check(act, this.state?.failover ?? null), ...own])
         this.harms.push({ ...each, atMs: startedAtMs, act });
       this.acts.push({ atMs: startedAtMs, act });
