@@ -1,8 +1,8 @@
 /** Renders docs/benchmarks.md from a report. The page is for users, so only `npm run bench` prints our own goals. Pure. */
 import { ENTRY_COUNTS } from './entry-counts.ts';
 import { failureSection, otherRunsSection } from './other-runs.ts';
-import { RANDOM_SEARCH } from './random-search.ts';
 import type { Report } from './report.ts';
+import { SIMULATED_FAULTS } from './simulated-faults.ts';
 import { sizeSection } from './size/section.ts';
 import { METHOD } from './table/method.ts';
 import { tableSection } from './table/section.ts';
@@ -22,7 +22,7 @@ export const pageOf = (report: Report): string => {
     METHOD,
     otherRunsSection(report),
     failureSection(report),
-    RANDOM_SEARCH,
+    SIMULATED_FAULTS,
     sizeSection(report),
     ENTRY_COUNTS,
   ];

@@ -63,7 +63,8 @@ const worseClassOf = (judged: Judged): Class => {
   const tradeOff = TRADE_OFFS.find(({ holds }) => holds(judged));
   if (tradeOff !== undefined) return { name: `worse: ${tradeOff.story.name}`, standing: 'trade-off' };
   if (judged.comparison?.losesMore !== true) return { name: 'worse', standing: 'tolerated' };
-  if (mayBeLuck(judged)) return { name: 'worse: luckier twin', standing: 'tolerated' };
+  if (endsMembersByItself(judged.script) && mayBeLuck(judged))
+    return { name: 'worse: luckier twin', standing: 'tolerated' };
   return lossClassOf(LOSES_MORE, judged);
 };
 
