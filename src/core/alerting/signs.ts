@@ -360,15 +360,14 @@ const atTarget = (situation: Assessment, instance: Instance): Finding | null => 
 
 /**
  * A full accept queue looks like a blocked port, until the load balancer has had the time to notice it. So the failure of
- * a check stays stated for that long.
+ * a check stays stated for that long. A stored sign names only its first members, so one on most targets stands for all.
  */
-const mayHaveFullQueue = ({ state, observation }: Assessment, instance: Instance): boolean =>
-  wasFailingRequests(
-    state.summary?.signs?.filter(
-      ({ kind, sinceMs }) => kind === 'application' && observation.nowMs - sinceMs < TRAFFIC_DUE_MS,
-    ),
-    instance,
-  );
+const mayHaveFullQueue = ({ state, observation }: Assessment, { instanceId }: Instance): boolean =>
+  (state.summary?.signs ?? [])
+    .filter(({ kind, sinceMs }) => kind === 'application' && observation.nowMs - sinceMs < TRAFFIC_DUE_MS)
+    .some(
+      (sign) => sign.instanceIds.includes(instanceId) || (sign.count > sign.instanceIds.length && shareOf(sign) > 0.5),
+    );
 
 /**
  * The instances that receive requests. These are the healthy targets, or all registered ones if there is no healthy target, because the load balancer then fails open. Where target health is unknown, a member that fails is assumed to get requests for `AVOIDED_MS`.

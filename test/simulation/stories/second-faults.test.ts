@@ -37,7 +37,7 @@ it('applications that hang until their accept queues are full page within a minu
 
 it('a blocked port blames no new member whose target is not healthy yet', async () => {
   const blocked = { at: at(150), what: 'applicationPortBlocked', lastsMs: 200_000 } as const;
-  const played = await play(6, { ...RESTARTS, healthCheck: DEFAULT_CHECK }, FAULTS['ec2-ends'](2), blocked);
+  const played = await play(6, { ...RESTARTS, healthCheck: DEFAULT_CHECK }, FAULTS['host-gone'](2), blocked);
   expect(actionsOf(played, ...REMEDIES).filter((each) => each.endsWith('i-4'))).toEqual([]);
 });
 
@@ -50,6 +50,12 @@ it.each([true, false])(
     expect(actionsOf(played, ...REMEDIES)).toEqual([]);
   },
 );
+
+it('a blocked port pages nobody after four of 20 checks have failed briefly', async () => {
+  const blip = { at: at(20), what: 'application', seenBy: 'probers', answersErrors: true, lastsMs: 4_000 } as const;
+  const blocked = { at: at(23), what: 'applicationPortBlocked', lastsMs: 200_000 } as const;
+  expect(pagesOf(await play(2, { ...RESTARTS, nodes: 20 }, { ...blip, nodes: [1, 2, 3, 4] }, blocked))).toEqual([]);
+});
 
 it('an instance that somebody starts as it is fenced is kept, and its member rejoins', async () => {
   const stop = { at: at(16), what: 'instanceStop', nodes: [0], lastsMs: 20_000 } as const;
