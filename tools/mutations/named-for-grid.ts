@@ -1,7 +1,7 @@
 /** Guarantees that are broken, to show that the grid turns red. `tools/mutate.ts --grid` plants them. */
 import type { Mutation } from './named.ts';
 
-/** `caughtBy` is a finding that the grid must not accept. */
+/** `caughtBy` is the first finding that fails the grid, which then stops. */
 export const GRID_MUTATIONS: readonly Mutation[] = [
   {
     name: 'last-copy',
@@ -9,7 +9,7 @@ export const GRID_MUTATIONS: readonly Mutation[] = [
     file: 'src/core/safety/gate.ts',
     from: 'const risk = lastCopyRisk(situation, member);',
     to: 'const risk = null;',
-    caughtBy: 'last-copy',
+    caughtBy: 'destroys-more',
   },
   {
     name: 'last-copy-wait',

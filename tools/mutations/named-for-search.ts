@@ -1,10 +1,10 @@
-/** Safety rules that are switched off, to show that the random search notices. `tools/mutate.ts --search` plants them. */
+/** Safety rules that are switched off, and needless pages, to show that the random search notices. `tools/mutate.ts --search` plants them. */
 import type { Rule } from '../../test/simulation/search/findings.ts';
 import type { Mutation } from './named.ts';
 
 export interface SearchMutation extends Mutation {
   /** The class on which the search must fail (test/simulation/search/classes.ts). */
-  readonly caughtBy: Rule;
+  readonly caughtBy: Rule | 'needless-page in a routine deployment';
 }
 
 export const SEARCH_MUTATIONS: readonly SearchMutation[] = [
@@ -71,5 +71,13 @@ export const SEARCH_MUTATIONS: readonly SearchMutation[] = [
     from: 'if (activeGroupState(state).isUnreadable === true) return',
     to: 'if (false) return',
     caughtBy: 'last-copy',
+  },
+  {
+    name: 'false-page',
+    fault: 'every departure of a member is paged as a loss of sessions',
+    file: 'src/core/alerting/data-loss.ts',
+    from: 'loss: ownerlessData(tick) ?? unrestoredData(tick) ?? checked.loss,',
+    to: "loss: gone.length > 0 ? { extent: 'some', percent: 100, detail: '' } : checked.loss,",
+    caughtBy: 'needless-page in a routine deployment',
   },
 ];
