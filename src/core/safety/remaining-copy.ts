@@ -24,7 +24,7 @@ interface RemainingCopy {
 
 /** The least time for an eviction and new backups, however quick the last ones were. It is half of a Spot notice. */
 const NEW_BACKUPS_MIN_MS = 60_000;
-/** The time assumed while Quorate has not seen the cluster make new backups. A Spot notice must be fresh to leave it. */
+/** The time required until Quorate has timed new backups. It is an assumption, which a large cluster can exceed. */
 const UNMEASURED_BACKUPS_MS = 90_000;
 
 /**

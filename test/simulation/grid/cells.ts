@@ -34,7 +34,7 @@ const OF_FLEET: Readonly<Record<string, FaultInjector>> = {
 };
 const INJECTORS = { ...OF_MEMBER, ...OF_FLEET };
 
-/** The members, and whom the two faults strike. Member 1 is the master. Two of three lose quorum, and two of five keep it. */
+/** The number of members, and the target of each fault. Member 1 is the master. Two of three lose quorum, and two of five keep it. */
 const PLACEMENTS = [
   [3, 2, 2],
   [3, 2, 1],
@@ -49,7 +49,7 @@ const AFTER_ACTION: Readonly<Record<string, readonly [afterS: number, matches: (
 };
 const OFFSETS = ['2', '40', '150', ...Object.keys(AFTER_ACTION)];
 
-/** A fault's name has the member that it strikes, as in `hang@2`, unless it strikes the fleet. */
+/** A fault's name has its target, as in `hang@2`, unless it affects the fleet. */
 export type Cell = readonly [setUp: string, members: string, first: string, second: string, offset: string];
 
 export const nameOf = ([setUp, members, ...rest]: Cell): string => `${setUp}/${members} ${rest.join(' ')}`;
@@ -67,7 +67,7 @@ function* everyCell(): Generator<Cell> {
           for (const offset of OFFSETS) yield [setUp, `${members}`, first, second, offset];
 }
 
-/** The cells by name. Two placements can give the same cell, because a fault of the fleet strikes no member. */
+/** The cells by name. Two placements can give the same cell, because a fault of the fleet has no target. */
 export const GRID: ReadonlyMap<string, Cell> = new Map([...everyCell()].map((cell) => [nameOf(cell), cell]));
 
 /** The names in a fixed order of which every beginning is a uniform sample. */

@@ -40,7 +40,7 @@ describe('the list of accepted findings', () => {
 
   it.each([
     ['its stories with their finding', true, row(one, UNENDED)],
-    ['a finding that no guarantee covers', true, row(one, UNENDED, ['false-alarm', 'tolerated'])],
+    ['a finding that is only counted', true, row(one, UNENDED, ['false-alarm', 'tolerated'])],
     ['another story with that finding', false, row('elb/3 stuck@2 stuck@1 2', UNENDED)],
     ['another finding in its story', false, row(one, UNENDED, ['no-page', 'breach'])],
     ['its story without the finding', false, row(one)],

@@ -11,7 +11,7 @@ import { TRADE_OFFS } from './trade-offs.ts';
  * - `harm`: Quorate's own action has harmed a running member, or lost data.
  * - `breach`: another guarantee is broken.
  * - `trade-off`: Quorate is worse than doing nothing, as the manual says (trade-offs.ts).
- * - `tolerated`: no guarantee covers it.
+ * - `tolerated`: a statement is inexact or late, or the story is worse in another way.
  */
 export const STANDINGS = ['harm', 'breach', 'trade-off', 'tolerated'] as const;
 export type Standing = (typeof STANDINGS)[number];
@@ -43,7 +43,7 @@ const DEPLOYMENTS: readonly Trouble['what'][] = ['deployment', 'refresh', 'rolli
 export const endsMembersByItself = ({ hasElbChecks, troubles }: Script): boolean =>
   hasElbChecks === true || troubles.some(({ what }) => DEPLOYMENTS.includes(what));
 
-/** Whether they did: a health check has replaced a member in either world, or a deployment began before the last loss. */
+/** Whether a health check has replaced a member in either world, or a deployment began before the last loss. */
 const mayBeLuck = ({ script, played, comparison }: Judged): boolean => {
   const lostAtMs = played.users.lostShares.at(-1)?.atMs ?? -Infinity;
   return (
