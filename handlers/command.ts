@@ -4,7 +4,7 @@
  */
 import * as v from 'valibot';
 import { handleCommand } from '../src/api/command.ts';
-import { answerExercise } from '../src/doctor/exercises.ts';
+import { answerExercise } from '../src/doctor/deployment/exercises.ts';
 import { systemClock } from '../src/system/clock.ts';
 import { createFunctionLog } from '../src/system/log.ts';
 import { composeFleets } from '../src/wiring/controller.ts';

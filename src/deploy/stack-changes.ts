@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
-import { namedSettings } from '../doctor/drift.ts';
+import { namedSettings } from '../doctor/deployment/drift.ts';
 import { parseJson } from '../text/parse-json.ts';
 
 const Json = v.record(v.string(), v.unknown());

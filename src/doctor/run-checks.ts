@@ -7,15 +7,17 @@ import { followedIn, followingOf } from '../core/group-by-tag.ts';
 import { activeGroupState, INITIAL_STATE } from '../core/model/state.ts';
 import { readGroupSetup } from './aws/group-setup.ts';
 import { readNetwork } from './aws/security-groups.ts';
+import { checkDetect } from './capabilities/detect.ts';
+import { checkEvict } from './capabilities/evict.ts';
+import { checkFailover } from './capabilities/failover.ts';
+import { checkNotify } from './capabilities/notify.ts';
+import { checkReplace } from './capabilities/replace.ts';
+import { checkSessions } from './capabilities/sessions.ts';
 import { attempt, type CheckContext, type Doctor, membersOf, unread } from './context.ts';
-import { checkDetect } from './detect.ts';
-import { checkEvict } from './evict.ts';
-import { checkFailover } from './failover.ts';
+import { checkStack } from './deployment/stack.ts';
 import { attachTargetGroup } from './fixes.ts';
+import { checkOutage } from './fleet/outage.ts';
 import { incidentIn } from './incident.ts';
-import { checkNotify } from './notify.ts';
-import { checkOutage } from './outage.ts';
-import { checkReplace } from './replace.ts';
 import {
   CAPABILITIES,
   type CapabilityName,
@@ -28,8 +30,6 @@ import {
   verdictOf,
 } from './report.ts';
 import type { Trigger } from './request.ts';
-import { checkSessions } from './sessions.ts';
-import { checkStack } from './stack.ts';
 
 /** Deadline for all calls, so that the operator has the result within 30 s. */
 export const DEADLINE_MS = 25_000;

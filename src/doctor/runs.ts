@@ -2,10 +2,10 @@
 import * as v from 'valibot';
 import { type ApiRefusal, fleetIn, invalidRequest, storeRefusal } from '../api/reply.ts';
 import { readingOf } from '../aws/sdk/call.ts';
-import { refreshBackupCount } from './backup-count.ts';
 import type { Doctor } from './context.ts';
-import { type Configuration, configurationOf } from './drift.ts';
-import { reasonToSkipDaily } from './outage.ts';
+import { type Configuration, configurationOf } from './deployment/drift.ts';
+import { refreshBackupCount } from './fleet/backup-count.ts';
+import { reasonToSkipDaily } from './fleet/outage.ts';
 import { record } from './record.ts';
 import type { DoctorReport } from './report.ts';
 import { DoctorRequest, type Trigger } from './request.ts';

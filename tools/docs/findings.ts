@@ -4,7 +4,7 @@ import { MISSING_COPIES } from '../../src/doctor/audit/missing-copies.ts';
 import { LOW_RATE_LIMIT } from '../../src/doctor/audit/rate-limit.ts';
 import { STEPS } from '../../src/doctor/audit/set-up.ts';
 import { SHORT_TOLERANCE } from '../../src/doctor/audit/tolerance.ts';
-import { WATCHDOGS } from '../../src/doctor/watchdogs.ts';
+import { WATCHDOGS } from '../../src/doctor/fleet/watchdogs.ts';
 import { code, page, table } from './markdown.ts';
 
 /** A source is a URL, or a page of the manual that a heading or a row's name may follow. */

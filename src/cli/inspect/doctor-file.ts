@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import * as v from 'valibot';
 import { readDeployment } from '../../config/read-fleets.ts';
 import { ConfigInvalid } from '../../controller/errors.ts';
-import { Configuration, configurationOf, differencesOf } from '../../doctor/drift.ts';
+import { Configuration, configurationOf, differencesOf } from '../../doctor/deployment/drift.ts';
 import { type Check, failed, notChecked, notConfigured, passed } from '../../doctor/report.ts';
 import { commandLine, type GlobalOptions, readAllFleets } from '../shared/options.ts';
 

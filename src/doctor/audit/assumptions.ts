@@ -1,7 +1,7 @@
 /** The settings that a host has shown, but from a source that cannot confirm them. */
 import { areGroupsKnown } from '../../core/model/backup-config.ts';
 import { DEFAULT_BACKUPS } from '../../core/model/backup-count.ts';
-import { areWatchdogsRead, WATCHDOGS_UNREAD_REASON } from '../watchdogs.ts';
+import { areWatchdogsRead, WATCHDOGS_UNREAD_REASON } from '../fleet/watchdogs.ts';
 import { UNKNOWN } from './bounds.ts';
 import type { AuditFacts, HostFacts } from './facts.ts';
 import { HEARTBEAT, hasTimeToStop, isRead, propertyOf, SHUTDOWN_POLICY, stopsGracefully } from './host-settings.ts';

@@ -2,7 +2,7 @@
 import * as v from 'valibot';
 import type { Advice, Clock } from '../../controller/ports.ts';
 import { parseJson } from '../../text/parse-json.ts';
-import { reasonToSkipDaily } from '../outage.ts';
+import { reasonToSkipDaily } from '../fleet/outage.ts';
 import { type AuditReport, auditOf, hasGaps } from './audit.ts';
 import { describeCost } from './costs.ts';
 import type { AuditFinding } from './evaluate.ts';

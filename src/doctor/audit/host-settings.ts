@@ -2,7 +2,7 @@
 import type { Fleet } from '../../config/fleet.ts';
 import { DEFAULT_BACKUPS } from '../../core/model/backup-count.ts';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
-import { watchdogsOn } from '../watchdogs.ts';
+import { watchdogsOn } from '../fleet/watchdogs.ts';
 import { UNKNOWN } from './bounds.ts';
 import type { HostFacts, MapFacts } from './facts.ts';
 import { confirmedIf, fleetFlag, fleetQuantity, type HostValue, isUnconfirmed } from './fleet-setting.ts';

@@ -8,7 +8,7 @@ import { DEFAULT_PERCENTAGES } from '../../aws/inventory/refresh-batch.ts';
 import { formatDuration } from '../../config/duration.ts';
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { seconds } from '../../core/seconds.ts';
-import { newInstanceGraceMs } from '../launch-grace.ts';
+import { newInstanceGraceMs } from '../launch/grace.ts';
 import { assumptionsOf } from './assumptions.ts';
 import { boundsOf, isKnown } from './bounds.ts';
 import type { AuditFacts, ControllerFacts, GroupFacts, HookFacts, TargetGroupFacts } from './facts.ts';

@@ -1,5 +1,5 @@
 /** Risks that may be intended. A warning changes no verdict. */
-import { WATCHDOGS, watchdogsOn } from '../watchdogs.ts';
+import { WATCHDOGS, watchdogsOn } from '../fleet/watchdogs.ts';
 import type { HostFacts } from './facts.ts';
 import { namesOf } from './part.ts';
 

@@ -3,7 +3,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { createRates } from '../../../lab/aws/gateway/rates.ts';
 import { createClients } from '../../../src/aws/sdk/clients.ts';
 import type { Doctor } from '../../../src/doctor/context.ts';
-import { checkStack } from '../../../src/doctor/stack.ts';
+import { checkStack } from '../../../src/doctor/deployment/stack.ts';
 import { awsEnvironment } from '../../support/aws/listen.ts';
 import { type Answering, Refusal, startStubAccount } from '../../support/aws/stub-account.ts';
 

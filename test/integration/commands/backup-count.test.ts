@@ -4,7 +4,7 @@ import { createInventory } from '../../../src/aws/inventory/inventory.ts';
 import { backupCountLines } from '../../../src/cli/inspect/backup-lines.ts';
 import { loadBackupReading } from '../../../src/controller/backup-reading.ts';
 import { activeGroupState, type State, withGroupState } from '../../../src/core/model/state.ts';
-import { refreshBackupCount } from '../../../src/doctor/backup-count.ts';
+import { refreshBackupCount } from '../../../src/doctor/fleet/backup-count.ts';
 import { statusOf } from '../../../src/views/status.ts';
 import { goodAudit, outputOf } from '../../support/audit/answers.ts';
 import { GOOD_FACTS, GOOD_HOST } from '../../support/audit/fleet.ts';

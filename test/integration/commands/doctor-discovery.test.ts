@@ -1,7 +1,7 @@
 /** A role that may not look up its peers fails doctor only if a running member reports AWS discovery. */
 import { expect, it } from 'vitest';
 import type { CheckContext } from '../../../src/doctor/context.ts';
-import { checkDiscovery } from '../../../src/doctor/launch-discovery.ts';
+import { checkDiscovery } from '../../../src/doctor/launch/discovery.ts';
 import { useWire } from '../../support/aws/use-wire.ts';
 import { FLEET } from '../../support/aws/wire-fleet.ts';
 import { json } from '../../support/aws/wire-server.ts';

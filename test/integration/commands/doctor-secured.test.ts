@@ -2,8 +2,8 @@
 import { createServer, type Socket } from 'node:net';
 import { createServer as createSecure } from 'node:tls';
 import { expect, it } from 'vitest';
+import { checkSessions } from '../../../src/doctor/capabilities/sessions.ts';
 import type { CheckContext } from '../../../src/doctor/context.ts';
-import { checkSessions } from '../../../src/doctor/sessions.ts';
 import { checkClusterMaps } from '../../../src/sessions/hazelcast/connect.ts';
 import { listen } from '../../support/aws/listen.ts';
 import { FLEET } from '../../support/aws/wire-fleet.ts';

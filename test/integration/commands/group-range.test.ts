@@ -6,7 +6,7 @@ import { readHostText } from '../../../src/doctor/audit/host-text.ts';
 import { readAroundGroup } from '../../../src/doctor/audit/read.ts';
 import type { CheckContext, MemberSettings } from '../../../src/doctor/context.ts';
 import { isStep } from '../../../src/doctor/first-look/changes.ts';
-import { checkRange } from '../../../src/doctor/group-range.ts';
+import { checkRange } from '../../../src/doctor/fleet/group-range.ts';
 import { goodAudit } from '../../support/audit/answers.ts';
 import { GOOD_FACTS, GOOD_HOST, goodFactsWith } from '../../support/audit/fleet.ts';
 import { lookWith } from '../../support/audit/outputs.ts';

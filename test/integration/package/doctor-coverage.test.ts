@@ -7,8 +7,8 @@ import { Template } from '../../support/package/template.ts';
 /** The types that doctor does not compare with the template, and why. */
 const NOT_COMPARED: Readonly<Record<string, string>> = {
   'AWS::IAM::Role': 'permissions.ts simulates what the roles must be allowed',
-  'AWS::EC2::SecurityGroup': 'launch-network.ts evaluates the connections',
-  'AWS::EC2::SecurityGroupIngress': 'launch-network.ts evaluates the ports from which these rules are generated',
+  'AWS::EC2::SecurityGroup': 'launch/network.ts evaluates the connections',
+  'AWS::EC2::SecurityGroupIngress': 'launch/network.ts evaluates the ports from which these rules are generated',
   'AWS::SNS::Topic': 'topic.ts reads its key and policy',
   'AWS::SNS::TopicPolicy': 'topic.ts evaluates it',
   'AWS::SNS::Subscription': 'notify.ts reads the subscribers',

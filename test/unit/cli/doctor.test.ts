@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { checkFile } from '../../../src/cli/inspect/doctor-file.ts';
 import type { GlobalOptions } from '../../../src/cli/shared/options.ts';
 import { readFleetsFile } from '../../../src/config/read-fleets.ts';
-import { configurationOf } from '../../../src/doctor/drift.ts';
+import { configurationOf } from '../../../src/doctor/deployment/drift.ts';
 import {
   type Check,
   capabilityOf,

@@ -2,8 +2,8 @@
 import { expect, it } from 'vitest';
 import type { Instance, Inventory } from '../../../src/core/model/observed/inventory.ts';
 import type { Round } from '../../../src/core/model/observed/probes.ts';
-import { instanceProblems, outsiderWarnings } from '../../../src/doctor/accounting.ts';
 import { type CheckContext, membersOf } from '../../../src/doctor/context.ts';
+import { instanceProblems, outsiderWarnings } from '../../../src/doctor/fleet/accounting.ts';
 import { FLEET } from '../../support/aws/wire-fleet.ts';
 import { instance, T0 } from '../../support/core/observations.ts';
 

@@ -1,7 +1,7 @@
 /** Tests that doctor evaluates network ACLs as AWS does, and raises no alarm for common correct ones. */
 import type { NetworkAclEntry } from '@aws-sdk/client-ec2';
 import { expect, it } from 'vitest';
-import { aclsAgainst, type ConnectionEnd } from '../../../src/doctor/connections.ts';
+import { aclsAgainst, type ConnectionEnd } from '../../../src/doctor/launch/connections.ts';
 
 const endIn = (subnet: string, block: string): ConnectionEnd => ({ name: '', groups: [], places: [{ subnet, block }] });
 const [A, B] = [endIn('a', '10.0.1.0/24'), endIn('b', '10.0.2.0/24')];

@@ -4,7 +4,7 @@ import { DEFAULT_POLICY } from '../../../src/core/policy.ts';
 import { memoryFor } from '../../../src/deploy/memory.ts';
 import { proposedRateLimit } from '../../../src/doctor/audit/rate-limit.ts';
 import type { CheckContext } from '../../../src/doctor/context.ts';
-import { sizeProblems } from '../../../src/doctor/group-size.ts';
+import { sizeProblems } from '../../../src/doctor/fleet/group-size.ts';
 import { FLEET } from '../../support/aws/wire-fleet.ts';
 
 it.each([

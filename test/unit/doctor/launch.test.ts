@@ -5,7 +5,7 @@
 import { expect, it } from 'vitest';
 import { readGroupSetup } from '../../../src/doctor/aws/group-setup.ts';
 import type { CheckContext } from '../../../src/doctor/context.ts';
-import { checkLaunch } from '../../../src/doctor/launch.ts';
+import { checkLaunch } from '../../../src/doctor/launch/launch.ts';
 import { record } from '../../../src/doctor/record.ts';
 import { capabilityOf, verdictOf } from '../../../src/doctor/report.ts';
 import { useWire } from '../../support/aws/use-wire.ts';

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { Instance } from '../../../src/core/model/observed/inventory.ts';
 import { INITIAL_STATE, type State } from '../../../src/core/model/state.ts';
 import type { Doctor } from '../../../src/doctor/context.ts';
-import { checkOutage, reasonToSkipDaily } from '../../../src/doctor/outage.ts';
+import { checkOutage, reasonToSkipDaily } from '../../../src/doctor/fleet/outage.ts';
 import { FLEET } from '../../support/aws/wire-fleet.ts';
 import * as w from '../../support/core/observations.ts';
 import { MemoryStore } from '../../support/fakes/memory-store.ts';

@@ -1,6 +1,6 @@
 /** Tests that only a certain denial of a topic's or key's policy is reported. */
 import { expect, it } from 'vitest';
-import { policyAllows } from '../../../src/doctor/resource-policy.ts';
+import { policyAllows } from '../../../src/doctor/deployment/resource-policy.ts';
 
 const ALARM = {
   principals: ['cloudwatch.amazonaws.com'],

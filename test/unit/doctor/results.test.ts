@@ -5,11 +5,11 @@
 import { describe, expect, it } from 'vitest';
 import type { Advice } from '../../../src/controller/ports.ts';
 import { denialIn } from '../../../src/doctor/aws/simulation.ts';
-import { classicBalancerWarnings } from '../../../src/doctor/classic-balancer.ts';
+import { checkReceivers } from '../../../src/doctor/capabilities/notify.ts';
 import { unread } from '../../../src/doctor/context.ts';
+import { checkOfDenials } from '../../../src/doctor/deployment/permissions.ts';
+import { classicBalancerWarnings } from '../../../src/doctor/fleet/classic-balancer.ts';
 import { incidentIn } from '../../../src/doctor/incident.ts';
-import { checkReceivers } from '../../../src/doctor/notify.ts';
-import { checkOfDenials } from '../../../src/doctor/permissions.ts';
 import { HOOK_CHECK, readRecord, record } from '../../../src/doctor/record.ts';
 import {
   type Check,

@@ -1,7 +1,7 @@
 /** Tests which blocking safety rules doctor reports, using state produced by the real decision code. */
 import { expect, it } from 'vitest';
 import type { Policy } from '../../../src/core/policy.ts';
-import { safetyChecks } from '../../../src/doctor/safety.ts';
+import { safetyChecks } from '../../../src/doctor/fleet/safety.ts';
 import { FLEET } from '../../support/aws/wire-fleet.ts';
 import { hung, inSync, instance, POLICY, play, type Scene, T0, works } from '../../support/core/observations.ts';
 import { evaluateScene } from '../../support/evaluation.ts';

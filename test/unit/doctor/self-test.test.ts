@@ -6,7 +6,7 @@ import { expect, it } from 'vitest';
 import { readFleets } from '../../../src/config/read-fleets.ts';
 import { describeRule, ingressRules } from '../../../src/deploy/ingress.ts';
 import type { CheckContext } from '../../../src/doctor/context.ts';
-import { checkSelfTest } from '../../../src/doctor/self-test.ts';
+import { checkSelfTest } from '../../../src/doctor/fleet/self-test.ts';
 
 const fleets = readFleets(
   `deploy: { vpc: vpc-11111111 }

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { Fleet } from '../../../src/config/fleet.ts';
 import { DEFAULT_POLICY, type Policy } from '../../../src/core/policy.ts';
-import { checkSessionSize } from '../../../src/doctor/session-size.ts';
+import { checkSessionSize } from '../../../src/doctor/fleet/session-size.ts';
 
 const vault = { everyMs: 300_000, maxAgeMs: 3_600_000 };
 

@@ -1,7 +1,7 @@
 /** Tests what doctor says about snapshots that cannot be restored, and about data that would keep the old group. */
 import { expect, it } from 'vitest';
+import { checkSessions } from '../../../src/doctor/capabilities/sessions.ts';
 import type { CheckContext } from '../../../src/doctor/context.ts';
-import { checkSessions } from '../../../src/doctor/sessions.ts';
 import { T0 } from '../../support/core/observations.ts';
 
 const OK = { ok: true };

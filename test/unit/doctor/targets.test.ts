@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { TargetState } from '../../../src/core/model/observed/inventory.ts';
 import type { Policy } from '../../../src/core/policy.ts';
 import type { CheckContext } from '../../../src/doctor/context.ts';
-import { checkTargets } from '../../../src/doctor/targets.ts';
+import { checkTargets } from '../../../src/doctor/fleet/targets.ts';
 import { FLEET } from '../../support/aws/wire-fleet.ts';
 import { instance, quorate, T0 } from '../../support/core/observations.ts';
 

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import type { Inventory } from '../../../src/core/model/observed/inventory.ts';
 import type { DeployedFleet } from '../../../src/doctor/context.ts';
-import { exerciseVerification } from '../../../src/doctor/verification.ts';
+import { exerciseVerification } from '../../../src/doctor/fleet/verification.ts';
 import { BLUE_GREEN_FLEET } from '../../support/aws/wire-standby.ts';
 
 const checksOf = async (preview: object) => {

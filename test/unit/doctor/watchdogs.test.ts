@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { auditOf } from '../../../src/doctor/audit/audit.ts';
 import { readHostText } from '../../../src/doctor/audit/host-text.ts';
-import { evaluateHost } from '../../../src/doctor/hosts.ts';
+import { evaluateHost } from '../../../src/doctor/fleet/hosts.ts';
 import { verdictOfCheck } from '../../../src/doctor/report.ts';
 import { GOOD_FACTS, GOOD_HOST, goodFactsWith } from '../../support/audit/fleet.ts';
 import { type Changes, fleetScreen, groupScreen, lookWith, pageWith, prose } from '../../support/audit/outputs.ts';

@@ -12,7 +12,7 @@ import { DEFAULT_POLICY } from '../../../core/policy.ts';
 import { seconds } from '../../../core/seconds.ts';
 import { HOME } from '../../../deploy/home.ts';
 import { ingressRules } from '../../../deploy/ingress.ts';
-import { newInstanceGraceMs } from '../../../doctor/launch-grace.ts';
+import { newInstanceGraceMs } from '../../../doctor/launch/grace.ts';
 import { confirm } from '../../operate/send-command.ts';
 import { WrongUsage } from '../../shared/options.ts';
 import { withProgress } from '../../shared/progress.ts';

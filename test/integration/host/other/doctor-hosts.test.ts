@@ -3,7 +3,7 @@ import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { DEFAULT_POLICY, FAST } from '../../../../src/core/policy.ts';
-import { evaluateHost } from '../../../../src/doctor/hosts.ts';
+import { evaluateHost } from '../../../../src/doctor/fleet/hosts.ts';
 import { FLEET } from '../../../support/aws/wire-fleet.ts';
 import { createHost, createVictim, type Host, INSTANCE, type Victim } from '../../../support/host/victim.ts';
 
