@@ -399,6 +399,6 @@ done_count=$(echo "$results" | grep -c '^[0-9]* 0 ')
 [ "$SSM_Action" = fence ] && verb=fenced || verb=lifted
 if [ "$done_count" -eq "$peer_count" ]; then finish 0 "$verb $peer_count peers"; fi
 failure=$(echo "$results" | cut -d ' ' -f 2- | grep -v -m 1 '^0 ') || failure='20 failed: a peer has no result'
-# The controller reads this list to judge each fence separately (src/core/remediation/fence.ts).
+# The controller reads this list to judge each fence separately (src/core/remediation/operations/fence.ts).
 [ "$done_count" -eq 0 ] && failed= || failed="; failed fences:$(failed_fences "$results")"
 finish "${failure%% *}" "${failure#* } ($done_count of $peer_count peers $verb$failed)"

@@ -16,7 +16,7 @@ import type { Fallible } from '../core/model/observed/fallible.ts';
 import { type GroupColor, type InstanceRef, oppositeGroup } from '../core/model/observed/identity.ts';
 import { type Inventory, withOwnStandby } from '../core/model/observed/inventory.ts';
 import { activeGroupState, type State } from '../core/model/state.ts';
-import { reassignedAddresses } from '../core/remediation/fence.ts';
+import { reassignedAddresses } from '../core/remediation/operations/fence.ts';
 import { blocksKept } from '../core/safety/operator-intent.ts';
 import { ghostProblems, notOptedIn, ownershipProblems } from '../core/safety/ownership.ts';
 import type { ObserveContext } from './inventory-cache.ts';

@@ -11,13 +11,13 @@ import { activeGroupState, type State, withNode } from './model/state.ts';
 import { asUnconfirmed } from './model/stored/eviction.ts';
 import type { Failover } from './model/stored/failover.ts';
 import type { Policy } from './policy.ts';
-import { withActionOutcome } from './remediation/eviction-steps.ts';
-import { withOutcome } from './remediation/fence.ts';
-import { withHandoverOutcome } from './remediation/handover.ts';
-import { withReplacementOutcome } from './remediation/replacement.ts';
+import { withActionOutcome } from './remediation/operations/eviction-steps.ts';
+import { withOutcome } from './remediation/operations/fence.ts';
+import { withHandoverOutcome } from './remediation/operations/handover.ts';
+import { withReplacementOutcome } from './remediation/operations/replacement.ts';
+import { withWitnessedOutcome } from './remediation/operations/witnessed-kill.ts';
 import { withRegistrationOutcomes } from './remediation/reversible/registrations.ts';
 import { withScheduleOutcome } from './remediation/reversible/suspension-records.ts';
-import { withWitnessedOutcome } from './remediation/witnessed-kill.ts';
 import { withKill } from './safety/rate-limit.ts';
 
 /** @param policy sets how long the kill history is kept for the rate limit */

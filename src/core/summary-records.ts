@@ -6,8 +6,8 @@ import type { Assessment } from './model/actions.ts';
 import { activeGroupState, type State } from './model/state.ts';
 import type { Summary } from './model/stored/history.ts';
 import { type StoredPolicy, storedPolicyOf } from './model/stored-policy.ts';
-import { crashLoopsOf } from './remediation/crash-loop.ts';
-import { watchedRefreshOf } from './remediation/refresh-hold.ts';
+import { watchedRefreshOf } from './remediation/operations/refresh-hold.ts';
+import { crashLoopsOf } from './remediation/triggers/crash-loop.ts';
 
 export type SummaryRecords = StoredPolicy &
   Pick<Summary, 'atMs' | 'holders' | 'isOutOfSync' | 'crashLoops' | 'fullHeaps' | 'refresh'>;

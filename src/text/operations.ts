@@ -7,8 +7,8 @@ import type { Handover, RefreshHold } from '../core/model/stored/departures.ts';
 import type { Eviction, GracefulReplacement } from '../core/model/stored/eviction.ts';
 import type { Failover, FailoverPhase } from '../core/model/stored/failover.ts';
 import type { Operation, OperationKind } from '../core/operations.ts';
-import type { HandoverProblem } from '../core/remediation/handover.ts';
-import { REFRESH_PROCESS } from '../core/remediation/refresh-hold.ts';
+import type { HandoverProblem } from '../core/remediation/operations/handover.ts';
+import { REFRESH_PROCESS } from '../core/remediation/operations/refresh-hold.ts';
 import { awsCommand, shell } from '../core/shell.ts';
 
 export const OPERATION_NAMES: Readonly<Record<OperationKind, string>> = {

@@ -79,7 +79,7 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     name: 'second-cluster',
     fault: 'a member is started although it may form a second cluster',
-    file: 'src/core/remediation/restart.ts',
+    file: 'src/core/remediation/operations/restart.ts',
     from: ' || mayFormOwnCluster(tick))',
     to: ')',
     caughtBy: 'test/unit/core/restart.test.ts',

@@ -7,7 +7,7 @@ import type { Action, ActionOutcome, PlanOutcome } from '../model/actions.ts';
 import type { CommandResult } from '../model/observed/commands.ts';
 import type { State } from '../model/state.ts';
 import { type ActionEntry, type ActionLog, EMPTY_ACTION_LOG, isRequest } from '../model/stored/action-log.ts';
-import { stateOfFence } from '../remediation/fence.ts';
+import { stateOfFence } from '../remediation/operations/fence.ts';
 import { acceptedRequestsOf, originOf, type PlannedTick } from './action-origin.ts';
 
 /** The log's share of the row's 400 KB, before compression. That is about 140 entries. */

@@ -9,7 +9,7 @@ import { activeGroupState } from '../model/state.ts';
 import type { Degrading, LostHandshakes } from '../model/stored/degraded.ts';
 import { type Degradation, describeDegradation, stallsPeers } from '../model/symptoms.ts';
 import { tickOf } from '../plan.ts';
-import { remedyFor } from '../remediation/degraded-choice.ts';
+import { remedyFor } from '../remediation/triggers/degraded-member.ts';
 
 const MEMBERS_MAX = 8;
 /** With less of the budget spent, its rate is mostly chance. */

@@ -8,7 +8,7 @@ import { isSame } from '../model/observed/identity.ts';
 import { hostOf, type State } from '../model/state.ts';
 import { isHolding } from '../model/stored/departures.ts';
 import { remediationsOf } from '../operations.ts';
-import { failingIn, overdueIn } from '../remediation/refresh-hold.ts';
+import { failingIn, overdueIn } from '../remediation/operations/refresh-hold.ts';
 import { impactOf } from './impact.ts';
 import { hasLoneMemberServed } from './incident.ts';
 import type { Problem, Situation } from './problem.ts';

@@ -4,7 +4,7 @@ import { unfinishedRestarts } from '../model/restarts.ts';
 import { activeGroupState, evictionsOf, type State } from '../model/state.ts';
 import type { Eviction } from '../model/stored/eviction.ts';
 import type { Progress } from '../model/stored/history.ts';
-import { followsGracefulStop } from '../remediation/eviction.ts';
+import { followsGracefulStop } from '../remediation/operations/eviction.ts';
 
 const TRIAL_REASONS: Readonly<Record<string, string>> = {
   trial: ', as others do: one restart will show whether a new process serves',

@@ -14,7 +14,7 @@ import type { Summary } from '../model/stored/history.ts';
 import { APPLICATION_FAILS, describeDegradation } from '../model/symptoms.ts';
 import { tickOf } from '../plan.ts';
 import { willRestartOne } from '../remediation/application/steps.ts';
-import { endsInRestart } from '../remediation/restart-begin.ts';
+import { endsInRestart } from '../remediation/operations/restart-begin.ts';
 import { blocksKept } from '../safety/operator-intent.ts';
 import type { SummaryRecords } from '../summary-records.ts';
 import { degradingOf } from './degrading.ts';

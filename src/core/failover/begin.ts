@@ -35,7 +35,7 @@ import {
 } from '../model/state.ts';
 import { type Failover, type FailoverChange, isAutomatic, PHASES_BEFORE_SWITCH } from '../model/stored/failover.ts';
 import type { Loss } from '../model/stored/group.ts';
-import { mayFormOwnCluster } from '../remediation/restart-begin.ts';
+import { mayFormOwnCluster } from '../remediation/operations/restart-begin.ts';
 import { ruleOf } from '../safety/names.ts';
 import { blocksFrozenGroup } from '../safety/operator-intent.ts';
 import { untagged } from '../safety/ownership.ts';

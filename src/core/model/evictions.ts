@@ -16,7 +16,7 @@ export const inFlightOf = ({ evictions }: Evictions): Eviction | null =>
 export const finishingOf = ({ evictions }: Evictions): readonly Eviction[] =>
   evictions.filter(({ isFinishing }) => isFinishing === true);
 
-/** The eviction in flight, and those that began in the same plan (remediation/joint-eviction.ts). */
+/** The eviction in flight, and those that began in the same plan (remediation/operations/joint-eviction.ts). */
 export const begunTogetherOf = (state: Evictions): readonly Eviction[] => {
   const inFlight = inFlightOf(state);
   return inFlight === null

@@ -1,4 +1,4 @@
-/** Which peers must apply a fence, and whether they can. remediation/fence.ts has the measurements. */
+/** Which peers must apply a fence, and whether they can. remediation/operations/fence.ts has the measurements. */
 
 import { mayBeSplit } from '../derived/quorum.ts';
 import { killStateOf } from '../facts/operation.ts';

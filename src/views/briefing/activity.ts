@@ -13,7 +13,7 @@ import { evictionsOf } from '../../core/model/state.ts';
 import type { Progress } from '../../core/model/stored/history.ts';
 import { stallsPeers } from '../../core/model/symptoms.ts';
 import { awaitsTermination, operationsOf } from '../../core/operations.ts';
-import { isPartialMasterFence } from '../../core/remediation/fence.ts';
+import { isPartialMasterFence } from '../../core/remediation/operations/fence.ts';
 import { ruleName, ruleOf, willPass } from '../../core/safety/names.ts';
 import { seconds } from '../../core/seconds.ts';
 import { listMembers } from '../../text/affected-members.ts';

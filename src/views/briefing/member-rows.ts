@@ -9,7 +9,7 @@ import { idleMembers } from '../../core/diagnosis/no-traffic.ts';
 import { type OptionalRead, UNREAD_MAX_MS } from '../../core/diagnosis/optional-reads.ts';
 import { isSame } from '../../core/model/observed/identity.ts';
 import { isConfirmedOut } from '../../core/model/stored/reversible-changes.ts';
-import { type CrashLoopObstacle, EXITS_MIN } from '../../core/remediation/crash-loop.ts';
+import { type CrashLoopObstacle, EXITS_MIN } from '../../core/remediation/triggers/crash-loop.ts';
 import { minutes, seconds } from '../../core/seconds.ts';
 import { shell } from '../../core/shell.ts';
 import { listMembers } from '../../text/affected-members.ts';

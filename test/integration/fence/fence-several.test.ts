@@ -1,6 +1,6 @@
 /** One fence command for several peers, against a real kernel. */
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { hasSucceededFor } from '../../../src/core/remediation/fence.ts';
+import { hasSucceededFor } from '../../../src/core/remediation/operations/fence.ts';
 import {
   ADDRESS,
   createFenceBench,

@@ -5,7 +5,7 @@ import { type DataOf, Integer, Ms, OptionalTrue } from './fields.ts';
 
 /**
  * A handover: AWS has announced that it will terminate several members together, so Quorate stops them gracefully one
- * at a time to save their data (remediation/handover.ts).
+ * at a time to save their data (remediation/operations/handover.ts).
  */
 export const Handover = v.looseObject({
   sinceMs: Ms,
@@ -33,7 +33,7 @@ export const Handover = v.looseObject({
 });
 export type Handover = DataOf<typeof Handover>;
 
-/** Quorate's suspension of an instance refresh (remediation/refresh-hold.ts). */
+/** Quorate's suspension of an instance refresh (remediation/operations/refresh-hold.ts). */
 export const RefreshHold = v.looseObject({
   refreshId: v.string(),
   group: v.string(),

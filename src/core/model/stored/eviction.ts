@@ -28,7 +28,7 @@ export const Fence = v.looseObject({
   otherAddresses: v.exactOptional(v.array(Address)),
   /**
    * The victim was the Hazelcast master, so either all of its peers must block it or none of them
-   * (remediation/fence.ts).
+   * (remediation/operations/fence.ts).
    */
   isMaster: v.boolean(),
   /** When the hosts remove the rule by themselves. */
@@ -90,7 +90,7 @@ const EvictionStep = v.looseObject({
   sentAtMs: v.exactOptional(Ms),
   /**
    * The strongest sign so far that the kill has worked (`sign`), and the time by which the process must have ended
-   * (`atMs`). See remediation/kill-effect.ts.
+   * (`atMs`). See remediation/operations/kill-effect.ts.
    */
   effect: v.exactOptional(v.looseObject({ sign: v.string(), atMs: Ms })),
 });
@@ -122,7 +122,7 @@ export const Eviction = v.looseObject({
   /** What is wrong with a responsive victim (safety/remedy.ts). Absent: the victim was not responsive. */
   symptom: v.exactOptional(v.string()),
   /**
-   * The next eviction no longer waits for this one (remediation/finishing.ts). At most one eviction lacks this flag,
+   * The next eviction no longer waits for this one (remediation/operations/finishing.ts). At most one eviction lacks this flag,
    * under the one-action-at-a-time rule (I1).
    */
   isFinishing: OptionalTrue,

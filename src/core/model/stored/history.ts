@@ -184,7 +184,7 @@ const Suspect = v.looseObject({
 });
 export type Suspect = DataOf<typeof Suspect>;
 
-/** A member whose process keeps ending (remediation/crash-loop.ts). `sinceMs` is when that was recognized. */
+/** A member whose process keeps ending (remediation/triggers/crash-loop.ts). `sinceMs` is when that was recognized. */
 const CrashLoop = v.looseObject({
   instanceId: InstanceId,
   sinceMs: Ms,

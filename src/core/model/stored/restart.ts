@@ -7,7 +7,7 @@ import { Address, InstanceId } from '../observed/identity.ts';
 import { type DataOf, Integer, Ms, OptionalTrue } from './fields.ts';
 
 /**
- * The restart of a member on its own host (remediation/restart.ts). The record is kept for an hour. If the member fails
+ * The restart of a member on its own host (remediation/operations/restart.ts). The record is kept for an hour. If the member fails
  * again in that time, its instance is replaced.
  */
 export const Restart = v.looseObject({
@@ -33,7 +33,7 @@ export const Restart = v.looseObject({
   servingDueAtMs: v.exactOptional(Ms),
   /** The member was healthy when its restart was commanded. */
   isPlanned: OptionalTrue,
-  /** The member was killed together with others (remediation/majority-restart.ts). */
+  /** The member was killed together with others (remediation/triggers/hung-majority.ts). */
   isOfMajority: OptionalTrue,
   /** For a degraded member: its `Symptom`, the `RemedyKind`, and the reason for display. */
   remedy: v.exactOptional(
@@ -54,7 +54,7 @@ export type Restart = DataOf<typeof Restart>;
 
 /**
  * A conditional kill, sent before the member's tolerance has ended. The host carries it out only if it also finds the
- * process unresponsive (remediation/witnessed-kill.ts).
+ * process unresponsive (remediation/operations/witnessed-kill.ts).
  */
 export const WitnessedKill = v.looseObject({
   instanceId: InstanceId,

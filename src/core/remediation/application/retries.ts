@@ -5,7 +5,7 @@ import type { Assessment, Member } from '../../model/actions.ts';
 import { isRestarting } from '../../model/restarts.ts';
 import { activeGroupState } from '../../model/state.ts';
 import type { ApplicationRemedy } from '../../model/stored/application.ts';
-import { awaitsSpare, isHostFit } from '../restart-begin.ts';
+import { awaitsSpare, isHostFit } from '../operations/restart-begin.ts';
 import { doOthersFail, RETRIES_MAX, retryWaitMs } from './checks.ts';
 import { mayGuess } from './steps.ts';
 import { areMostBroken, isLoadedNow } from './urgency.ts';

@@ -17,7 +17,7 @@ import { isSame } from '../../model/observed/identity.ts';
 import { isRestarting, restartOf } from '../../model/restarts.ts';
 import { activeGroupState, type State } from '../../model/state.ts';
 import type { ApplicationRemedies, ApplicationRemedy, RemedyStep } from '../../model/stored/application.ts';
-import { isHostFit } from '../restart-begin.ts';
+import { isHostFit } from '../operations/restart-begin.ts';
 import {
   brokenMembers,
   brokenSinceMs,

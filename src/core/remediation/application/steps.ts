@@ -18,8 +18,8 @@ import { blocksWithoutBackups } from '../../safety/last-copy.ts';
 import { isDeploying } from '../../safety/operator-intent.ts';
 import { blocksFor } from '../../safety/permit.ts';
 import { blocksTooManyRemedies, withTriedRemedy } from '../../safety/tried-remedies.ts';
-import { blocksGracefulReplacement, newReplacement } from '../replacement.ts';
-import { isHostFit, newRestart, wasRestarted } from '../restart-begin.ts';
+import { blocksGracefulReplacement, newReplacement } from '../operations/replacement.ts';
+import { isHostFit, newRestart, wasRestarted } from '../operations/restart-begin.ts';
 import {
   doMostFail,
   doOthersFail,

@@ -26,7 +26,7 @@ import type { Eviction } from '../../model/stored/eviction.ts';
 import type { HealthCheckSuspension } from '../../model/stored/reversible-changes.ts';
 import { blocksDestruction } from '../../safety/gate.ts';
 import { isAwaitedLastCopy } from '../../safety/silent-member.ts';
-import { endsInRestart } from '../restart-begin.ts';
+import { endsInRestart } from '../operations/restart-begin.ts';
 import { RECHECK_MS } from './resuming.ts';
 import { type Suspension, suspensionsOf } from './suspension-records.ts';
 

@@ -18,7 +18,7 @@ import type { GroupColor } from '../../model/observed/identity.ts';
 import type { State } from '../../model/state.ts';
 import { isHolding } from '../../model/stored/departures.ts';
 import { type Failover, isEnding } from '../../model/stored/failover.ts';
-import { REFRESH_PROCESS, withRefreshHold } from '../refresh-hold.ts';
+import { REFRESH_PROCESS, withRefreshHold } from '../operations/refresh-hold.ts';
 import { HEALTH_CHECK_PROCESSES, isLeftToAutoScaling, type Protection, protectionOf } from './protection.ts';
 import { actionsToResume } from './resuming.ts';
 import { hasPlaceFor, type Suspension, suspensionsOf, withSuspensions } from './suspension-records.ts';

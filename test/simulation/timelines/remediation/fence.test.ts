@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { inFlightOf } from '../../../../src/core/model/evictions.ts';
 import type { FencedHost } from '../../../../src/core/model/stored/eviction.ts';
-import { commandBatchesOf, FENCE_EFFECT_DUE_MS } from '../../../../src/core/remediation/fence.ts';
+import { commandBatchesOf, FENCE_EFFECT_DUE_MS } from '../../../../src/core/remediation/operations/fence.ts';
 import * as w from '../../../support/core/observations.ts';
 import { settle } from '../../../support/core/settle.ts';
 import { afterAction, command, FAULTS, failingAction, paused, processFault } from '../../stories/faults.ts';

@@ -8,13 +8,13 @@ import type { GroupState } from '../../../../src/core/model/stored/group.ts';
 import type { WitnessedKill } from '../../../../src/core/model/stored/restart.ts';
 import { planNext, tickOf } from '../../../../src/core/plan.ts';
 import type { Policy } from '../../../../src/core/policy.ts';
-import { planMajorityRestart } from '../../../../src/core/remediation/majority-restart.ts';
 import {
   followWitnessedKills,
   planWitnessedKill,
   withWitnessedOutcome,
   withWitnessedTolerance,
-} from '../../../../src/core/remediation/witnessed-kill.ts';
+} from '../../../../src/core/remediation/operations/witnessed-kill.ts';
+import { planMajorityRestart } from '../../../../src/core/remediation/triggers/hung-majority.ts';
 import {
   all,
   type Change,

@@ -13,7 +13,7 @@ import {
   beginEvictionAfterStop,
   followsGracefulStop,
   planEviction,
-} from '../../../../src/core/remediation/eviction.ts';
+} from '../../../../src/core/remediation/operations/eviction.ts';
 import {
   all,
   type Change,

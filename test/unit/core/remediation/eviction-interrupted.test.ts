@@ -5,7 +5,7 @@ import { type Assessment, blocksOf } from '../../../../src/core/model/actions.ts
 import type { Eviction, EvictionStep, FencedHost } from '../../../../src/core/model/stored/eviction.ts';
 import { tickOf } from '../../../../src/core/plan.ts';
 import type { Policy } from '../../../../src/core/policy.ts';
-import { planEviction } from '../../../../src/core/remediation/eviction.ts';
+import { planEviction } from '../../../../src/core/remediation/operations/eviction.ts';
 import {
   all,
   type Change,

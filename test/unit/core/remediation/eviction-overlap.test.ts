@@ -5,7 +5,7 @@ import type { Assessment } from '../../../../src/core/model/actions.ts';
 import type { Eviction, EvictionStep, FencedHost } from '../../../../src/core/model/stored/eviction.ts';
 import { tickOf } from '../../../../src/core/plan.ts';
 import type { Policy } from '../../../../src/core/policy.ts';
-import { releaseInFlightSlot } from '../../../../src/core/remediation/finishing.ts';
+import { releaseInFlightSlot } from '../../../../src/core/remediation/operations/finishing.ts';
 import {
   all,
   type Change,

@@ -7,7 +7,7 @@ import {
   type Fence,
   type FencedHost,
 } from '../../../../src/core/model/stored/eviction.ts';
-import { type EvictionContext, nextEvictionStep } from '../../../../src/core/remediation/eviction-steps.ts';
+import { type EvictionContext, nextEvictionStep } from '../../../../src/core/remediation/operations/eviction-steps.ts';
 import { addressOf, idOf, instance, POLICY, T0 } from '../../../support/core/observations.ts';
 
 type Case = Partial<EvictionContext> &

@@ -4,7 +4,11 @@ import { withFacts } from '../../../../src/core/derived/assess.ts';
 import type { ActionOutcome } from '../../../../src/core/model/actions.ts';
 import type { Eviction, EvictionStep, Fence, FencedHost } from '../../../../src/core/model/stored/eviction.ts';
 import { tickOf } from '../../../../src/core/plan.ts';
-import { isPartialMasterFence, maintainFences, withOutcome } from '../../../../src/core/remediation/fence.ts';
+import {
+  isPartialMasterFence,
+  maintainFences,
+  withOutcome,
+} from '../../../../src/core/remediation/operations/fence.ts';
 import { all, type Change, core, evicting, memory, node, observed, state } from '../../../support/core/changes.ts';
 import { addressOf, idOf, instance, inventoryOf, result, T0 } from '../../../support/core/observations.ts';
 import { decide } from '../../../support/core/timeline.ts';

@@ -7,7 +7,7 @@ import type { CommandStatus } from '../../../../src/core/model/observed/commands
 import type { Instance } from '../../../../src/core/model/observed/inventory.ts';
 import type { GracefulReplacement } from '../../../../src/core/model/stored/eviction.ts';
 import { tickOf } from '../../../../src/core/plan.ts';
-import { planReplacement, withReplacementOutcome } from '../../../../src/core/remediation/replacement.ts';
+import { planReplacement, withReplacementOutcome } from '../../../../src/core/remediation/operations/replacement.ts';
 import { all, type Change, core, evicting, memory, node, observed, state } from '../../../support/core/changes.ts';
 import * as w from '../../../support/core/observations.ts';
 import { decide, type Look } from '../../../support/core/timeline.ts';

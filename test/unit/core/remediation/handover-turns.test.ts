@@ -8,7 +8,7 @@ import { activeGroupState } from '../../../../src/core/model/state.ts';
 import type { Handover } from '../../../../src/core/model/stored/departures.ts';
 import type { GroupState } from '../../../../src/core/model/stored/group.ts';
 import { tickOf } from '../../../../src/core/plan.ts';
-import { planHandover, withHandoverOutcome } from '../../../../src/core/remediation/handover.ts';
+import { planHandover, withHandoverOutcome } from '../../../../src/core/remediation/operations/handover.ts';
 import { all, type Change, evicting, memory, observed, state } from '../../../support/core/changes.ts';
 import * as w from '../../../support/core/observations.ts';
 import { decide } from '../../../support/core/timeline.ts';

@@ -10,7 +10,7 @@ import {
   isOutsideCluster,
   trackRestarts,
 } from '../../../../src/core/remediation/deregistered.ts';
-import { newRestart } from '../../../../src/core/remediation/restart-begin.ts';
+import { newRestart } from '../../../../src/core/remediation/operations/restart-begin.ts';
 import {
   all,
   type Change,

@@ -6,7 +6,7 @@ import type { ActiveRefresh, Instance, Inventory } from '../../../../src/core/mo
 import type { RefreshHold } from '../../../../src/core/model/stored/departures.ts';
 import { awaitsOperator, operationsOf } from '../../../../src/core/operations.ts';
 import { tickOf } from '../../../../src/core/plan.ts';
-import { withRefreshHold } from '../../../../src/core/remediation/refresh-hold.ts';
+import { withRefreshHold } from '../../../../src/core/remediation/operations/refresh-hold.ts';
 import { all, type Change, core, evicting, memory, node, observed, state } from '../../../support/core/changes.ts';
 import * as w from '../../../support/core/observations.ts';
 import { decide } from '../../../support/core/timeline.ts';

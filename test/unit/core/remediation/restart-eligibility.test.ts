@@ -9,7 +9,11 @@ import type { HostReport } from '../../../../src/core/model/stored/host-record.t
 import type { Restart } from '../../../../src/core/model/stored/restart.ts';
 import { tickOf } from '../../../../src/core/plan.ts';
 import type { Policy } from '../../../../src/core/policy.ts';
-import { endsInRestart, mayFormOwnCluster, withCrashRestarts } from '../../../../src/core/remediation/restart-begin.ts';
+import {
+  endsInRestart,
+  mayFormOwnCluster,
+  withCrashRestarts,
+} from '../../../../src/core/remediation/operations/restart-begin.ts';
 import {
   all,
   type Change,

@@ -6,7 +6,7 @@ import { activeGroupState } from '../../../../src/core/model/state.ts';
 import type { HostReport } from '../../../../src/core/model/stored/host-record.ts';
 import type { Restart } from '../../../../src/core/model/stored/restart.ts';
 import { tickOf } from '../../../../src/core/plan.ts';
-import { planRestarts } from '../../../../src/core/remediation/restart.ts';
+import { planRestarts } from '../../../../src/core/remediation/operations/restart.ts';
 import {
   all,
   type Change,

@@ -15,9 +15,9 @@
  * That of a stalled member begins early too (diagnosis/short-waits.ts).
  */
 
-import { areBackupsInSync } from '../diagnosis/backups.ts';
-import { isFullyStalled, mayShortenWaits, stallToleranceMs } from '../diagnosis/short-waits.ts';
-import { isBeingStopped } from '../facts/operation.ts';
+import { areBackupsInSync } from '../../diagnosis/backups.ts';
+import { isFullyStalled, mayShortenWaits, stallToleranceMs } from '../../diagnosis/short-waits.ts';
+import { isBeingStopped } from '../../facts/operation.ts';
 import {
   type Action,
   type ActionOutcome,
@@ -26,24 +26,24 @@ import {
   type Member,
   type PlanAndState,
   type PlanContext,
-} from '../model/actions.ts';
-import type { Observation } from '../model/observation.ts';
-import { isSame, targetOf } from '../model/observed/identity.ts';
-import { withRestart } from '../model/restarts.ts';
-import { activeGroupState, hostOf, type State } from '../model/state.ts';
-import { hasRecentFailures } from '../model/stored/group.ts';
-import type { WitnessedKill } from '../model/stored/restart.ts';
-import { withWitnessedKills, witnessedKillsOf } from '../model/witnessed-kills.ts';
-import type { Policy } from '../policy.ts';
-import { blocksFor } from '../safety/permit.ts';
-import { withKillOf } from '../safety/rate-limit.ts';
-import { hasSurvivingCopy } from '../safety/surviving-copy.ts';
-import { withTriedRemedy } from '../safety/tried-remedies.ts';
-import { areOthersHealthy } from './early-drain.ts';
+} from '../../model/actions.ts';
+import type { Observation } from '../../model/observation.ts';
+import { isSame, targetOf } from '../../model/observed/identity.ts';
+import { withRestart } from '../../model/restarts.ts';
+import { activeGroupState, hostOf, type State } from '../../model/state.ts';
+import { hasRecentFailures } from '../../model/stored/group.ts';
+import type { WitnessedKill } from '../../model/stored/restart.ts';
+import { withWitnessedKills, witnessedKillsOf } from '../../model/witnessed-kills.ts';
+import type { Policy } from '../../policy.ts';
+import { blocksFor } from '../../safety/permit.ts';
+import { withKillOf } from '../../safety/rate-limit.ts';
+import { hasSurvivingCopy } from '../../safety/surviving-copy.ts';
+import { withTriedRemedy } from '../../safety/tried-remedies.ts';
+import { areOthersHealthy } from '../early-drain.ts';
+import { commandResult } from '../host-commands.ts';
+import { isInSecondPause } from '../triggers/second-pause.ts';
 import { beginEvictionAfterKill } from './eviction.ts';
-import { commandResult } from './host-commands.ts';
 import { newRestart } from './restart-begin.ts';
-import { isInSecondPause } from './second-pause.ts';
 
 /**
  * Returns the policy for this tick, with a shorter tolerance if exactly one member is failing, and it is fully stalled or

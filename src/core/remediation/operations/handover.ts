@@ -9,10 +9,10 @@
  * after all.
  */
 
-import { dataAccountOf } from '../data/account.ts';
-import { areLeftToHook, isAnyNoticeUnread, type Leaver, leaversOf } from '../data/departures.ts';
-import { backupsOf } from '../diagnosis/backups.ts';
-import { isHeldByHook, isLeaving } from '../facts/instance.ts';
+import { dataAccountOf } from '../../data/account.ts';
+import { areLeftToHook, isAnyNoticeUnread, type Leaver, leaversOf } from '../../data/departures.ts';
+import { backupsOf } from '../../diagnosis/backups.ts';
+import { isHeldByHook, isLeaving } from '../../facts/instance.ts';
 import {
   type Action,
   type ActionOutcome,
@@ -21,17 +21,17 @@ import {
   type Member,
   type PlanAndState,
   type PlanContext,
-} from '../model/actions.ts';
-import { DEFAULT_BACKUPS } from '../model/backup-count.ts';
-import { instanceIn } from '../model/observation.ts';
-import { isSame, targetOf } from '../model/observed/identity.ts';
-import { activeGroupState, type State, withGroupState } from '../model/state.ts';
-import type { Handover } from '../model/stored/departures.ts';
-import { ruleOf } from '../safety/names.ts';
-import { blocksFor } from '../safety/permit.ts';
-import { restartRecordOf } from './deregistered.ts';
+} from '../../model/actions.ts';
+import { DEFAULT_BACKUPS } from '../../model/backup-count.ts';
+import { instanceIn } from '../../model/observation.ts';
+import { isSame, targetOf } from '../../model/observed/identity.ts';
+import { activeGroupState, type State, withGroupState } from '../../model/state.ts';
+import type { Handover } from '../../model/stored/departures.ts';
+import { ruleOf } from '../../safety/names.ts';
+import { blocksFor } from '../../safety/permit.ts';
+import { restartRecordOf } from '../deregistered.ts';
+import { COMMAND_EXPIRY_MS, commandResult, stopAction } from '../host-commands.ts';
 import { beginEvictionAfterStop } from './eviction.ts';
-import { COMMAND_EXPIRY_MS, commandResult, stopAction } from './host-commands.ts';
 
 /**
  * Why a handover cannot save all the data. `blocked` means that stopping the members is forbidden: by shadow mode,

@@ -1,20 +1,20 @@
 /** Decides which members are started again on their host. Every other failed member has its instance replaced. */
 
-import { awaitsSnapshot } from '../data/snapshot.ts';
-import { losesPackets } from '../diagnosis/packet-loss.ts';
-import { standingOf } from '../facts/instance.ts';
-import { hasProcessJoined } from '../facts/membership.ts';
-import type { Assessment, Member, PlanContext } from '../model/actions.ts';
-import { instanceIn } from '../model/observation.ts';
-import { type InstanceId, type InstanceRef, isSame, targetOf } from '../model/observed/identity.ts';
-import { isRestarting, isUnfinished, restartOf, withRestart } from '../model/restarts.ts';
-import { activeGroupState, hostOf, type State } from '../model/state.ts';
-import { type Eviction, evictionStepOf } from '../model/stored/eviction.ts';
-import type { Restart } from '../model/stored/restart.ts';
-import { isTrial } from '../model/symptoms.ts';
-import { isDeploying } from '../safety/operator-intent.ts';
-import { harmProblems } from '../safety/ownership.ts';
-import { wasKilledInVain } from '../safety/remedy.ts';
+import { awaitsSnapshot } from '../../data/snapshot.ts';
+import { losesPackets } from '../../diagnosis/packet-loss.ts';
+import { standingOf } from '../../facts/instance.ts';
+import { hasProcessJoined } from '../../facts/membership.ts';
+import type { Assessment, Member, PlanContext } from '../../model/actions.ts';
+import { instanceIn } from '../../model/observation.ts';
+import { type InstanceId, type InstanceRef, isSame, targetOf } from '../../model/observed/identity.ts';
+import { isRestarting, isUnfinished, restartOf, withRestart } from '../../model/restarts.ts';
+import { activeGroupState, hostOf, type State } from '../../model/state.ts';
+import { type Eviction, evictionStepOf } from '../../model/stored/eviction.ts';
+import type { Restart } from '../../model/stored/restart.ts';
+import { isTrial } from '../../model/symptoms.ts';
+import { isDeploying } from '../../safety/operator-intent.ts';
+import { harmProblems } from '../../safety/ownership.ts';
+import { wasKilledInVain } from '../../safety/remedy.ts';
 
 export const newRestart = (
   { observation: { nowMs } }: Assessment,

@@ -3,15 +3,15 @@
  * has not. degraded.ts carries it out. Several members that pause or are slow get none, because that means load.
  */
 
-import { CURRENT_MS } from '../diagnosis/degradation.ts';
-import { blockedBy, type Member, type PlanContext, type SafetyBlock } from '../model/actions.ts';
-import { isEvictable } from '../model/diagnosis.ts';
-import { activeGroupState } from '../model/state.ts';
-import { type Degradation, stallsPeers } from '../model/symptoms.ts';
-import { blocksFor } from '../safety/permit.ts';
-import { blocksMovedSymptom, blocksTooManyRemedies, lastRemedyOn } from '../safety/tried-remedies.ts';
-import { isDegradedAlone } from './early-drain.ts';
-import { isHostFit, wasRestarted } from './restart-begin.ts';
+import { CURRENT_MS } from '../../diagnosis/degradation.ts';
+import { blockedBy, type Member, type PlanContext, type SafetyBlock } from '../../model/actions.ts';
+import { isEvictable } from '../../model/diagnosis.ts';
+import { activeGroupState } from '../../model/state.ts';
+import { type Degradation, stallsPeers } from '../../model/symptoms.ts';
+import { blocksFor } from '../../safety/permit.ts';
+import { blocksMovedSymptom, blocksTooManyRemedies, lastRemedyOn } from '../../safety/tried-remedies.ts';
+import { isDegradedAlone } from '../early-drain.ts';
+import { isHostFit, wasRestarted } from '../operations/restart-begin.ts';
 
 type DegradedMember = Member & { readonly degraded: Degradation };
 

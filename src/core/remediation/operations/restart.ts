@@ -9,21 +9,21 @@
  * that was restarted for its application is started again instead. The member stays deregistered until the cluster lists it (reversible/registrations.ts). Each command is safe to repeat.
  */
 
-import { isStoppedByOthers } from '../diagnosis/host-reports.ts';
-import { memberGraceOf } from '../facts/grace.ts';
-import { hasStoppedServing } from '../facts/serving.ts';
-import { isAwaitedTarget } from '../facts/targets.ts';
-import type { Action, MaintenanceActions, PlanAndState, PlanContext } from '../model/actions.ts';
-import { isRestartedForApplication } from '../model/application-remedies.ts';
-import { instanceIn } from '../model/observation.ts';
-import { isSame, targetOf } from '../model/observed/identity.ts';
-import { isUnfinished, withRestarts } from '../model/restarts.ts';
-import { activeGroupState, hostOf, type State, withCommandResult } from '../model/state.ts';
-import type { Restart } from '../model/stored/restart.ts';
-import { stallsPeers } from '../model/symptoms.ts';
-import { blocksKept } from '../safety/operator-intent.ts';
-import { blocksFor } from '../safety/permit.ts';
-import { COMMAND_EXPIRY_MS, commandResult, stopAction } from './host-commands.ts';
+import { isStoppedByOthers } from '../../diagnosis/host-reports.ts';
+import { memberGraceOf } from '../../facts/grace.ts';
+import { hasStoppedServing } from '../../facts/serving.ts';
+import { isAwaitedTarget } from '../../facts/targets.ts';
+import type { Action, MaintenanceActions, PlanAndState, PlanContext } from '../../model/actions.ts';
+import { isRestartedForApplication } from '../../model/application-remedies.ts';
+import { instanceIn } from '../../model/observation.ts';
+import { isSame, targetOf } from '../../model/observed/identity.ts';
+import { isUnfinished, withRestarts } from '../../model/restarts.ts';
+import { activeGroupState, hostOf, type State, withCommandResult } from '../../model/state.ts';
+import type { Restart } from '../../model/stored/restart.ts';
+import { stallsPeers } from '../../model/symptoms.ts';
+import { blocksKept } from '../../safety/operator-intent.ts';
+import { blocksFor } from '../../safety/permit.ts';
+import { COMMAND_EXPIRY_MS, commandResult, stopAction } from '../host-commands.ts';
 import { awaitsSpare, isHostFit, mayFormOwnCluster } from './restart-begin.ts';
 
 /**

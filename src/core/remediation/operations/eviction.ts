@@ -1,13 +1,13 @@
 /** The life cycle of one eviction: how it begins, is resumed by a later invocation, and ends. */
 
-import { wasOutBefore } from '../derived/absence.ts';
-import { latestStartOf, NEWER_PROCESS } from '../diagnosis/host-reports.ts';
-import { losesPackets } from '../diagnosis/packet-loss.ts';
-import { NO_ANSWERS } from '../diagnosis/process.ts';
-import { STOPPED_TIMERS } from '../diagnosis/timers.ts';
-import { instanceStateOf, isHeldByHook, isInstanceGone, isLeaving } from '../facts/instance.ts';
-import { isListedByAny } from '../facts/membership.ts';
-import { killStateOf } from '../facts/operation.ts';
+import { wasOutBefore } from '../../derived/absence.ts';
+import { latestStartOf, NEWER_PROCESS } from '../../diagnosis/host-reports.ts';
+import { losesPackets } from '../../diagnosis/packet-loss.ts';
+import { NO_ANSWERS } from '../../diagnosis/process.ts';
+import { STOPPED_TIMERS } from '../../diagnosis/timers.ts';
+import { instanceStateOf, isHeldByHook, isInstanceGone, isLeaving } from '../../facts/instance.ts';
+import { isListedByAny } from '../../facts/membership.ts';
+import { killStateOf } from '../../facts/operation.ts';
 import {
   blockedBy,
   blockedPlan,
@@ -15,14 +15,14 @@ import {
   type Member,
   type PlanAndState,
   type PlanContext,
-} from '../model/actions.ts';
-import { clusterHasQuorum, type Diagnosis, isEvictable, quorumOf } from '../model/diagnosis.ts';
-import { withEviction, withoutEviction } from '../model/evictions.ts';
-import { instanceIn, type Observation } from '../model/observation.ts';
-import { type InstanceId, isSame, targetOf } from '../model/observed/identity.ts';
-import { isDetached, isInOwnStandby, isReused } from '../model/observed/inventory.ts';
-import { withRestart } from '../model/restarts.ts';
-import { activeGroupState, type State, withCommandResult, withNode } from '../model/state.ts';
+} from '../../model/actions.ts';
+import { clusterHasQuorum, type Diagnosis, isEvictable, quorumOf } from '../../model/diagnosis.ts';
+import { withEviction, withoutEviction } from '../../model/evictions.ts';
+import { instanceIn, type Observation } from '../../model/observation.ts';
+import { type InstanceId, isSame, targetOf } from '../../model/observed/identity.ts';
+import { isDetached, isInOwnStandby, isReused } from '../../model/observed/inventory.ts';
+import { withRestart } from '../../model/restarts.ts';
+import { activeGroupState, type State, withCommandResult, withNode } from '../../model/state.ts';
 import {
   asUnconfirmed,
   commandInFlight,
@@ -30,17 +30,18 @@ import {
   evictionStepOf,
   type Fence,
   isForNetworkFault,
-} from '../model/stored/eviction.ts';
-import type { WitnessedKill } from '../model/stored/restart.ts';
-import { isConfirmedOut } from '../model/stored/reversible-changes.ts';
-import { withAttemptsOf, withBackOff, withoutAttempts } from '../safety/back-off.ts';
-import { destructionOf } from '../safety/destruction.ts';
-import { peerIds, peersOf } from '../safety/fence-peers.ts';
-import { blocksDestruction } from '../safety/gate.ts';
-import { blocksEvictionUnderWay, blocksFor } from '../safety/permit.ts';
-import { symptomOf } from '../safety/remedy.ts';
-import { blocksDroppedMember } from '../safety/stale-member.ts';
-import { remedyBehind } from '../safety/tried-remedies.ts';
+} from '../../model/stored/eviction.ts';
+import type { WitnessedKill } from '../../model/stored/restart.ts';
+import { isConfirmedOut } from '../../model/stored/reversible-changes.ts';
+import { withAttemptsOf, withBackOff, withoutAttempts } from '../../safety/back-off.ts';
+import { destructionOf } from '../../safety/destruction.ts';
+import { peerIds, peersOf } from '../../safety/fence-peers.ts';
+import { blocksDestruction } from '../../safety/gate.ts';
+import { blocksEvictionUnderWay, blocksFor } from '../../safety/permit.ts';
+import { symptomOf } from '../../safety/remedy.ts';
+import { blocksDroppedMember } from '../../safety/stale-member.ts';
+import { remedyBehind } from '../../safety/tried-remedies.ts';
+import { withSparedMember } from '../reversible/registrations.ts';
 import {
   type EvictionContext,
   type EvictionProgress,
@@ -54,7 +55,6 @@ import {
 import { hasUnrecordedFence, isPartialMasterFence } from './fence.ts';
 import { killSignOf } from './kill-effect.ts';
 import { endsInRestart, isHostFit, newRestart } from './restart-begin.ts';
-import { withSparedMember } from './reversible/registrations.ts';
 
 type Origin = Pick<Eviction, 'begunBy' | 'orderId' | 'isRestart' | 'because'>;
 

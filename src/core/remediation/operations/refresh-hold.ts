@@ -4,21 +4,21 @@
  * replaces root volumes instead of instances. reversible/suspensions.ts suspends the refresh meanwhile.
  */
 
-import { watchedBatchOf } from '../data/refresh-batches.ts';
-import { isLeaving, isReplacingRootVolume } from '../facts/instance.ts';
-import { hasServiceFailed } from '../facts/process.ts';
-import { certainlyFailsUsers, hasStoppedServing, TRAFFIC_DUE_MS } from '../facts/serving.ts';
-import type { Assessment, PlanContext } from '../model/actions.ts';
-import { isPaused } from '../model/observation.ts';
-import { type InstanceId, isSame } from '../model/observed/identity.ts';
+import { watchedBatchOf } from '../../data/refresh-batches.ts';
+import { isLeaving, isReplacingRootVolume } from '../../facts/instance.ts';
+import { hasServiceFailed } from '../../facts/process.ts';
+import { certainlyFailsUsers, hasStoppedServing, TRAFFIC_DUE_MS } from '../../facts/serving.ts';
+import type { Assessment, PlanContext } from '../../model/actions.ts';
+import { isPaused } from '../../model/observation.ts';
+import { type InstanceId, isSame } from '../../model/observed/identity.ts';
 import {
   type ActiveRefresh,
   INVENTORY_MAX_AGE_MS,
   type Instance,
   type Inventory,
-} from '../model/observed/inventory.ts';
-import { activeGroupState, type State } from '../model/state.ts';
-import { isHolding, type RefreshHold, type WatchedRefresh } from '../model/stored/departures.ts';
+} from '../../model/observed/inventory.ts';
+import { activeGroupState, type State } from '../../model/state.ts';
+import { isHolding, type RefreshHold, type WatchedRefresh } from '../../model/stored/departures.ts';
 
 export const REFRESH_PROCESS = 'InstanceRefresh';
 

@@ -20,20 +20,21 @@
  * number and AWS accepts a repeated termination.
  */
 
-import { isTerminating } from '../facts/instance.ts';
-import type { KillState } from '../facts/operation.ts';
-import type { Action, ActionOutcome, Assessment } from '../model/actions.ts';
-import type { CommandStatus } from '../model/observed/commands.ts';
-import { targetOf } from '../model/observed/identity.ts';
-import type { Instance } from '../model/observed/inventory.ts';
+import { isTerminating } from '../../facts/instance.ts';
+import type { KillState } from '../../facts/operation.ts';
+import type { Action, ActionOutcome, Assessment } from '../../model/actions.ts';
+import type { CommandStatus } from '../../model/observed/commands.ts';
+import { targetOf } from '../../model/observed/identity.ts';
+import type { Instance } from '../../model/observed/inventory.ts';
 import {
   type Eviction,
   type EvictionStep,
   type EvictionStepName,
   evictionStepOf,
   type Fence,
-} from '../model/stored/eviction.ts';
-import { type Peers, refusalForFence } from '../safety/fence-peers.ts';
+} from '../../model/stored/eviction.ts';
+import { type Peers, refusalForFence } from '../../safety/fence-peers.ts';
+import { COMMAND_EXPIRY_MS } from '../host-commands.ts';
 import {
   beginFence,
   commandBatchesOf,
@@ -45,7 +46,6 @@ import {
   rollBackFence,
   stateOfFence,
 } from './fence.ts';
-import { COMMAND_EXPIRY_MS } from './host-commands.ts';
 import { DIES_WITHIN_MS, killEffectAfter, predatesKillEffect } from './kill-effect.ts';
 
 /** Starts an eviction step, and replaces the record of an earlier attempt. */

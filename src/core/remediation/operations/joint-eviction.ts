@@ -6,10 +6,10 @@
  *
  * A member whose host can be reached is never evicted jointly (docs/adr/0027).
  */
-import type { Action, Member, PlanAndState, PlanContext } from '../model/actions.ts';
-import { asFinishing, withEviction } from '../model/evictions.ts';
-import { isSame } from '../model/observed/identity.ts';
-import { activeGroupState } from '../model/state.ts';
+import type { Action, Member, PlanAndState, PlanContext } from '../../model/actions.ts';
+import { asFinishing, withEviction } from '../../model/evictions.ts';
+import { isSame } from '../../model/observed/identity.ts';
+import { activeGroupState } from '../../model/state.ts';
 import { beginEviction } from './eviction.ts';
 
 /**

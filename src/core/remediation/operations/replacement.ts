@@ -11,13 +11,13 @@
  * members are evicted first.
  */
 
-import { isBackupWaitOver } from '../diagnosis/backups.ts';
-import { mayBeLoad } from '../diagnosis/forecast/memory.ts';
-import { graceOf } from '../facts/grace.ts';
-import { isInstanceGone, isLeaving, isRunning } from '../facts/instance.ts';
-import { STOP_MARGIN_MS } from '../facts/operation.ts';
-import { certainlyServes } from '../facts/serving.ts';
-import type { Assessment } from '../model/actions.ts';
+import { isBackupWaitOver } from '../../diagnosis/backups.ts';
+import { mayBeLoad } from '../../diagnosis/forecast/memory.ts';
+import { graceOf } from '../../facts/grace.ts';
+import { isInstanceGone, isLeaving, isRunning } from '../../facts/instance.ts';
+import { STOP_MARGIN_MS } from '../../facts/operation.ts';
+import { certainlyServes } from '../../facts/serving.ts';
+import type { Assessment } from '../../model/actions.ts';
 import {
   type Action,
   type ActionOutcome,
@@ -27,23 +27,23 @@ import {
   type PlanAndState,
   type PlanContext,
   type SafetyBlock,
-} from '../model/actions.ts';
-import { applicationRemediesOf, areRestartsPending } from '../model/application-remedies.ts';
-import type { Diagnosis } from '../model/diagnosis.ts';
-import { instanceIn } from '../model/observation.ts';
-import { type InstanceId, isSame, targetOf } from '../model/observed/identity.ts';
-import { type Instance, type Inventory, isDrained, isInOwnStandby } from '../model/observed/inventory.ts';
-import { activeGroupState, type State, withCommandResult, withGroupState, withNode } from '../model/state.ts';
-import type { GracefulReplacement } from '../model/stored/eviction.ts';
-import { DEFAULT_POLICY } from '../policy.ts';
-import { blocksLastTarget } from '../safety/last-target.ts';
-import { blocksReplacement, blocksSharedInstance } from '../safety/operator-intent.ts';
-import { blocksFor, blocksRemoval } from '../safety/permit.ts';
-import { blocksQuorumLoss } from '../safety/quorum.ts';
-import { CRASH_LOOP_REASON, crashLoopToReplace } from './crash-loop.ts';
+} from '../../model/actions.ts';
+import { applicationRemediesOf, areRestartsPending } from '../../model/application-remedies.ts';
+import type { Diagnosis } from '../../model/diagnosis.ts';
+import { instanceIn } from '../../model/observation.ts';
+import { type InstanceId, isSame, targetOf } from '../../model/observed/identity.ts';
+import { type Instance, type Inventory, isDrained, isInOwnStandby } from '../../model/observed/inventory.ts';
+import { activeGroupState, type State, withCommandResult, withGroupState, withNode } from '../../model/state.ts';
+import type { GracefulReplacement } from '../../model/stored/eviction.ts';
+import { DEFAULT_POLICY } from '../../policy.ts';
+import { blocksLastTarget } from '../../safety/last-target.ts';
+import { blocksReplacement, blocksSharedInstance } from '../../safety/operator-intent.ts';
+import { blocksFor, blocksRemoval } from '../../safety/permit.ts';
+import { blocksQuorumLoss } from '../../safety/quorum.ts';
+import { commandResult, stopAction } from '../host-commands.ts';
+import { CRASH_LOOP_REASON, crashLoopToReplace } from '../triggers/crash-loop.ts';
 import { beginEviction, beginEvictionAfterStop } from './eviction.ts';
 import { isFinishing } from './finishing.ts';
-import { commandResult, stopAction } from './host-commands.ts';
 
 /** Continues the replacement in progress, or begins the next one if the cluster is healthy. */
 export const planReplacement = (tick: PlanContext): PlanAndState => {

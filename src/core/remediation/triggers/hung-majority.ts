@@ -15,22 +15,22 @@ import {
   type PlanAndState,
   type PlanContext,
   type SafetyBlock,
-} from '../model/actions.ts';
-import { quorumOf } from '../model/diagnosis.ts';
-import { isSame } from '../model/observed/identity.ts';
-import { isRestarting } from '../model/restarts.ts';
-import { activeGroupState } from '../model/state.ts';
-import { withWitnessedKills, witnessedKillsOf } from '../model/witnessed-kills.ts';
-import { ruleOf } from '../safety/names.ts';
-import { blocksFor } from '../safety/permit.ts';
-import { isHostFit } from './restart-begin.ts';
+} from '../../model/actions.ts';
+import { quorumOf } from '../../model/diagnosis.ts';
+import { isSame } from '../../model/observed/identity.ts';
+import { isRestarting } from '../../model/restarts.ts';
+import { activeGroupState } from '../../model/state.ts';
+import { withWitnessedKills, witnessedKillsOf } from '../../model/witnessed-kills.ts';
+import { ruleOf } from '../../safety/names.ts';
+import { blocksFor } from '../../safety/permit.ts';
+import { isHostFit } from '../operations/restart-begin.ts';
 import {
   awaitsTimedKill,
   conditionalKill,
   followWitnessedKills,
   hasHadTimedKill,
   timedKillLeadMs,
-} from './witnessed-kill.ts';
+} from '../operations/witnessed-kill.ts';
 
 /** @returns `null` if there is nothing to send or to wait for */
 export const planMajorityRestart = (tick: PlanContext): PlanAndState | null => {

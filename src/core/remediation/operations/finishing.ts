@@ -7,7 +7,7 @@
  * confirms the failure. Those that have vanished need not wait even for that (joint-eviction.ts).
  */
 
-import { killStateOf } from '../facts/operation.ts';
+import { killStateOf } from '../../facts/operation.ts';
 import {
   type Action,
   blocksOf,
@@ -16,16 +16,23 @@ import {
   type PlanAndState,
   type PlanContext,
   type SafetyBlock,
-} from '../model/actions.ts';
-import { type Diagnosis, isEvictable } from '../model/diagnosis.ts';
-import { asFinishing, asInFlight, finishingOf, inFlightOf, withEviction, withoutEviction } from '../model/evictions.ts';
-import { isSame } from '../model/observed/identity.ts';
-import type { State } from '../model/state.ts';
-import { type Eviction, evictionStepOf } from '../model/stored/eviction.ts';
-import { isBackingOff } from '../safety/back-off.ts';
-import { ruleOf } from '../safety/names.ts';
-import { blocksKept } from '../safety/operator-intent.ts';
-import { isInStartupGrace } from './deregistered.ts';
+} from '../../model/actions.ts';
+import { type Diagnosis, isEvictable } from '../../model/diagnosis.ts';
+import {
+  asFinishing,
+  asInFlight,
+  finishingOf,
+  inFlightOf,
+  withEviction,
+  withoutEviction,
+} from '../../model/evictions.ts';
+import { isSame } from '../../model/observed/identity.ts';
+import type { State } from '../../model/state.ts';
+import { type Eviction, evictionStepOf } from '../../model/stored/eviction.ts';
+import { isBackingOff } from '../../safety/back-off.ts';
+import { ruleOf } from '../../safety/names.ts';
+import { blocksKept } from '../../safety/operator-intent.ts';
+import { isInStartupGrace } from '../deregistered.ts';
 import { planEviction } from './eviction.ts';
 import { stateOfFence } from './fence.ts';
 

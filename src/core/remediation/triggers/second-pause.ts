@@ -1,11 +1,11 @@
 /** Decides whether a member is killed in its second long pause, before its budget of failing time is spent. */
 
-import { STEADY_MS } from '../diagnosis/degradation.ts';
-import { mayShortenWaits } from '../diagnosis/short-waits.ts';
-import type { Member, PlanContext } from '../model/actions.ts';
-import { isSame } from '../model/observed/identity.ts';
-import { activeGroupState } from '../model/state.ts';
-import { blocksRemedy, remedyFor } from './degraded-choice.ts';
+import { STEADY_MS } from '../../diagnosis/degradation.ts';
+import { mayShortenWaits } from '../../diagnosis/short-waits.ts';
+import type { Member, PlanContext } from '../../model/actions.ts';
+import { isSame } from '../../model/observed/identity.ts';
+import { activeGroupState } from '../../model/state.ts';
+import { blocksRemedy, remedyFor } from './degraded-member.ts';
 
 /**
  * Whether the same process has had a long pause within the last minute, and no other member has. The kill takes the

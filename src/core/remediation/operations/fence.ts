@@ -18,14 +18,14 @@
  * member that it lists, so members that have vanished with the master are fenced on all peers too.
  */
 
-import { isTerminated } from '../facts/instance.ts';
-import type { Action, ActionOutcome, Assessment, PlanContext } from '../model/actions.ts';
-import type { CommandResult, CommandStatus } from '../model/observed/commands.ts';
-import { type Address, type InstanceId, targetOf } from '../model/observed/identity.ts';
-import type { Instance, Inventory } from '../model/observed/inventory.ts';
-import { activeGroupState, evictionsOf } from '../model/state.ts';
-import { type Eviction, evictionStepOf, type Fence, type FencedHost } from '../model/stored/eviction.ts';
-import { type Peers, peerIds, requiredPeers } from '../safety/fence-peers.ts';
+import { isTerminated } from '../../facts/instance.ts';
+import type { Action, ActionOutcome, Assessment, PlanContext } from '../../model/actions.ts';
+import type { CommandResult, CommandStatus } from '../../model/observed/commands.ts';
+import { type Address, type InstanceId, targetOf } from '../../model/observed/identity.ts';
+import type { Instance, Inventory } from '../../model/observed/inventory.ts';
+import { activeGroupState, evictionsOf } from '../../model/state.ts';
+import { type Eviction, evictionStepOf, type Fence, type FencedHost } from '../../model/stored/eviction.ts';
+import { type Peers, peerIds, requiredPeers } from '../../safety/fence-peers.ts';
 
 interface FenceContext extends Pick<Assessment, 'policy'> {
   readonly instance: Pick<Instance, 'otherAddresses'> | null;

@@ -7,19 +7,19 @@
  *   kill -> replace                 an eviction at once, for a network fault. No stop would hand the data over in time.
  */
 
-import { SHORT_DRAIN_MS } from '../diagnosis/short-waits.ts';
-import { blockedPlan, idlePlan, type PlanAndState, type PlanContext, withBlocks } from '../model/actions.ts';
-import { restartsToAwait } from '../model/application-remedies.ts';
-import { isSame } from '../model/observed/identity.ts';
-import { isUnfinished, unfinishedRestarts, withoutRestart, withRestart } from '../model/restarts.ts';
-import type { State } from '../model/state.ts';
-import type { Restart } from '../model/stored/restart.ts';
-import { describeDegradation } from '../model/symptoms.ts';
-import { awaitsTermination, type Operation, operationsOf } from '../operations.ts';
-import { blocksFor } from '../safety/permit.ts';
-import { withTriedRemedy } from '../safety/tried-remedies.ts';
-import { blocksRemedy, type Choice, chooseRemedy } from './degraded-choice.ts';
-import { trackRestarts } from './deregistered.ts';
+import { SHORT_DRAIN_MS } from '../../diagnosis/short-waits.ts';
+import { blockedPlan, idlePlan, type PlanAndState, type PlanContext, withBlocks } from '../../model/actions.ts';
+import { restartsToAwait } from '../../model/application-remedies.ts';
+import { isSame } from '../../model/observed/identity.ts';
+import { isUnfinished, unfinishedRestarts, withoutRestart, withRestart } from '../../model/restarts.ts';
+import type { State } from '../../model/state.ts';
+import type { Restart } from '../../model/stored/restart.ts';
+import { describeDegradation } from '../../model/symptoms.ts';
+import { awaitsTermination, type Operation, operationsOf } from '../../operations.ts';
+import { blocksFor } from '../../safety/permit.ts';
+import { withTriedRemedy } from '../../safety/tried-remedies.ts';
+import { trackRestarts } from '../deregistered.ts';
+import { blocksRemedy, type Choice, chooseRemedy } from '../triggers/degraded-member.ts';
 import { beginEviction, beginEvictionAfterStop } from './eviction.ts';
 import { isFinishing } from './finishing.ts';
 import { evictionAfterStop } from './restart.ts';

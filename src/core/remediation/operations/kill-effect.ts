@@ -3,9 +3,9 @@
  * for an unresponsive victim ends a second after it read the peers' member lists, so those lists can still name a
  * member that has just left. Fencing that member would be needless, and would delay its restart.
  */
-import type { ProbeSummary } from '../model/facts.ts';
-import type { CommandStatus } from '../model/observed/commands.ts';
-import type { EvictionStep } from '../model/stored/eviction.ts';
+import type { ProbeSummary } from '../../model/facts.ts';
+import type { CommandStatus } from '../../model/observed/commands.ts';
+import type { EvictionStep } from '../../model/stored/eviction.ts';
 
 /**
  * The signs that a kill has taken effect, weakest first. A stronger sign replaces a weaker one and resets the recorded

@@ -3,16 +3,16 @@
  * the member is replaced gracefully (replacement.ts) only if nothing points to the release or the data.
  */
 
-import { EXITS_WINDOW_MS, exitsOf } from '../diagnosis/exits.ts';
-import { isLeaving } from '../facts/instance.ts';
-import type { Assessment, Member, PlanContext } from '../model/actions.ts';
-import { instanceIn } from '../model/observation.ts';
-import { type InstanceId, isSame } from '../model/observed/identity.ts';
-import type { CrashLoop } from '../model/stored/history.ts';
-import type { Exit } from '../model/stored/host-record.ts';
-import { isDeploying } from '../safety/operator-intent.ts';
-import { seconds } from '../seconds.ts';
-import { areOthersHealthy } from './early-drain.ts';
+import { EXITS_WINDOW_MS, exitsOf } from '../../diagnosis/exits.ts';
+import { isLeaving } from '../../facts/instance.ts';
+import type { Assessment, Member, PlanContext } from '../../model/actions.ts';
+import { instanceIn } from '../../model/observation.ts';
+import { type InstanceId, isSame } from '../../model/observed/identity.ts';
+import type { CrashLoop } from '../../model/stored/history.ts';
+import type { Exit } from '../../model/stored/host-record.ts';
+import { isDeploying } from '../../safety/operator-intent.ts';
+import { seconds } from '../../seconds.ts';
+import { areOthersHealthy } from '../early-drain.ts';
 
 export const EXITS_MIN = 3;
 /** A member's latest exit counts once its host has had the time to say that it was requested: for a fault tolerance, a start and a query. */
