@@ -5,7 +5,7 @@
  * rate limit.
  */
 
-import { begin, canBeForced, chooseRecoveryPath, force, type RecoveryPath, requiredSize } from './failover/begin.ts';
+import { begin, chooseRecoveryPath, force, type RecoveryPath, requiredSize } from './failover/begin.ts';
 import { beginRetiringGroup, blocksRetiringGroup } from './failover/retained.ts';
 import { abort } from './failover/transitions.ts';
 import { hasTrafficLeft } from './group-by-tag.ts';
@@ -18,14 +18,13 @@ import {
   reasonWithCommand,
   type SafetyBlock,
 } from './model/actions.ts';
-import { restartsToAwait } from './model/application-remedies.ts';
 import type { Diagnosis } from './model/diagnosis.ts';
 import { inFlightOf } from './model/evictions.ts';
 import { instanceIn } from './model/observation.ts';
 import type { OperatorCommand } from './model/observed/commands.ts';
 import { type InstanceId, isSame } from './model/observed/identity.ts';
 import { isDetached } from './model/observed/inventory.ts';
-import { restartsInProgress, withRestart } from './model/restarts.ts';
+import { withRestart } from './model/restarts.ts';
 import { describeOversize, OVERSIZE_REMEDY } from './model/size-limits.ts';
 import { activeGroupState, evictionsOf, type OperatorCommandRecord, type State } from './model/state.ts';
 import type { Eviction } from './model/stored/eviction.ts';
@@ -35,6 +34,7 @@ import { beginGracefulReplacement, blocksGracefulReplacement } from './remediati
 import { isHostFit, newRestart } from './remediation/operations/restart-begin.ts';
 import { blocksDestruction } from './safety/gate.ts';
 import { describeBlock, ruleName, ruleOf, willPass } from './safety/names.ts';
+import { blocksWhileBusy } from './safety/one-at-a-time.ts';
 import { blocksFor } from './safety/permit.ts';
 
 /** How many results are kept to answer repeated requests. */
@@ -88,7 +88,8 @@ const awaitsBlocks = ({ observation }: PlanContext, order: OperatorCommand, hold
 };
 
 const decideRetire = (tick: PlanContext, order: OperatorCommand): PlanAndState | null => {
-  const holds = tick.state.failover === null ? blocksRetiringGroup(tick) : [BUSY_FAILOVER];
+  const busy = blocksWhileBusy(tick.state, 'retire', null);
+  const holds = busy.length > 0 ? busy : blocksRetiringGroup(tick);
   if (awaitsBlocks(tick, order, holds)) return null;
   if (holds.length > 0) return refusedBy(tick, order, holds);
   return beginRetiringGroup(accepted(tick, order, 'retire'), order.id);
@@ -99,14 +100,8 @@ const blocksRestartCommand = (
   { instanceId, onlyIfHealthy }: MemberCommand & Pick<OperatorCommand, 'onlyIfHealthy'>,
   node: Diagnosis | undefined,
 ): readonly SafetyBlock[] => {
-  const { state } = tick;
-  const busy =
-    inFlightOf(state) ?? state.retirement ?? restartsToAwait(state)[0] ?? state.evictions.find(isSame({ instanceId }));
-  if (state.failover !== null) return [BUSY_FAILOVER];
-  if (busy !== undefined)
-    return [
-      blockedBy('I1', `${busy.instanceId} is being removed or restarted: try again when that is done`, instanceId),
-    ];
+  const busy = blocksWhileBusy(tick.state, 'restart', instanceId);
+  if (busy.length > 0) return busy;
   if (onlyIfHealthy && node !== undefined && !canStopGracefully(node))
     return [
       blockedBy('I5', `${instanceId} is not healthy, and the command restarts only a healthy member`, instanceId),
@@ -157,15 +152,12 @@ export const acceptedCommands = (tick: PlanContext): NonNullable<Summary['accept
 
 const blocksFleetCommand = (
   tick: PlanContext,
-  kind: OperatorCommand['kind'],
+  kind: 'failover' | 'move',
   way: RecoveryPath,
-): readonly SafetyBlock[] => [
-  ...tick.holds,
-  ...(tick.state.failover === null || (kind === 'failover' && canBeForced(tick.state)) ? [] : [BUSY_FAILOVER]),
-  ...blocksSwitchCommand(tick, kind, way),
-];
-
-const BUSY_FAILOVER = blockedBy('I1', 'a failover is under way: try again when that is done');
+): readonly SafetyBlock[] => {
+  const busy = blocksWhileBusy(tick.state, kind, null);
+  return [...tick.holds, ...(kind === 'move' && busy.length === 0 ? blocksSwitchover(tick, way) : busy)];
+};
 
 /** Decides `failover`, `move` and `abort`. */
 const decideFleetCommand = (tick: PlanContext, order: OperatorCommand): PlanAndState | null => {
@@ -173,7 +165,7 @@ const decideFleetCommand = (tick: PlanContext, order: OperatorCommand): PlanAndS
   if (order.kind === 'abort') return decideAbort(tick, order);
   const kind = activeGroupState(state).loss === null ? 'order' : 'loss';
   const way = chooseRecoveryPath(tick, 'order');
-  const holds = blocksFleetCommand(tick, order.kind, way);
+  const holds = blocksFleetCommand(tick, order.kind === 'move' ? 'move' : 'failover', way);
   const isTransient = holds.some((block) => ruleOf(block).isDoubt);
   // The command waits for the standby group and the routing to be read, because it would otherwise rebuild in place.
   const unread = holds.length > 0 ? [] : way.against.filter((block) => ruleOf(block).isDoubt);
@@ -189,17 +181,10 @@ const decideFleetCommand = (tick: PlanContext, order: OperatorCommand): PlanAndS
 };
 
 /** A planned switchover needs a healthy cluster. It never falls back to a rebuild, which would lose the data. */
-const blocksSwitchCommand = (
+const blocksSwitchover = (
   { policy, state, cluster, observation }: PlanContext,
-  kind: OperatorCommand['kind'],
   way: RecoveryPath,
 ): readonly SafetyBlock[] => {
-  // Without quorum, a graceful replacement cannot finish, so it must not block the command.
-  const retirement = activeGroupState(state).loss === null ? state.retirement : null;
-  const restart = restartsInProgress(state)[0] ?? null;
-  const busy = retirement ?? (kind === 'move' ? (inFlightOf(state) ?? restart) : null);
-  if (busy !== null) return [blockedBy('I1', `${busy.instanceId} is being removed`)];
-  if (kind !== 'move') return [];
   const { condition } = cluster;
   if (condition !== 'Quorate') {
     return [blockedBy('I3', `a planned switchover needs a healthy cluster, this one is ${condition}`)];
@@ -237,18 +222,12 @@ const blocksMemberCommand = (
   const { state } = tick;
   const { instanceId } = order;
   const kill = { kind: 'kill', instanceId, isCommanded: true } as const;
-  const leaving = state.evictions.find((each) => each.instanceId === instanceId);
-  const restart = order.kind === 'replace' ? restartsToAwait(state)[0] : undefined;
-  const busy = inFlightOf(state) ?? state.retirement ?? leaving ?? restart ?? null;
-  if (state.failover !== null) return [BUSY_FAILOVER];
-  if (order.kind === 'evict' && node !== undefined && awaitsOperator(tick, node)) {
+  if (order.kind === 'evict' && state.failover === null && node !== undefined && awaitsOperator(tick, node)) {
     const isBegun = evictionsOf(state).find(isSame(node))?.confirmedAtMs != null;
     return blocksFor(tick, { ...kill, purpose: isBegun ? 'nextStep' : 'eviction' });
   }
-  if (busy !== null) {
-    const reason = `${busy.instanceId} is being removed: try again when that is done`;
-    return [blockedBy('I1', reason, instanceId)];
-  }
+  const busy = blocksWhileBusy(state, order.kind === 'replace' ? 'replace' : 'evict', instanceId);
+  if (busy.length > 0) return busy;
   if (order.kind === 'replace' && node !== undefined && canStopGracefully(node)) {
     return blocksGracefulReplacement(tick, instanceId, true);
   }

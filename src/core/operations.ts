@@ -12,7 +12,7 @@ import type { Failover } from './model/stored/failover.ts';
 import type { Restart, WitnessedKill } from './model/stored/restart.ts';
 import { witnessedKillsOf } from './model/witnessed-kills.ts';
 
-interface Records {
+export interface Records {
   readonly failover: Failover;
   readonly eviction: Eviction;
   readonly restart: Restart;

@@ -40,10 +40,8 @@ import {
   type PlanContext,
   withBlocks,
 } from './model/actions.ts';
-import { restartsToAwait } from './model/application-remedies.ts';
 import { type Diagnosis, isEvictable } from './model/diagnosis.ts';
 import { inFlightOf } from './model/evictions.ts';
-import { isUnfinished } from './model/restarts.ts';
 import { activeGroupState, evictionsOf } from './model/state.ts';
 import { type Failover, PHASES_ALLOWING_EVICTION } from './model/stored/failover.ts';
 import { hasRecentFailures } from './model/stored/group.ts';
@@ -66,6 +64,7 @@ import { planTakeover } from './remediation/takeover.ts';
 import { blocksMajorityRestart, planMajorityRestart } from './remediation/triggers/hung-majority.ts';
 import { blocksOfBackOff, withAttemptsOf, withBackOff, withoutOldAttempts } from './safety/back-off.ts';
 import { blocksNewFence } from './safety/ghost.ts';
+import { waitsFor } from './safety/one-at-a-time.ts';
 import { blocksFor, withPermit } from './safety/permit.ts';
 import { withJoins } from './safety/rate-limit.ts';
 import { blocksAnyAction } from './safety/rules.ts';
@@ -285,7 +284,7 @@ const planNewEviction = (tick: PlanContext): PlanAndState | null => {
  */
 const planGracefulReplacement = (tick: PlanContext): PlanAndState => {
   const { state } = tick;
-  const isStopping = state.handover !== undefined || restartsToAwait(state).some(isUnfinished);
+  const isStopping = waitsFor(state, 'replacementStep') !== undefined;
   return isStopping && !['stop', 'undo'].includes(state.retirement?.phase ?? '')
     ? idlePlan(tick, state)
     : planReplacement(tick);

@@ -33,7 +33,7 @@ import {
   withCommandResult,
   withGroupState,
 } from '../model/state.ts';
-import { type Failover, type FailoverChange, isAutomatic, PHASES_BEFORE_SWITCH } from '../model/stored/failover.ts';
+import type { Failover, FailoverChange } from '../model/stored/failover.ts';
 import type { Loss } from '../model/stored/group.ts';
 import { mayFormOwnCluster } from '../remediation/operations/restart-begin.ts';
 import { ruleOf } from '../safety/names.ts';
@@ -404,10 +404,6 @@ export const begin = (
   const evictions = interrupted(state);
   return idlePlan(tick, { ...state, fence: failover.fence, failover, evictions, orders });
 };
-
-/** Whether the command `failover` can take over the failover in progress. */
-export const canBeForced = ({ failover }: State): boolean =>
-  failover?.path === 'move' && isAutomatic(failover) && PHASES_BEFORE_SWITCH.includes(failover.phase);
 
 /** An operator accepts the loss of an automatic failover, which then no longer waits for last copies or keeps them. */
 export const force = (tick: PlanContext, failover: Failover, orderId: string): PlanAndState => {

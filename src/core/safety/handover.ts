@@ -5,9 +5,8 @@
 
 import { departureOf } from '../facts/instance.ts';
 import { type Assessment, blockedBy, type SafetyBlock } from '../model/actions.ts';
-import { restartsToAwait } from '../model/application-remedies.ts';
 import type { MemberFacts } from '../model/derived-facts.ts';
-import { isUnfinished } from '../model/restarts.ts';
+import { waitsFor } from './one-at-a-time.ts';
 
 export const blocksHandover = (
   { state, facts, observation: { inventory, nowMs } }: Assessment,
@@ -18,17 +17,13 @@ export const blocksHandover = (
         .filter((each) => departureOf(each, inventory.value, nowMs) !== null)
         .map((each) => each.instanceId)
     : [];
-  const isRemoving =
-    state.evictions.some(({ evictedAtMs }) => evictedAtMs === null) ||
-    restartsToAwait(state).some(isUnfinished) ||
-    state.retirement?.phase === 'stop';
   const stays = facts.cluster.majority.some(
     (id) => !announced.includes(id) && facts.members.get(id)?.isHealthy === true,
   );
   const problems: readonly [boolean, SafetyBlock['rail'], string][] = [
     [!announced.includes(instanceId), 'I2', 'AWS has not announced its departure'],
     [!stays, 'I3', 'no healthy member would stay'],
-    [isRemoving, 'I1', 'another member is being removed'],
+    [waitsFor(state, 'handoverStop') !== undefined, 'I1', 'another member is being removed'],
   ];
   return problems.flatMap(([applies, rail, reason]) => (applies ? [blockedBy(rail, reason, instanceId)] : []));
 };

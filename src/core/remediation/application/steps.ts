@@ -8,13 +8,13 @@ import { type Assessment, blockedBy, type Member, type PlanContext, type SafetyB
 import { currentCountsOf } from '../../model/copies.ts';
 import { instanceIn } from '../../model/observation.ts';
 import { isSame } from '../../model/observed/identity.ts';
-import { isUnfinished, withRestart } from '../../model/restarts.ts';
+import { withRestart } from '../../model/restarts.ts';
 import { activeGroupState, type State } from '../../model/state.ts';
 import type { ApplicationRemedy } from '../../model/stored/application.ts';
 import { isConfirmedOut } from '../../model/stored/reversible-changes.ts';
 import { APPLICATION_FAILS, continuesOutage } from '../../model/symptoms.ts';
-import { awaitsTermination, operationsOf } from '../../operations.ts';
 import { blocksWithoutBackups } from '../../safety/last-copy.ts';
+import { waitsFor } from '../../safety/one-at-a-time.ts';
 import { isDeploying } from '../../safety/operator-intent.ts';
 import { blocksFor } from '../../safety/permit.ts';
 import { blocksTooManyRemedies, withTriedRemedy } from '../../safety/tried-remedies.ts';
@@ -148,17 +148,7 @@ export const drainEndOf = (
 /** One action at a time (I1). A step also waits until every member passes its probes, because its failure may be a symptom. */
 export const isFleetReady = ({ state, nodes }: Assessment, node: Member, step: Step): boolean =>
   nodes.every(({ facts }) => !facts.isListed || facts.isHealthy) &&
-  operationsOf(state).every((operation) => {
-    // The first member that is cured gets all requests, and may become a healthy target only once the next one helps.
-    if (operation.kind === 'restart')
-      return isSame(node)(operation.record)
-        ? step === 'spare' || !isUnfinished(operation.record)
-        : hasHelped(state) && !isUnfinished(operation.record);
-    // A spare whose check has not passed takes no member away.
-    if (operation.kind === 'replacement')
-      return step === 'restart' && (operation.record.awaitsCheck ?? state.evictions.some(isSame(operation.record)));
-    return operation.kind === 'witnessedKill' || operation.kind === 'refreshHold' || awaitsTermination(operation);
-  });
+  waitsFor(state, step === 'spare' ? 'applicationSpare' : 'applicationRestart', node.instanceId) === undefined;
 
 /** Whether most checks fail, and nothing that is known now keeps Quorate from restarting one of their members. */
 export const willRestartOne = (tick: Assessment): boolean => {

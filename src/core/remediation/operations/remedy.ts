@@ -9,51 +9,28 @@
 
 import { SHORT_DRAIN_MS } from '../../diagnosis/short-waits.ts';
 import { blockedPlan, idlePlan, type PlanAndState, type PlanContext, withBlocks } from '../../model/actions.ts';
-import { restartsToAwait } from '../../model/application-remedies.ts';
 import { isSame } from '../../model/observed/identity.ts';
-import { isUnfinished, unfinishedRestarts, withoutRestart, withRestart } from '../../model/restarts.ts';
+import { unfinishedRestarts, withoutRestart, withRestart } from '../../model/restarts.ts';
 import type { State } from '../../model/state.ts';
 import type { Restart } from '../../model/stored/restart.ts';
 import { describeDegradation } from '../../model/symptoms.ts';
-import { awaitsTermination, type Operation, operationsOf } from '../../operations.ts';
+import { waitsFor } from '../../safety/one-at-a-time.ts';
 import { blocksFor } from '../../safety/permit.ts';
 import { withTriedRemedy } from '../../safety/tried-remedies.ts';
 import { trackRestarts } from '../deregistered.ts';
 import { blocksRemedy, type Choice, chooseRemedy } from '../triggers/degraded-member.ts';
 import { beginEviction, beginEvictionAfterStop } from './eviction.ts';
-import { isFinishing } from './finishing.ts';
 import { evictionAfterStop } from './restart.ts';
 import { newRestart } from './restart-begin.ts';
 
 /** @param otherwise gives the plan if no remedy begins */
 export const planDegraded = (tick: PlanContext, otherwise: (tick: PlanContext) => PlanAndState): PlanAndState => {
   const choice = chooseRemedy(tick);
-  const isDue = choice !== null && !operationsOf(tick.state).some((each) => comesFirst(tick, each, choice));
+  const isDue = choice !== null && waitsFor(tick.state, 'remedy', choice.node.instanceId) === undefined;
   const blocks = isDue ? blocksRemedy(tick, choice) : [];
   if (isDue && blocks.length === 0 && failsNow(tick, choice)) return begin(tick, choice);
   const planned = otherwise(tick);
   return { ...planned, plan: withBlocks(planned.plan, blocks) };
-};
-
-/** Whether the remedy waits for this operation, under the one-action-at-a-time rule (I1). */
-const comesFirst = (tick: PlanContext, operation: Operation, choice: Choice): boolean => {
-  const { node } = choice;
-  switch (operation.kind) {
-    case 'witnessedKill':
-    case 'refreshHold':
-      return false;
-    case 'restart':
-      return isUnfinished(operation.record) && restartsToAwait(tick.state).includes(operation.record);
-    case 'replacement':
-      // A member that stalls its peers does not wait for its own spare.
-      return isSame(node)(operation.record)
-        ? ['stop', 'undo'].includes(operation.record.phase)
-        : !isFinishing(tick, operation.record);
-    case 'eviction':
-    case 'failover':
-    case 'handover':
-      return !awaitsTermination(operation);
-  }
 };
 
 const begin = (tick: PlanContext, choice: Choice): PlanAndState => {
@@ -95,7 +72,7 @@ export const reviewDrain = (given: PlanContext): PlanContext => {
   const tick = { ...given, state: withoutRestart(given.state, restart) };
   const choice = chooseRemedy(tick);
   if (choice === null || !isSame(restart)(choice.node)) return tick;
-  if (operationsOf(tick.state).some((each) => comesFirst(tick, each, choice))) return tick;
+  if (waitsFor(tick.state, 'remedy', restart.instanceId) !== undefined) return tick;
   if (blocksRemedy(tick, choice).length > 0) return tick;
   if (choice.node.degraded.isNetworkFault) return tick;
   if (!isDrainOver(tick, restart, choice) || !failsNow(tick, choice)) return given;

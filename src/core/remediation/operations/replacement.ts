@@ -37,6 +37,7 @@ import { activeGroupState, type State, withCommandResult, withGroupState, withNo
 import type { GracefulReplacement } from '../../model/stored/eviction.ts';
 import { DEFAULT_POLICY } from '../../policy.ts';
 import { blocksLastTarget } from '../../safety/last-target.ts';
+import { waitsFor } from '../../safety/one-at-a-time.ts';
 import { blocksReplacement, blocksSharedInstance } from '../../safety/operator-intent.ts';
 import { blocksFor, blocksRemoval } from '../../safety/permit.ts';
 import { blocksQuorumLoss } from '../../safety/quorum.ts';
@@ -49,7 +50,8 @@ import { isFinishing } from './finishing.ts';
 export const planReplacement = (tick: PlanContext): PlanAndState => {
   const { state, cluster, observation } = tick;
   if (state.retirement !== null) return continueReplacement(tick, state.retirement);
-  if (observation.nowMs < state.retireAfterMs || state.evictions.length > 0) return idlePlan(tick, state);
+  if (observation.nowMs < state.retireAfterMs || waitsFor(state, 'replacement') !== undefined)
+    return idlePlan(tick, state);
   const looping = crashLoopToReplace(tick);
   const node = looping ?? (cluster.condition === 'Quorate' ? nextToReplace(tick) : null);
   if (node === null) return idlePlan(tick, state);

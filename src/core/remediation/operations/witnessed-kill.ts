@@ -35,6 +35,7 @@ import { hasRecentFailures } from '../../model/stored/group.ts';
 import type { WitnessedKill } from '../../model/stored/restart.ts';
 import { withWitnessedKills, witnessedKillsOf } from '../../model/witnessed-kills.ts';
 import type { Policy } from '../../policy.ts';
+import { waitsFor } from '../../safety/one-at-a-time.ts';
 import { blocksFor } from '../../safety/permit.ts';
 import { withKillOf } from '../../safety/rate-limit.ts';
 import { hasSurvivingCopy } from '../../safety/surviving-copy.ts';
@@ -137,8 +138,7 @@ const mayKillAlone = (tick: PlanContext, node: Member): boolean => {
     node.facts.isSilentForBothProbers &&
     // The kill's newer fencing token would make the host refuse the start that follows the stop.
     !isBeingStopped(tick.policy, state, node.instanceId, tick.observation.nowMs) &&
-    state.evictions.every(({ evictedAtMs }) => evictedAtMs !== null) &&
-    (state.retirement ?? state.failover ?? state.handover ?? null) === null &&
+    waitsFor(state, 'witnessedKill') === undefined &&
     areBackupsInSync(activeGroupState(state)) &&
     areOthersHealthy(tick, node) &&
     blocksFor(tick, { kind: 'kill', purpose: 'eviction', instanceId: node.instanceId }).length === 0

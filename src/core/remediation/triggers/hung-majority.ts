@@ -22,6 +22,7 @@ import { isRestarting } from '../../model/restarts.ts';
 import { activeGroupState } from '../../model/state.ts';
 import { withWitnessedKills, witnessedKillsOf } from '../../model/witnessed-kills.ts';
 import { ruleOf } from '../../safety/names.ts';
+import { waitsFor } from '../../safety/one-at-a-time.ts';
 import { blocksFor } from '../../safety/permit.ts';
 import { isHostFit } from '../operations/restart-begin.ts';
 import {
@@ -93,7 +94,7 @@ const hungTogether = ({ policy, state, nodes, facts: { cluster } }: PlanContext)
   const missing = activeGroupState(state).seats.length - cluster.majority.length;
   const hasQuorum = cluster.majority.length >= quorumOf(activeGroupState(state).seats.length);
   const isBeyondEviction = !hasQuorum || hung.every(({ facts }) => !facts.isListed);
-  const isEvicted = hung.some((node) => state.evictions.some(isSame(node)));
+  const isEvicted = hung.some((node) => waitsFor(state, 'majorityRestart', node.instanceId) !== undefined);
   return missing > 1 && isBeyondEviction && !isEvicted && hung.some(({ facts }) => facts.isSilent) ? hung : [];
 };
 
