@@ -4,6 +4,7 @@ import { isSame } from '../model/observed/identity.ts';
 import { isUnfinished, unfinishedRestarts } from '../model/restarts.ts';
 import { evictionsOf, type State } from '../model/state.ts';
 import type { Degrading } from '../model/stored/degraded.ts';
+import { completesRemedy } from '../model/stored/eviction.ts';
 import { stallsPeers } from '../model/symptoms.ts';
 import type { Situation } from './problem.ts';
 
@@ -34,9 +35,7 @@ export const remediedMembersOf = (state: State): readonly Pick<Culprit, 'instanc
   ...unfinishedRestarts(state).filter(({ remedy }) => remedy !== undefined && stallsPeers(remedy.symptom)),
   ...evictionsOf(state).filter(
     (each) =>
-      each.begunBy === 'retirement' &&
-      each.evictedAtMs === null &&
-      state.summary?.degrading?.some(isSame(each)) === true,
+      completesRemedy(each) && each.evictedAtMs === null && state.summary?.degrading?.some(isSame(each)) === true,
   ),
 ];
 

@@ -1,8 +1,10 @@
 /** The operation that gets a message of its own. */
+
 import { forecastOf } from '../failover/forecast.ts';
 import { unfinishedRestarts } from '../model/restarts.ts';
 import { activeGroupState, evictionsOf, type State } from '../model/state.ts';
 import type { Eviction } from '../model/stored/eviction.ts';
+import { causeOf } from '../model/stored/eviction.ts';
 import type { Progress } from '../model/stored/history.ts';
 import { followsGracefulStop } from '../remediation/operations/eviction.ts';
 
@@ -23,9 +25,10 @@ export const progressOf = (state: State, isPlanned = false): Progress | null => 
     (each) => each.evictedAtMs === null && (isPlanned || each.confirmedAtMs !== null) && !isRoutine(state, each),
   );
   if (evictions.length > 0) {
-    const because = evictions.slice(0, 2).flatMap(({ instanceId, because: why, begunBy, orderId }) => {
-      if (begunBy === 'retirement') return `${instanceId} ${why ?? 'did not stop gracefully in time'}`;
-      const by = begunBy === 'tolerance' ? undefined : orders.find(({ id }) => id === orderId)?.by;
+    const because = evictions.slice(0, 2).flatMap((eviction) => {
+      const { instanceId, because: why, orderId } = eviction;
+      if (causeOf(eviction) === 'stop') return `${instanceId} did not stop gracefully in time`;
+      const by = causeOf(eviction) === 'command' ? orders.find(({ id }) => id === orderId)?.by : undefined;
       return [why === undefined ? [] : `${instanceId} ${why}`, by === undefined ? [] : `${by} requested it`].flat();
     });
     return { topic: 'eviction', instanceIds: evictions.map(({ instanceId }) => instanceId), because };

@@ -4,8 +4,10 @@ import { learnedGraceOf } from '../facts/grace.ts';
 import { isLeaving } from '../facts/instance.ts';
 import type { Observation } from '../model/observation.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
+import { isSame } from '../model/observed/identity.ts';
 import type { Instance } from '../model/observed/inventory.ts';
 import { evictionsOf, type State } from '../model/state.ts';
+import { causeOf } from '../model/stored/eviction.ts';
 import type { GroupState, MemberState } from '../model/stored/group.ts';
 import type { Policy } from '../policy.ts';
 
@@ -71,6 +73,6 @@ const wasBootObserved = (
 
 /** The instance is being replaced because it did not become healthy in time. */
 const wasEvictedWhileBooting = (instance: Instance, state: Pick<State, 'evictions'>, nodes: Nodes): boolean =>
-  evictionsOf(state).some(({ instanceId, begunBy }) => instanceId === instance.instanceId && begunBy === 'tolerance') &&
+  evictionsOf(state).some((each) => isSame(instance)(each) && causeOf(each) === 'failure') &&
   isLeaving(instance) &&
   nodes[instance.instanceId]?.hasWorked === false;

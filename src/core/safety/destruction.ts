@@ -6,7 +6,7 @@ import { instanceIn, inventoryOf } from '../model/observation.ts';
 import { type GroupColor, type InstanceId, isSame } from '../model/observed/identity.ts';
 import { isRestarting, restartOf } from '../model/restarts.ts';
 import type { State } from '../model/state.ts';
-import { isForNetworkFault } from '../model/stored/eviction.ts';
+import { causeOf, completesRemedy } from '../model/stored/eviction.ts';
 import { type Failover, PHASES_ALLOWING_EVICTION } from '../model/stored/failover.ts';
 import { isOverridden } from './gate.ts';
 
@@ -134,7 +134,7 @@ const purposeOf = (before: State, planned: State, kind: MemberKind, instanceId: 
   if (eviction === undefined) return retirement === null ? null : 'replacement';
   if (eviction.confirmedAtMs === null) return 'eviction';
   if (before.evictions.some(({ fence }) => fence === eviction.fence)) return 'nextStep';
-  if (eviction.begunBy !== 'retirement') return 'eviction';
-  if (isForNetworkFault(eviction)) return 'network';
+  if (!completesRemedy(eviction)) return 'eviction';
+  if (causeOf(eviction) === 'network') return 'network';
   return isRestarting(before, instanceId) ? 'degraded' : 'replacement';
 };

@@ -12,7 +12,7 @@ import { instanceIn } from '../model/observation.ts';
 import { isSame } from '../model/observed/identity.ts';
 import { isRestarting } from '../model/restarts.ts';
 import { evictionsOf, hostOf } from '../model/state.ts';
-import { evictionStepOf } from '../model/stored/eviction.ts';
+import { completesRemedy, evictionStepOf } from '../model/stored/eviction.ts';
 import { blocksReplacement } from './operator-intent.ts';
 
 export const blocksDuringRestart = (situation: Assessment, member: MemberFacts): readonly SafetyBlock[] => {
@@ -48,7 +48,7 @@ const isRemovedByQuorate = ({ state, observation }: Assessment, node: MemberFact
   const isFenced = fences.some((each) => isSame(node)(each) && each.hosts.every(({ wanted }) => wanted === 'fence'));
   if (isFenced && !isRestarting(state, node.instanceId)) return true;
   const eviction = evictionsOf(state).find(isSame(node));
-  if (eviction?.begunBy === 'retirement') return true;
+  if (eviction !== undefined && completesRemedy(eviction)) return true;
   const deadlineMs = (eviction && evictionStepOf(eviction, 'kill')?.deadlineMs) ?? 0;
   return deadlineMs >= changedAtMs && isPossiblyKilled(killStateOf(eviction, observation));
 };

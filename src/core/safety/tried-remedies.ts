@@ -11,6 +11,7 @@ import { isSame } from '../model/observed/identity.ts';
 import { activeGroupState, type State } from '../model/state.ts';
 import type { TriedRemedy } from '../model/stored/degraded.ts';
 import type { Eviction } from '../model/stored/eviction.ts';
+import { completesRemedy } from '../model/stored/eviction.ts';
 import { continuesOutage, type RemedyKind, type Symptom, stallsPeers } from '../model/symptoms.ts';
 import { seconds } from '../seconds.ts';
 import { incidentsOf } from './incidents.ts';
@@ -29,8 +30,8 @@ export const lastRemedyOn = ({ triedRemedies }: State, instanceId: InstanceId): 
   triedRemedies?.findLast(isSame({ instanceId }));
 
 /** The remedy whose stop this eviction completes, if any. */
-export const remedyBehind = (state: State, { instanceId, begunBy, orderId }: Eviction): TriedRemedy | undefined =>
-  begunBy === 'retirement' && orderId === null ? lastRemedyOn(state, instanceId) : undefined;
+export const remedyBehind = (state: State, eviction: Eviction): TriedRemedy | undefined =>
+  completesRemedy(eviction) && eviction.orderId === null ? lastRemedyOn(state, eviction.instanceId) : undefined;
 
 export const withTriedRemedy = (
   { state, facts, observation: { nowMs } }: Assessment,

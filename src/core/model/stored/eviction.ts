@@ -164,6 +164,19 @@ export const asUnconfirmed = (eviction: Eviction): Eviction => ({
   rungs: [],
 });
 
-/** Whether the victim loses packets or is one end of a cut link. Earlier versions finish such an eviction like one after a stop. */
-export const isForNetworkFault = ({ begunBy, because }: Pick<Eviction, 'begunBy' | 'because'>): boolean =>
-  begunBy === 'retirement' && because !== undefined;
+/**
+ * Why a member is evicted.
+ * - `failure`: it has failed for longer than its tolerance. A final check cancels only this kind.
+ * - `command`: an operator has requested it.
+ * - `network`: it loses packets, or is one end of a cut link. Earlier versions finish this kind like the next.
+ * - `stop`: Quorate's graceful stop has ended it, or has failed to.
+ */
+export type EvictionCause = 'failure' | 'command' | 'network' | 'stop';
+
+export const causeOf = ({ begunBy, because }: Pick<Eviction, 'begunBy' | 'because'>): EvictionCause => {
+  if (begunBy === 'retirement') return because === undefined ? 'stop' : 'network';
+  return begunBy === 'order' ? 'command' : 'failure';
+};
+
+/** The eviction completes a replacement, or the remedy for a degraded member. */
+export const completesRemedy = ({ begunBy }: Eviction): boolean => begunBy === 'retirement';

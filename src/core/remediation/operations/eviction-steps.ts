@@ -27,6 +27,7 @@ import type { CommandStatus } from '../../model/observed/commands.ts';
 import { targetOf } from '../../model/observed/identity.ts';
 import type { Instance } from '../../model/observed/inventory.ts';
 import {
+  causeOf,
   type Eviction,
   type EvictionStep,
   type EvictionStepName,
@@ -169,7 +170,7 @@ const wait = (eviction: Eviction, { fence }: Pick<EvictionContext, 'fence'>): Ev
  * fencing it, or an operator or a graceful replacement began the eviction: it then continues in any case.
  */
 export const needsFinalCheck = (eviction: Eviction, context: EvictionContext): boolean =>
-  eviction.begunBy === 'tolerance' && isDiagnosisOutdated(eviction, context);
+  causeOf(eviction) === 'failure' && isDiagnosisOutdated(eviction, context);
 
 export const isDiagnosisOutdated = (
   { confirmedAtMs }: Eviction,
@@ -184,7 +185,7 @@ export const firstEvictionSteps = (before: Eviction, context: EvictionContext): 
   const { policy, fence, nowMs } = context;
   const opened = beginStep(before, 'deregister', nowMs, nowMs);
   const eviction = beginStep(opened, 'kill', nowMs, nowMs + policy.killDeadlineMs);
-  const lastLook = before.begunBy === 'tolerance';
+  const lastLook = causeOf(before) === 'failure';
   const step = { eviction, fence, acts: firstActs(eviction, context), lastLook, reason: 'evict' };
   // If the kill is not expected to take the victim out of the cluster, the fence starts at the same time.
   return context.hostSilent || (context.losesPackets && !context.endsInRestart) ? withFence(step, context) : step;
@@ -242,7 +243,7 @@ const isKillResultAwaited = (eviction: Eviction, { fence, endsInRestart, nowMs }
   const kill = evictionStepOf(eviction, 'kill');
   if (kill === undefined || kill.outcome === 'failed') return false;
   if (endsInRestart) return nowMs < kill.deadlineMs + KILL_RESULT_MS;
-  return kill.outcome !== 'done' && eviction.begunBy !== 'order' && fence === null && nowMs < kill.deadlineMs;
+  return kill.outcome !== 'done' && causeOf(eviction) !== 'command' && fence === null && nowMs < kill.deadlineMs;
 };
 
 /** The exit code of a host that received a command after its deadline (infra/host/command-guard.sh). */

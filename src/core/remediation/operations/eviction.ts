@@ -25,11 +25,11 @@ import { withRestart } from '../../model/restarts.ts';
 import { activeGroupState, type State, withCommandResult, withNode } from '../../model/state.ts';
 import {
   asUnconfirmed,
+  causeOf,
   commandInFlight,
   type Eviction,
   evictionStepOf,
   type Fence,
-  isForNetworkFault,
 } from '../../model/stored/eviction.ts';
 import type { WitnessedKill } from '../../model/stored/restart.ts';
 import { isConfirmedOut } from '../../model/stored/reversible-changes.ts';
@@ -63,8 +63,8 @@ type Origin = Pick<Eviction, 'begunBy' | 'orderId' | 'isRestart' | 'because'>;
  * plans the first steps.
  */
 export const beginEviction = (tick: PlanContext, node: Diagnosis, how: Origin): PlanAndState => {
-  const reason = how.begunBy === 'tolerance' || isForNetworkFault(how) ? 'evict' : `evict, by ${how.begunBy}`;
-  const state = how.begunBy === 'order' ? withoutAttempts(tick.state, node.instanceId) : tick.state;
+  const reason = ['failure', 'network'].includes(causeOf(how)) ? 'evict' : `evict, by ${how.begunBy}`;
+  const state = causeOf(how) === 'command' ? withoutAttempts(tick.state, node.instanceId) : tick.state;
   return evict({ ...tick, state }, recordOf(tick, node, how), reason);
 };
 
@@ -128,7 +128,7 @@ const recordOf = (tick: PlanContext, node: Diagnosis, how: Origin): Eviction => 
     ...targetOf(node),
     ...diagnosisOf(node, nowMs),
     startedAtMs: nowMs,
-    confirmedAtMs: how.begunBy === 'tolerance' ? null : nowMs,
+    confirmedAtMs: causeOf(how) === 'failure' ? null : nowMs,
     evictedAtMs: null,
     ...how,
     ...(wasOutBefore(tick, node.instanceId) && { wasOut: true }),
@@ -153,7 +153,7 @@ const evict = (tick: PlanContext, eviction: Eviction, reason: string): PlanAndSt
   const { isGone, listed, peers } = context;
   // Only a fence can remove a terminated master. Without one, its eviction would end and begin again in every tick.
   const isFutile = isGone && listed === true && peers.isMaster && peers.unknownMembers.length > 0;
-  if (isFutile && eviction.begunBy === 'tolerance') return idlePlan(tick, tick.state);
+  if (isFutile && causeOf(eviction) === 'failure') return idlePlan(tick, tick.state);
   return isGone
     ? planOfStep(tick, nextEvictionStep(confirmed(eviction, tick), context))
     : planOfStep(tick, { ...firstEvictionSteps(eviction, context), reason });
@@ -237,7 +237,7 @@ export const planEviction = (tick: PlanContext, eviction: Eviction): PlanAndStat
 
 /** A final check cannot show a network fault. So an eviction that was held up ends if its victim is unharmed, and no longer degraded. */
 const hasNetworkRecovered = (tick: PlanContext, eviction: Eviction, context: EvictionContext, node: Member): boolean =>
-  isForNetworkFault(eviction) &&
+  causeOf(eviction) === 'network' &&
   tick.holds.length === 0 &&
   isDiagnosisOutdated(eviction, context) &&
   evictionStepOf(eviction, 'replace') === undefined &&
@@ -259,8 +259,8 @@ const planIfDetached = (
   isReplacing: boolean,
 ): PlanAndState | null => {
   const { state, cluster, observation } = tick;
-  const { begunBy, instanceId, evictedAtMs } = eviction;
-  if (begunBy === 'order' || instance === null || !isDetached(instance)) return null;
+  const { instanceId, evictedAtMs } = eviction;
+  if (causeOf(eviction) === 'command' || instance === null || !isDetached(instance)) return null;
   const end = (detail: string): PlanAndState => idlePlan(tick, endEviction(state, observation, eviction, detail));
   // While a fence is in progress, a peer that still lists the victim does not show that it has recovered: member lists
   // take a moment to reflect a new fence. Ending the eviction now would lift that fence.
@@ -317,11 +317,11 @@ const asRestart = (tick: PlanContext, eviction: Eviction, node: Member): State =
 };
 
 /** Whether the host refused the kill because a newer process is running, and no later step has begun. */
-const isRestarted = ({ begunBy, rungs }: Eviction, { command }: EvictionContext): boolean =>
-  begunBy === 'tolerance' &&
+const isRestarted = (eviction: Eviction, { command }: EvictionContext): boolean =>
+  causeOf(eviction) === 'failure' &&
   command?.status === 'failed' &&
   command.exitCode === NEWER_PROCESS &&
-  rungs.every(({ rung }) => rung === 'deregister' || rung === 'kill');
+  eviction.rungs.every(({ rung }) => rung === 'deregister' || rung === 'kill');
 
 /** In a crash loop every process is newer than the kill. Once the grace has ended, the instance is replaced without one. */
 const hasUsedUpGrace = ({ facts, observation }: PlanContext, { instanceId }: Eviction): boolean => {
@@ -334,7 +334,7 @@ const hasUsedUpGrace = ({ facts, observation }: PlanContext, { instanceId }: Evi
  * replaced, the fence would only keep the next process out of the cluster.
  */
 const hasRebootedBehindFence = ({ state }: PlanContext, eviction: Eviction, context: EvictionContext): boolean =>
-  eviction.begunBy === 'tolerance' &&
+  causeOf(eviction) === 'failure' &&
   context.fence !== null &&
   context.listed === false &&
   mayLiftFence(context) &&
@@ -418,8 +418,9 @@ const resume = (tick: PlanContext, eviction: Eviction): PlanAndState => {
  * Whether a safety rule forbids destroying the victim, to protect its data or to give it time to restart. Such a block
  * may last for minutes.
  */
-const isProtected = (tick: PlanContext, { begunBy }: Eviction, { instanceId, facts }: Member): boolean =>
-  begunBy !== 'order' && [...blocksDestruction(tick, instanceId), ...blocksDroppedMember(tick, facts)].length > 0;
+const isProtected = (tick: PlanContext, eviction: Eviction, { instanceId, facts }: Member): boolean =>
+  causeOf(eviction) !== 'command' &&
+  [...blocksDestruction(tick, instanceId), ...blocksDroppedMember(tick, facts)].length > 0;
 
 /** Ends the eviction. The member is registered again when it is healthy and in the cluster. */
 const awaitRejoin = (tick: PlanContext, eviction: Eviction, node: Member): PlanAndState =>

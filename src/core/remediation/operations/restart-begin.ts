@@ -9,7 +9,7 @@ import { instanceIn } from '../../model/observation.ts';
 import { type InstanceId, type InstanceRef, isSame, targetOf } from '../../model/observed/identity.ts';
 import { isRestarting, isUnfinished, restartOf, withRestart } from '../../model/restarts.ts';
 import { activeGroupState, hostOf, type State } from '../../model/state.ts';
-import { type Eviction, evictionStepOf } from '../../model/stored/eviction.ts';
+import { causeOf, type Eviction, evictionStepOf } from '../../model/stored/eviction.ts';
 import type { Restart } from '../../model/stored/restart.ts';
 import { isTrial } from '../../model/symptoms.ts';
 import { isDeploying } from '../../safety/operator-intent.ts';
@@ -59,12 +59,12 @@ const haveLaunchesFailed = ({ failedLaunches, kills }: State, instanceId: Instan
  */
 export const endsInRestart = (situation: Assessment, eviction: Eviction): boolean => {
   const { policy, state, nodes, facts } = situation;
-  const { instanceId, condition, begunBy, isRestart } = eviction;
+  const { instanceId, condition, isRestart } = eviction;
   // A kill that did not help is made good without `policy.restart`: the instance was not at fault, and its member is back
   // minutes before a new one would be.
   const mayRestart = policy.restart === true || wasKilledInVain(situation, instanceId);
   const mayHelp = !wasRestarted(state, instanceId) && !losesPackets(activeGroupState(state).nodes[instanceId] ?? {});
-  const isWanted = isRestart === true || (mayRestart && begunBy === 'tolerance' && mayHelp);
+  const isWanted = isRestart === true || (mayRestart && causeOf(eviction) === 'failure' && mayHelp);
   return (
     isWanted &&
     condition !== 'Island' &&
