@@ -64,9 +64,9 @@ import { planTakeover } from './remediation/takeover.ts';
 import { blocksMajorityRestart, planMajorityRestart } from './remediation/triggers/hung-majority.ts';
 import { blocksOfBackOff, withAttemptsOf, withBackOff, withoutOldAttempts } from './safety/back-off.ts';
 import { blocksNewFence } from './safety/ghost.ts';
+import { withJoins } from './safety/limits.ts';
 import { waitsFor } from './safety/one-at-a-time.ts';
 import { blocksFor, withPermit } from './safety/permit.ts';
-import { withJoins } from './safety/rate-limit.ts';
 import { blocksAnyAction } from './safety/rules.ts';
 
 /** Plans this tick's actions, and checks every destructive one against the safety rules (safety/permit.ts). */

@@ -18,7 +18,7 @@ import { withReplacementOutcome } from './remediation/operations/replacement.ts'
 import { withWitnessedOutcome } from './remediation/operations/witnessed-kill.ts';
 import { withRegistrationOutcomes } from './remediation/reversible/registrations.ts';
 import { withScheduleOutcome } from './remediation/reversible/suspension-records.ts';
-import { withKill } from './safety/rate-limit.ts';
+import { withKill } from './safety/limits.ts';
 
 /** @param policy sets how long the kill history is kept for the rate limit */
 export const recordOutcome = (policy: Policy, state: State, outcome: PlanOutcome, nowMs: number): State => {

@@ -31,9 +31,9 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     name: 'rate-limit',
     fault: 'the rate limit is off by one',
-    file: 'src/core/safety/rate-limit.ts',
-    from: 'recent.length < max',
-    to: 'recent.length <= max',
+    file: 'src/core/safety/limits.ts',
+    from: 'endsMs.length < max',
+    to: 'endsMs.length <= max',
     caughtBy: 'test/unit/core/safety',
   },
   {

@@ -31,10 +31,10 @@ import { blocksForeignOrKept, blocksGroupWithTraffic } from './group.ts';
 import { blocksHandover } from './handover.ts';
 import { blocksWithoutBackups, isFencedOut } from './last-copy.ts';
 import { blocksLastTarget } from './last-target.ts';
+import { blocksOverRateLimit } from './limits.ts';
 import { blocksKept, blocksReplacement, blocksSetAside, blocksSharedInstance } from './operator-intent.ts';
 import { blocksForeignTarget } from './ownership.ts';
 import { blocksQuorumLoss, type Removal } from './quorum.ts';
-import { blocksOverRateLimit } from './rate-limit.ts';
 import { blocksDuringReplication } from './replication.ts';
 import { blocksUselessKill } from './restart-grace.ts';
 import { blocksAnyAction } from './rules.ts';
@@ -136,7 +136,7 @@ const RESTART: readonly Rule[] = [
   (situation, member) => blocksByGate(situation, member).map(withoutOverride),
 ];
 /**
- * The rules for stopping a degraded member, or for killing one whose network fails. tried-remedies.ts has its rate limit,
+ * The rules for stopping a degraded member, or for killing one whose network fails. limits.ts has its rate limit,
  * which applies when a remedy begins.
  */
 const DEGRADED: readonly Rule[] = [

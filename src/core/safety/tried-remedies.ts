@@ -1,20 +1,12 @@
-/**
- * The remedy check (I14) and the rate limit (I9) for degraded members. Their remedies count together with the kills,
- * but never use up the limit for evicting a hung member.
- */
+/** The remedy check (I14) for degraded members, and the record of their remedies. */
 
 import { spentShareOf } from '../diagnosis/degradation.ts';
 import { operationOn } from '../facts/operation.ts';
 import { type Assessment, blockedBy, type Diagnosed, type SafetyBlock } from '../model/actions.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
-import { isSame } from '../model/observed/identity.ts';
 import { activeGroupState, type State } from '../model/state.ts';
 import type { TriedRemedy } from '../model/stored/degraded.ts';
-import type { Eviction } from '../model/stored/eviction.ts';
-import { completesRemedy } from '../model/stored/eviction.ts';
-import { continuesOutage, type RemedyKind, type Symptom, stallsPeers } from '../model/symptoms.ts';
-import { seconds } from '../seconds.ts';
-import { incidentsOf } from './incidents.ts';
+import { type RemedyKind, type Symptom, stallsPeers } from '../model/symptoms.ts';
 import { SYMPTOM_GONE_AFTER_MS } from './remedy.ts';
 
 /** A symptom has appeared on a member that has spent this share of its budget. A hot key may stay only until a restart ends. */
@@ -25,13 +17,6 @@ const isOpen = ({ seenAtMs }: TriedRemedy, nowMs: number): boolean => nowMs - se
 
 const openRemedyFor = ({ state, observation }: Assessment, symptom: Symptom): TriedRemedy | undefined =>
   state.triedRemedies?.findLast((each) => each.symptom === symptom && isOpen(each, observation.nowMs));
-
-export const lastRemedyOn = ({ triedRemedies }: State, instanceId: InstanceId): TriedRemedy | undefined =>
-  triedRemedies?.findLast(isSame({ instanceId }));
-
-/** The remedy whose stop this eviction completes, if any. */
-export const remedyBehind = (state: State, eviction: Eviction): TriedRemedy | undefined =>
-  completesRemedy(eviction) && eviction.orderId === null ? lastRemedyOn(state, eviction.instanceId) : undefined;
 
 export const withTriedRemedy = (
   { state, facts, observation: { nowMs } }: Assessment,
@@ -82,42 +67,4 @@ export const blocksMovedSymptom = (
   if (remedy?.movedTo === undefined) return [];
   const tried = `${remedy.instanceId} was ${remedy.kind === 'replacement' ? 'replaced' : 'restarted'}`;
   return [blockedBy('I14', `after ${tried}, the same symptom appeared on ${remedy.movedTo}`, instanceId)];
-};
-
-/**
- * One member's remedies count as one incident. For applications each outage is one, whichever members it concerns.
- * @param isCounted given for the remedy of an application: whether it belongs to an outage that is already counted
- */
-export const blocksTooManyRemedies = (
-  { policy, state, facts, observation: { nowMs } }: Assessment,
-  instanceId: InstanceId,
-  isCounted?: boolean,
-): readonly SafetyBlock[] => {
-  const { triedRemedies = [] } = state;
-  const kills = state.kills.filter(({ isFailedLaunch }) => isFailedLaunch !== true);
-  const blocksAt = (
-    max: number,
-    windowMs: number,
-    of: string,
-    counted: readonly { readonly atMs: number }[],
-  ): readonly SafetyBlock[] => {
-    const endsMs = counted.map(({ atMs }) => atMs + windowMs).filter((endMs) => endMs > nowMs);
-    const reason = `the limit for ${of} is reached (${max} in ${seconds(windowMs)})`;
-    return endsMs.length < max ? [] : [blockedBy('I9', reason, instanceId, endsMs.toSorted((a, b) => b - a)[max - 1])];
-  };
-  const onePerMember = <T extends { readonly instanceId: InstanceId }>(all: readonly T[]): readonly T[] => [
-    ...new Map(all.map((each) => [each.instanceId, each])).values(),
-  ];
-  const slot = facts.members.get(instanceId)?.slot ?? NaN;
-  const ofSlot = [...kills, ...triedRemedies].filter((each) => each.seat === slot && each.instanceId !== instanceId);
-  const goesOn = isCounted ?? nowMs - (lastRemedyOn(state, instanceId)?.atMs ?? -Infinity) < policy.fleetBudgetWindowMs;
-  const incidents = [
-    ...incidentsOf(kills),
-    ...onePerMember(triedRemedies.filter(({ symptom }) => stallsPeers(symptom))),
-    ...triedRemedies.filter(({ symptom, kind }) => !stallsPeers(symptom) && !continuesOutage(kind)),
-  ];
-  return [
-    ...blocksAt(policy.seatKillsMax, policy.seatBudgetWindowMs, `member slot ${slot}`, onePerMember(ofSlot)),
-    ...blocksAt(policy.fleetKillsMax, policy.fleetBudgetWindowMs, 'the fleet', goesOn ? [] : incidents),
-  ];
 };

@@ -21,7 +21,7 @@ export type Attempt = DataOf<typeof Attempt>;
 
 /**
  * How many instances were evicted without ever having joined the cluster, and when the last one was. The count is reset
- * when a member joins (safety/rate-limit.ts).
+ * when a member joins (safety/limits.ts).
  */
 export const FailedLaunches = v.looseObject({
   count: v.number(),

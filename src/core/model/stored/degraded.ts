@@ -15,7 +15,7 @@ export const FailingTime = v.looseObject({
 });
 export type FailingTime = DataOf<typeof FailingTime>;
 
-/** A remedy that a degraded member got, for the remedy check and the rate limit (safety/tried-remedies.ts). */
+/** A remedy that a degraded member got, for the remedy check and the rate limit (model/past-remedies.ts). */
 export const TriedRemedy = v.looseObject({
   instanceId: InstanceId,
   /** A `Symptom`. */

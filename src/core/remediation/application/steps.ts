@@ -14,10 +14,11 @@ import type { ApplicationRemedy } from '../../model/stored/application.ts';
 import { isConfirmedOut } from '../../model/stored/reversible-changes.ts';
 import { APPLICATION_FAILS, continuesOutage } from '../../model/symptoms.ts';
 import { blocksWithoutBackups } from '../../safety/last-copy.ts';
+import { blocksTooManyRemedies } from '../../safety/limits.ts';
 import { waitsFor } from '../../safety/one-at-a-time.ts';
 import { isDeploying } from '../../safety/operator-intent.ts';
 import { blocksFor } from '../../safety/permit.ts';
-import { blocksTooManyRemedies, withTriedRemedy } from '../../safety/tried-remedies.ts';
+import { withTriedRemedy } from '../../safety/tried-remedies.ts';
 import { blocksGracefulReplacement, newReplacement } from '../operations/replacement.ts';
 import { isHostFit, newRestart, wasRestarted } from '../operations/restart-begin.ts';
 import {

@@ -21,6 +21,7 @@ import { withEviction, withoutEviction } from '../../model/evictions.ts';
 import { instanceIn, type Observation } from '../../model/observation.ts';
 import { type InstanceId, isSame, targetOf } from '../../model/observed/identity.ts';
 import { isDetached, isInOwnStandby, isReused } from '../../model/observed/inventory.ts';
+import { remedyBehind } from '../../model/past-remedies.ts';
 import { withRestart } from '../../model/restarts.ts';
 import { activeGroupState, type State, withCommandResult, withNode } from '../../model/state.ts';
 import {
@@ -40,7 +41,6 @@ import { blocksDestruction } from '../../safety/gate.ts';
 import { blocksEvictionUnderWay, blocksFor } from '../../safety/permit.ts';
 import { symptomOf } from '../../safety/remedy.ts';
 import { blocksDroppedMember } from '../../safety/stale-member.ts';
-import { remedyBehind } from '../../safety/tried-remedies.ts';
 import { withSparedMember } from '../reversible/registrations.ts';
 import {
   type EvictionContext,

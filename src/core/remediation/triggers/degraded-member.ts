@@ -6,10 +6,12 @@
 import { CURRENT_MS } from '../../diagnosis/degradation.ts';
 import { blockedBy, type Member, type PlanContext, type SafetyBlock } from '../../model/actions.ts';
 import { isEvictable } from '../../model/diagnosis.ts';
+import { lastRemedyOn } from '../../model/past-remedies.ts';
 import { activeGroupState } from '../../model/state.ts';
 import { type Degradation, stallsPeers } from '../../model/symptoms.ts';
+import { blocksTooManyRemedies } from '../../safety/limits.ts';
 import { blocksFor } from '../../safety/permit.ts';
-import { blocksMovedSymptom, blocksTooManyRemedies, lastRemedyOn } from '../../safety/tried-remedies.ts';
+import { blocksMovedSymptom } from '../../safety/tried-remedies.ts';
 import { isDegradedAlone } from '../early-drain.ts';
 import { isHostFit, wasRestarted } from '../operations/restart-begin.ts';
 

@@ -6,7 +6,7 @@ import type { Inventory } from '../../../../src/core/model/observed/inventory.ts
 import { activeGroupState } from '../../../../src/core/model/state.ts';
 import { tickOf } from '../../../../src/core/plan.ts';
 import { isStableAgain, mayDrainEarly } from '../../../../src/core/remediation/early-drain.ts';
-import { withKillOf } from '../../../../src/core/safety/rate-limit.ts';
+import { withKillOf } from '../../../../src/core/safety/limits.ts';
 import { all, type Change, memory, node, observed, state, thirdInstance } from '../../../support/core/changes.ts';
 import { failoverTo } from '../../../support/core/failover.ts';
 import { crossing, instance, inventoryOf, T0 } from '../../../support/core/observations.ts';

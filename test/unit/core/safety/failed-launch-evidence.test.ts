@@ -6,8 +6,8 @@ import type { Instance, Inventory } from '../../../../src/core/model/observed/in
 import type { State } from '../../../../src/core/model/state.ts';
 import type { GroupState } from '../../../../src/core/model/stored/group.ts';
 import type { Policy } from '../../../../src/core/policy.ts';
+import { withKill, withKillOf } from '../../../../src/core/safety/limits.ts';
 import { blocksRemoval } from '../../../../src/core/safety/permit.ts';
-import { withKill, withKillOf } from '../../../../src/core/safety/rate-limit.ts';
 import {
   all,
   type Change,

@@ -8,8 +8,8 @@ import type { GracefulReplacement } from '../../../../src/core/model/stored/evic
 import type { Restart } from '../../../../src/core/model/stored/restart.ts';
 import { destructionOf } from '../../../../src/core/safety/destruction.ts';
 import { blocksLastTarget } from '../../../../src/core/safety/last-target.ts';
+import { withKill } from '../../../../src/core/safety/limits.ts';
 import { blocksEvictionUnderWay, blocksFor, blocksRemoval } from '../../../../src/core/safety/permit.ts';
-import { withKill } from '../../../../src/core/safety/rate-limit.ts';
 import {
   all,
   type Change,

@@ -10,68 +10,106 @@
  * the same instance does not count.
  * - Only kills of members that had joined count. Failed launches have an exponential back-off, which ends when any
  * member joins.
+ * - Remedies for degraded members count together with the kills, but never use up the limit for evicting a hung member.
  */
 
 import { isServiceDown } from '../diagnosis/host-reports.ts';
 import { hasJoined } from '../facts/membership.ts';
 import { type Assessment, blockedBy, blockedUnlessEvicted, type SafetyBlock, withOverride } from '../model/actions.ts';
 import type { MemberFacts } from '../model/derived-facts.ts';
+import type { InstanceId } from '../model/observed/identity.ts';
+import type { PastRemedy } from '../model/past-remedies.ts';
+import { lastRemedyOn, pastRemediesOf, remedyBehind } from '../model/past-remedies.ts';
 import { activeGroupState, hostOf, type State } from '../model/state.ts';
-import { type Eviction, evictionStepOf, type Kill } from '../model/stored/eviction.ts';
+import { type Eviction, evictionStepOf } from '../model/stored/eviction.ts';
 import type { Policy } from '../policy.ts';
 import { seconds } from '../seconds.ts';
-import { incidentsOf, isSameIncident } from './incidents.ts';
 import type { Removal } from './quorum.ts';
-import { remedyBehind } from './tried-remedies.ts';
+
+interface Limit {
+  readonly max: number;
+  readonly windowMs: number;
+  readonly describe: (count: number) => string;
+}
+
+const blocksAt = (
+  { observation: { nowMs } }: Assessment,
+  instanceId: InstanceId,
+  counted: readonly PastRemedy[],
+  { max, windowMs, describe }: Limit,
+): readonly SafetyBlock[] => {
+  const endsMs = counted.map(({ atMs }) => atMs + windowMs).filter((endMs) => endMs > nowMs);
+  if (endsMs.length < max) return [];
+  return [blockedBy('I9', describe(endsMs.length), instanceId, endsMs.toSorted((a, b) => b - a)[max - 1])];
+};
+
+const ofSlot = (past: readonly PastRemedy[], slot: number | null, instanceId: InstanceId): readonly PastRemedy[] =>
+  past.filter((each) => slot !== null && each.slot === slot && each.instanceId !== instanceId);
 
 export const blocksOverRateLimit = (
   situation: Assessment,
   member: MemberFacts,
   { isOrdered = false }: Removal,
 ): readonly SafetyBlock[] => {
-  const { policy, state, observation } = situation;
-  const { instanceId, slot: seat } = member;
+  const { policy, state } = situation;
+  const { instanceId, slot, suspicion } = member;
   // The limit does not apply to a `Ghost`: its instance is already gone, so evicting it kills no process.
   if (member.condition === 'Ghost') return [];
-  const { nowMs } = observation;
-  const counted = state.kills.filter(({ isFailedLaunch }) => isFailedLaunch !== true);
-  const incidents = incidentsOf(counted);
-  const sinceMs = member.suspicion?.sinceMs;
-  const isSame = isSameIncident(incidents.at(-1), sinceMs);
-  const skipsCooldown = isSame || member.isConfirmed;
-  const others = isSame ? incidents.slice(0, -1) : incidents;
-  const bySeat = counted.filter((kill) => seat !== null && kill.seat === seat && kill.instanceId !== instanceId);
-  const blocksAtLimit = (
-    kills: readonly Kill[],
+  const kills = pastRemediesOf(state).filter(({ isKill }) => isKill);
+  const incidents = kills.filter(({ isIncident }) => isIncident);
+  const goesOn = (suspicion?.sinceMs ?? Infinity) <= (kills.at(-1)?.atMs ?? 0);
+  const blocks = (
+    counted: readonly PastRemedy[],
     max: number,
     windowMs: number,
     why: string,
   ): readonly SafetyBlock[] => {
-    const recent = kills
-      .map(({ atMs }) => atMs)
-      .filter((atMs) => nowMs - atMs < windowMs)
-      .sort((a, b) => a - b);
-    if (recent.length < max) return [];
-    const nextToExpireMs = recent[recent.length - max];
-    const untilMs = nextToExpireMs === undefined ? null : nextToExpireMs + windowMs;
-    const killed = recent.length === 1 ? '1 kill' : `${recent.length} kills`;
-    const reason = `${killed} in the last ${seconds(windowMs)}: ${why}`;
-    return [blockedBy('I9', reason, instanceId, untilMs)];
+    const describe = (count: number): string =>
+      `${count === 1 ? '1 kill' : `${count} kills`} in the last ${seconds(windowMs)}: ${why}`;
+    return blocksAt(situation, instanceId, counted, { max, windowMs, describe });
   };
-  const ofSeat = `the limit for member slot ${seat} is reached`;
   // A limit of 0 forbids all kills, including those that an operator commands.
   const mayOrder = policy.fleetKillsMax > 0;
-  const ofFleet = blocksAtLimit(
-    others,
+  const ofFleet = blocks(
+    goesOn ? incidents.slice(0, -1) : incidents,
     policy.fleetKillsMax,
     policy.fleetBudgetWindowMs,
     'the limit for the fleet is reached',
-  ).map((block) => (mayOrder ? withOverride(block, sinceMs === undefined ? 'replace' : 'evict') : block));
+  ).map((block) => (mayOrder ? withOverride(block, suspicion === null ? 'replace' : 'evict') : block));
+  const why = `the limit for member slot ${slot} is reached`;
   return [
-    ...blocksAtLimit(bySeat, policy.seatKillsMax, policy.seatBudgetWindowMs, ofSeat),
+    ...blocks(ofSlot(kills, slot, instanceId), policy.seatKillsMax, policy.seatBudgetWindowMs, why),
     ...(isOrdered && mayOrder ? [] : ofFleet),
-    ...blocksAtLimit(skipsCooldown ? [] : incidents, 1, policy.cooldownMs, 'the cooldown is running'),
+    ...blocks(goesOn || member.isConfirmed ? [] : incidents, 1, policy.cooldownMs, 'the cooldown is running'),
     ...(isOrdered ? [] : blocksFailedLaunch(situation, member)),
+  ];
+};
+
+/** @param isCounted given for the remedy of an application: whether it belongs to an outage that is already counted */
+export const blocksTooManyRemedies = (
+  situation: Assessment,
+  instanceId: InstanceId,
+  isCounted?: boolean,
+): readonly SafetyBlock[] => {
+  const { policy, state, facts, observation } = situation;
+  const past = pastRemediesOf(state);
+  const blocks = (
+    counted: readonly PastRemedy[],
+    max: number,
+    windowMs: number,
+    of: string,
+  ): readonly SafetyBlock[] => {
+    const describe = (): string => `the limit for ${of} is reached (${max} in ${seconds(windowMs)})`;
+    return blocksAt(situation, instanceId, counted, { max, windowMs, describe });
+  };
+  const slot = facts.members.get(instanceId)?.slot ?? null;
+  const onePerMember = [...new Map(ofSlot(past, slot, instanceId).map((each) => [each.instanceId, each])).values()];
+  const lastAtMs = lastRemedyOn(state, instanceId)?.atMs ?? -Infinity;
+  const goesOn = isCounted ?? observation.nowMs - lastAtMs < policy.fleetBudgetWindowMs;
+  const incidents = goesOn ? [] : past.filter(({ isIncident }) => isIncident);
+  return [
+    ...blocks(onePerMember, policy.seatKillsMax, policy.seatBudgetWindowMs, `member slot ${slot}`),
+    ...blocks(incidents, policy.fleetKillsMax, policy.fleetBudgetWindowMs, 'the fleet'),
   ];
 };
 
