@@ -1,19 +1,9 @@
 /** Helpers for the operations that send a command to a host through SSM. */
-import type { Action, PlanContext } from '../model/actions.ts';
+import type { PlanContext } from '../model/actions.ts';
 import type { Observation } from '../model/observation.ts';
-import { type InstanceRef, targetOf } from '../model/observed/identity.ts';
 
 /** A host refuses a command that is older than this. SSM dispatches a command and reports its result in 3 s; a busy host takes longer. */
 export const COMMAND_EXPIRY_MS = 15_000;
-
-/** Stops a member gracefully. */
-export const stopAction = ({ policy, observation }: PlanContext, member: InstanceRef, fence: number): Action => ({
-  kind: 'stop',
-  target: targetOf(member),
-  fence,
-  notAfterMs: observation.nowMs + COMMAND_EXPIRY_MS,
-  stopMs: policy.stopDeadlineMs,
-});
 
 export const commandResult = (
   { observation }: PlanContext,

@@ -30,8 +30,9 @@ import type { Handover } from '../../model/stored/departures.ts';
 import { ruleOf } from '../../safety/names.ts';
 import { blocksFor } from '../../safety/permit.ts';
 import { restartRecordOf } from '../deregistered.ts';
-import { COMMAND_EXPIRY_MS, commandResult, stopAction } from '../host-commands.ts';
+import { COMMAND_EXPIRY_MS } from '../host-commands.ts';
 import { beginEvictionAfterStop } from './eviction.ts';
+import { stopAction, stopStatusOf } from './stop.ts';
 
 /**
  * Why a handover cannot save all the data. `blocked` means that stopping the members is forbidden: by shadow mode,
@@ -179,11 +180,11 @@ const followStop = (tick: PlanContext, known: Handover, turn: Turn): PlanAndStat
       ? planned(tick, state, { kind: 'replace', target: targetOf(turn), shrink: false })
       : idlePlan(tick, { ...state, handover });
   }
-  const hasFailed =
-    commandResult(tick, commandId)?.status === 'failed' ||
-    nowMs >= atMs + (commandId === null ? COMMAND_EXPIRY_MS : policy.stopDeadlineMs + COMMAND_EXPIRY_MS);
-  if (hasFailed) return idlePlan(tick, { ...state, handover: { ...handover, problem: 'stopFailed' } });
-  return commandId === null && stopRefusals(tick, node).length === 0
+  const status = stopStatusOf(tick, { commandId, phaseSinceMs: atMs }, COMMAND_EXPIRY_MS);
+  // The other members' time runs out meanwhile, so a stop that SSM does not accept is given up early.
+  if (status === 'unsent' ? nowMs >= atMs + COMMAND_EXPIRY_MS : status !== 'pending')
+    return idlePlan(tick, { ...state, handover: { ...handover, problem: 'stopFailed' } });
+  return status === 'unsent' && stopRefusals(tick, node).length === 0
     ? planned(tick, state, stopAction(tick, node, fence))
     : idlePlan(tick, state);
 };

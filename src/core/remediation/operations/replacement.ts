@@ -15,7 +15,6 @@ import { isBackupWaitOver } from '../../diagnosis/backups.ts';
 import { mayBeLoad } from '../../diagnosis/forecast/memory.ts';
 import { graceOf } from '../../facts/grace.ts';
 import { isInstanceGone, isLeaving, isRunning } from '../../facts/instance.ts';
-import { STOP_MARGIN_MS } from '../../facts/operation.ts';
 import { certainlyServes } from '../../facts/serving.ts';
 import type { Assessment } from '../../model/actions.ts';
 import {
@@ -41,10 +40,11 @@ import { waitsFor } from '../../safety/one-at-a-time.ts';
 import { blocksReplacement, blocksSharedInstance } from '../../safety/operator-intent.ts';
 import { blocksFor, blocksRemoval } from '../../safety/permit.ts';
 import { blocksQuorumLoss } from '../../safety/quorum.ts';
-import { commandResult, stopAction } from '../host-commands.ts';
+import { commandResult } from '../host-commands.ts';
 import { CRASH_LOOP_REASON, crashLoopToReplace } from '../triggers/crash-loop.ts';
 import { beginEviction, beginEvictionAfterStop } from './eviction.ts';
 import { isFinishing } from './finishing.ts';
+import { stopAction, stopStatusOf } from './stop.ts';
 
 /** Continues the replacement in progress, or begins the next one if the cluster is healthy. */
 export const planReplacement = (tick: PlanContext): PlanAndState => {
@@ -257,23 +257,17 @@ const drain = (tick: PlanContext, retirement: GracefulReplacement, instance: Ins
  * to replace the instance.
  */
 const stop = (tick: PlanContext, retirement: GracefulReplacement): PlanAndState => {
-  const { policy, state, nodes, observation } = tick;
-  const { nowMs } = observation;
+  const { state, nodes } = tick;
+  const { instanceId, orderId, commandId, fence, isAsked } = retirement;
   const node = nodes.find(isSame(retirement));
-  const result = commandResult(tick, retirement.commandId);
-  const isOut = node?.condition === 'Dead' || result?.status === 'succeeded';
-  const isOver =
-    result?.status === 'failed' || nowMs >= retirement.phaseSinceMs + policy.stopDeadlineMs + STOP_MARGIN_MS;
-  if (node !== undefined && (isOut || isOver)) {
-    const { orderId } = retirement;
-    const how = { begunBy: 'retirement', orderId } as const;
-    if (isOut) return beginEvictionAfterStop(tick, node, how);
-    const { instanceId } = node;
+  const how = { begunBy: 'retirement', orderId } as const;
+  if (node !== undefined && (node.condition === 'Dead' || commandResult(tick, commandId)?.status === 'succeeded'))
+    return beginEvictionAfterStop(tick, node, how);
+  if (node !== undefined && ['failed', 'overdue'].includes(stopStatusOf(tick, retirement))) {
     const holds = blocksFor(tick, { kind: 'kill', purpose: 'replacement', instanceId });
     return holds.length > 0 ? blockedPlan(tick, state, holds) : beginEviction(tick, node, how);
   }
-  if (retirement.isAsked) return idlePlan(tick, state);
-  return planAction(tick, state, retirement, stopAction(tick, retirement, retirement.fence));
+  return isAsked ? idlePlan(tick, state) : planAction(tick, state, retirement, stopAction(tick, retirement, fence));
 };
 
 const GIVEN_UP =

@@ -23,8 +23,9 @@ import type { Restart } from '../../model/stored/restart.ts';
 import { stallsPeers } from '../../model/symptoms.ts';
 import { blocksKept } from '../../safety/operator-intent.ts';
 import { blocksFor } from '../../safety/permit.ts';
-import { COMMAND_EXPIRY_MS, commandResult, stopAction } from '../host-commands.ts';
+import { COMMAND_EXPIRY_MS, commandResult } from '../host-commands.ts';
 import { awaitsSpare, isHostFit, mayFormOwnCluster } from './restart-begin.ts';
+import { stopAction, stopStatusOf } from './stop.ts';
 
 /**
  * How long the record of a finished restart is kept. A member that fails again while the record exists has its instance
@@ -185,12 +186,11 @@ const drain = (tick: PlanContext, restart: Restart): Progress =>
     : stop(tick, enter(tick, restart, 'stop').restart);
 
 const stop = (tick: PlanContext, restart: Restart): Progress => {
-  const { policy, observation } = tick;
-  const { instanceId, fence, commandId, phaseSinceMs } = restart;
+  const { instanceId, fence } = restart;
   const isRunning = tick.facts.members.get(instanceId)?.isResponsive === true;
-  if (observation.nowMs >= phaseSinceMs + policy.stopDeadlineMs + COMMAND_EXPIRY_MS)
-    return (isRunning ? fail : failStart)(tick, restart, 'the member did not stop in time');
-  if (commandId !== null) return { restart };
+  const status = stopStatusOf(tick, restart, COMMAND_EXPIRY_MS);
+  if (status === 'overdue') return (isRunning ? fail : failStart)(tick, restart, 'the member did not stop in time');
+  if (status !== 'unsent') return { restart };
   const purpose = restart.remedy === undefined ? 'restart' : 'degraded';
   const [refusal] = blocksFor(tick, { kind: 'stop', purpose, instanceId });
   if (refusal !== undefined)
