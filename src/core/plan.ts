@@ -1,25 +1,11 @@
 /**
- * Chooses the next actions from the diagnosis. `planNewEviction` decides whether a member is killed. An automatic eviction
- * starts only if all of the following hold:
- *
- * 1. The member's condition is evictable and its tolerance has ended (`isEvictable` in model/diagnosis.ts).
- * 2. No other eviction is in flight (one action at a time, I1), and no failover or rebuild is preparing or switching.
- * 3. The safety rules allow it: see the row `kill` in safety/permit.ts.
- *
- * Of several candidates, the one that has failed longest goes first, with any that have vanished together with it.
- * If all are blocked, the plan has kind `hold` and
- * lists every block. A final check (`lastLook`) just before the kill cancels the eviction if the member has recovered.
- *
- * The order of priority is: operators' commands, the restart of a hung majority, failover, a handover (stopping members
- * that AWS is about to take away), the eviction in flight, a new eviction, a degraded member, graceful replacement.
- * The remedies for failing applications (application/) begin only while none of these is in progress.
- * Firewall fences, snapshots, suspensions and deregistrations (reversible/) are maintained alongside.
+ * Chooses the next actions from the diagnosis. `planFleet` and `planMember` list the stages in their order of priority.
+ * The remedies for failing applications advance before them. Fences, snapshots, suspensions and deregistrations are
+ * maintained alongside.
  */
 
 import { decideOperatorCommand } from './commands.ts';
-import { losesPackets } from './diagnosis/packet-loss.ts';
-import { isBeingStopped } from './facts/operation.ts';
-import { awaitsRepeat } from './facts/serving.ts';
+import { nextCheck } from './diagnosis/next-check.ts';
 import { planQuorumLoss, withServing } from './failover/begin.ts';
 import { withForecast } from './failover/forecast.ts';
 import { planStandbyFailover } from './failover/phases.ts';
@@ -27,6 +13,7 @@ import { planRebuild } from './failover/rebuild.ts';
 import { maintainRetainedGroup } from './failover/retained.ts';
 import { planSessionSnapshot, withSnapshotReport } from './failover/sessions.ts';
 import { hasTrafficLeft } from './group-by-tag.ts';
+import type { StageResult } from './model/actions.ts';
 import {
   type Assessment,
   blockedBy,
@@ -34,39 +21,44 @@ import {
   blocksOf,
   idlePlan,
   type MaintenanceActions,
-  type Member,
   type Plan,
   type PlanAndState,
   type PlanContext,
   withBlocks,
 } from './model/actions.ts';
-import { type Diagnosis, isEvictable } from './model/diagnosis.ts';
 import { inFlightOf } from './model/evictions.ts';
-import { activeGroupState, evictionsOf } from './model/state.ts';
+import type { RemedyIntent } from './model/intent.ts';
+import { evictionsOf } from './model/state.ts';
 import { type Failover, PHASES_ALLOWING_EVICTION } from './model/stored/failover.ts';
-import { hasRecentFailures } from './model/stored/group.ts';
-import { operationsOf } from './operations.ts';
 import { advanceApplicationRemedies } from './remediation/application/sequence.ts';
-import { isInStartupGrace, trackRestarts } from './remediation/deregistered.ts';
-import { beginEviction, planEviction } from './remediation/operations/eviction.ts';
+import { trackRestarts } from './remediation/deregistered.ts';
+import { planEviction } from './remediation/operations/eviction.ts';
 import { maintainFences } from './remediation/operations/fence.ts';
-import { advanceFinishingEvictions, isFinishing, releaseInFlightSlot } from './remediation/operations/finishing.ts';
+import { advanceFinishingEvictions, releaseInFlightSlot } from './remediation/operations/finishing.ts';
 import { planHandover, withoutHandover } from './remediation/operations/handover.ts';
-import { awaitsJointEviction, withJointEvictions } from './remediation/operations/joint-eviction.ts';
-import { planAfterStop, planDegraded, reviewDrain } from './remediation/operations/remedy.ts';
-import { planReplacement } from './remediation/operations/replacement.ts';
+import { beginEvictions } from './remediation/operations/joint-eviction.ts';
+import { beginRemedy, planAfterStop, reviewDrain } from './remediation/operations/remedy.ts';
+import { beginReplacement, continueReplacement, delayReplacement } from './remediation/operations/replacement.ts';
 import { planRestarts } from './remediation/operations/restart.ts';
 import { withCrashRestarts } from './remediation/operations/restart-begin.ts';
-import { awaitsTimedKill, planWitnessedKill } from './remediation/operations/witnessed-kill.ts';
+import {
+  awaitMajorityKills,
+  beginWitnessedKills,
+  followMajorityKills,
+  followWitnessedKills,
+} from './remediation/operations/witnessed-kill.ts';
 import { planRegistrations } from './remediation/reversible/registrations.ts';
 import { planSuspensions } from './remediation/reversible/suspensions.ts';
 import { planTakeover } from './remediation/takeover.ts';
-import { blocksMajorityRestart, planMajorityRestart } from './remediation/triggers/hung-majority.ts';
+import { crashLoopingMember } from './remediation/triggers/crash-loop.ts';
+import { degradedMember } from './remediation/triggers/degraded-member.ts';
+import { failedMembers } from './remediation/triggers/failed-members.ts';
+import { blocksMajorityRestart, hungMajority } from './remediation/triggers/hung-majority.ts';
+import { impairedMember } from './remediation/triggers/impaired-member.ts';
+import { silentMember } from './remediation/triggers/silent-member.ts';
 import { blocksOfBackOff, withAttemptsOf, withBackOff, withoutOldAttempts } from './safety/back-off.ts';
-import { blocksNewFence } from './safety/ghost.ts';
 import { withJoins } from './safety/limits.ts';
-import { waitsFor } from './safety/one-at-a-time.ts';
-import { blocksFor, withPermit } from './safety/permit.ts';
+import { withPermit } from './safety/permit.ts';
 import { blocksAnyAction } from './safety/rules.ts';
 
 /** Plans this tick's actions, and checks every destructive one against the safety rules (safety/permit.ts). */
@@ -86,11 +78,66 @@ export const tickOf = (situation: Assessment): PlanContext => ({
   holds: blocksAnyAction(situation),
 });
 
+type Stage = (tick: PlanContext) => StageResult;
+
+/** The first stage that has something to do, or to wait for, gives the plan. */
+const firstOf = (tick: PlanContext, [stage, ...later]: readonly Stage[]): PlanAndState => {
+  if (stage === undefined) return idlePlan(tick, tick.state);
+  const result = stage(tick) ?? {};
+  if ('plan' in result) return result;
+  const { plan, state } = firstOf(result.state ? { ...tick, state: result.state } : tick, later);
+  return { plan: withBlocks(plan, result.blocks ?? []), state };
+};
+
+/** Joins a trigger to the operation that carries out its intent. */
+const when =
+  <Intent>(
+    trigger: (tick: PlanContext) => Intent | null,
+    begin: (tick: PlanContext, intent: Intent) => StageResult,
+  ): Stage =>
+  (tick) => {
+    const intent = trigger(tick);
+    return intent === null ? null : begin(tick, intent);
+  };
+
+const planFleet = (given: PlanContext): PlanAndState =>
+  firstOf(given, [
+    when(decideOperatorCommand, withFirstFailoverStep),
+    continueFailover,
+    planReplacedGroup,
+    (tick) => ({ state: withCrashRestarts(tick) }),
+    (tick) => ({ state: withServing(tick) }),
+    followMajorityKills,
+    when(hungMajority, beginWitnessedKills),
+    awaitMajorityKills,
+    planRecovery,
+  ]);
+
+const planMember = (given: PlanContext): PlanAndState =>
+  firstOf(given, [
+    planHandoverStop,
+    followWitnessedKills,
+    when(silentMember, beginWitnessedKills),
+    continueEviction,
+    when(failedMembers, beginEvictions),
+    planAfterStop,
+    unlessLeftToPeople([
+      when(remedyWanted, beginRemedy),
+      delayReplacement,
+      continueReplacement,
+      when(crashLoopingMember, beginReplacement),
+      when(impairedMember, beginReplacement),
+    ]),
+  ]);
+
+/** The triggers of a restart or replacement without a spare, joined by `??`. They are asked again during the drain. */
+const remedyWanted = (tick: PlanContext): RemedyIntent | null => degradedMember(tick);
+
 const planAll = (seen: PlanContext): PlanAndState => {
   const { fences, acts: kept } = maintainFences(seen);
   const vault = withSnapshotReport(seen.state.vault, seen.observation);
   const { state, blocks } = advanceApplicationRemedies({ ...seen, state: { ...seen.state, fences, vault } });
-  const tick = reviewDrain({ ...seen, state });
+  const tick = { ...seen, state: reviewDrain({ ...seen, state }, remedyWanted) };
   const stages = [withBackOff, withRetained, planSessionSnapshot, withReversibleChanges];
   const planned = stages.reduce((each, stage) => stage(tick, each), planFleet(tick));
   // An eviction that ends in this tick no longer needs its fence.
@@ -116,23 +163,10 @@ const withReversibleChanges = (tick: PlanContext, given: PlanAndState): PlanAndS
   // all of its actions. In the tick of a traffic switch, the observation still describes the old group as the active one.
   (given.plan.kind === 'act' && given.plan.lastLook) || given.state.active !== tick.state.active
     ? given
-    : [planOwnRestarts, planRegistrations, planSuspensions, planOwnDuties].reduce((planned, planOf) => {
+    : [planRestarts, planRegistrations, planSuspensions, planTakeover].reduce((planned, planOf) => {
         const due = planOf(tick, planned);
         return { state: due.state, plan: withUpkeep(planned.plan, due) };
       }, given);
-
-const planOwnRestarts = (
-  tick: PlanContext,
-  { state }: PlanAndState,
-): MaintenanceActions & Pick<PlanAndState, 'state'> => planRestarts(tick, state);
-
-const planOwnDuties = (
-  tick: PlanContext,
-  { state }: PlanAndState,
-): MaintenanceActions & Pick<PlanAndState, 'state'> => ({
-  ...planTakeover(tick, state),
-  state,
-});
 
 /** Adds maintenance actions to any plan, so that a host that does not respond cannot delay the next eviction step. */
 const withUpkeep = (plan: Plan, { acts, reason, holds = [] }: MaintenanceActions): Plan => {
@@ -143,40 +177,22 @@ const withUpkeep = (plan: Plan, { acts, reason, holds = [] }: MaintenanceActions
   return withBlocks(upkeep, [...blocksOf(plan), ...holds]);
 };
 
-/** Operators' commands come first, then the fleet as a whole (failover), then single members. */
-const planFleet = (given: PlanContext): PlanAndState => {
-  const commanded = decideOperatorCommand(given);
-  if (commanded !== null) return withFirstFailoverStep(given, commanded);
-  const other = { ...given, state: withoutHandover(given.state) };
-  if (given.state.failover !== null) return planFailover(other, given.state.failover);
-  if (hasTrafficLeft(given.observation.inventory)) return planRunningActions(other);
-  const tick = withServing({ ...given, state: withCrashRestarts(given) });
-  const restart = planMajorityRestart(tick);
-  if (restart !== null) return restart;
-  const { plan, state } = planRecovery(tick);
+/** A blocked failover does not prevent an eviction that the safety rules allow. */
+const planRecovery = (tick: PlanContext): PlanAndState => {
+  const lost = planQuorumLoss(tick);
+  const begun = lost && withFirstFailoverStep(tick, lost);
+  if (begun !== null && begun.plan.kind !== 'hold') return begun;
+  const { plan: own, state } = planMembers(lost?.plan.kind === 'hold' ? { ...tick, state: lost.state } : tick);
+  const holds = [...(begun ? blocksOf(begun.plan) : []), ...blocksOf(own)];
+  const plan = begun?.plan.kind === 'hold' ? { ...(own.kind === 'act' ? own : begun.plan), holds } : own;
   return { state, plan: withBlocks(plan, plan.kind === 'hold' ? blocksMajorityRestart(tick) : []) };
 };
 
-const planRecovery = (tick: PlanContext): PlanAndState => {
-  const lost = planQuorumLoss(tick);
-  const begun = lost === null ? null : withFirstFailoverStep(tick, lost);
-  if (begun?.plan.kind !== 'hold') return begun ?? planMembers(tick);
-  // A blocked failover does not prevent an eviction that the safety rules allow.
-  const { plan, state } = planMembers(lost?.plan.kind === 'hold' ? { ...tick, state: lost.state } : tick);
-  return {
-    state,
-    plan: {
-      ...(plan.kind === 'act' ? plan : begun.plan),
-      holds: [...begun.plan.holds, ...blocksOf(plan)],
-    },
-  };
-};
-
 /** In a group that a deployment has replaced, actions in progress are completed and no other begins. */
-const planRunningActions = (tick: PlanContext): PlanAndState => {
-  const { state } = tick;
-  const planned =
-    planEvictionInFlight(tick) ?? (state.retirement === null ? idlePlan(tick, state) : planReplacement(tick));
+const planReplacedGroup: Stage = (given) => {
+  if (!hasTrafficLeft(given.observation.inventory)) return null;
+  const tick = { ...given, state: withoutHandover(given.state) };
+  const planned = firstOf(tick, [continueEviction, continueReplacement]);
   if (planned.plan.kind === 'act') return planned;
   const finished = advanceFinishingEvictions(tick, planned.state);
   return { plan: withUpkeep(planned.plan, finished), state: finished.state };
@@ -188,6 +204,9 @@ const withFirstFailoverStep = (tick: PlanContext, begun: PlanAndState): PlanAndS
   const isNew = failover !== null && tick.state.failover === null;
   return isNew ? planFailover({ ...tick, state: begun.state }, failover) : begun;
 };
+
+const continueFailover: Stage = (tick) =>
+  tick.state.failover && planFailover({ ...tick, state: withoutHandover(tick.state) }, tick.state.failover);
 
 const planFailover = (given: PlanContext, known: Failover): PlanAndState => {
   const failover = withForecast(given, known);
@@ -225,134 +244,23 @@ const planMembers = (given: PlanContext): PlanAndState => {
   });
 };
 
-/** The first stage that has something to do, or to wait for, gives the plan. */
-const planMember = (given: PlanContext): PlanAndState => {
-  const handover = planHandover(given);
-  if (handover?.plan.kind === 'act') return handover;
-  const tick = { ...given, state: handover?.state ?? withoutHandover(given.state) };
-  return (
-    planWitnessedKill(tick) ??
-    planEvictionInFlight(tick) ??
-    planNewEviction(tick) ??
-    planAfterStop(tick) ??
-    withMembersLeftToPeople(tick, planDegraded(tick, planGracefulReplacement))
-  );
+/** A handover that only waits holds nothing else up. */
+const planHandoverStop: Stage = (tick) => {
+  const handover = planHandover(tick);
+  return handover?.plan.kind === 'act' ? handover : { state: handover?.state ?? withoutHandover(tick.state) };
 };
 
-const planEvictionInFlight = (tick: PlanContext): PlanAndState | null => {
-  const inFlight = inFlightOf(tick.state);
-  return inFlight && planEviction(tick, inFlight);
-};
+const continueEviction = when(({ state }) => inFlightOf(state), planEviction);
 
-/** Quorate's own stop has ended the member. The operation that requested the stop decides what follows. */
-const hasStoppedOnRequest = ({ policy, state, observation }: PlanContext, node: Member): boolean =>
-  node.suspicion?.evidence === 'fault' &&
-  !node.facts.isListed &&
-  isBeingStopped(policy, state, node.instanceId, observation.nowMs);
-
-/** Each of these keeps a member from being evicted now, although its tolerance has ended. */
-const REASONS_TO_WAIT = [isFinishing, isInStartupGrace, hasStoppedOnRequest, awaitsTimedKill, awaitsJointEviction];
-
-const planNewEviction = (tick: PlanContext): PlanAndState | null => {
-  const { state, nodes, observation } = tick;
-  const judged = nodes
-    .filter((node) => isEvictable(node, observation.nowMs) && !REASONS_TO_WAIT.some((applies) => applies(tick, node)))
-    .sort((a, b) => sinceMs(a) - sinceMs(b) || (a.instanceId < b.instanceId ? -1 : 1))
-    .map((node) => ({
-      node,
-      holds: [
-        ...blocksFor(tick, { kind: 'kill', purpose: 'eviction', instanceId: node.instanceId }),
-        ...blocksNewFence(state, node),
-      ],
-    }));
-  if (judged.length === 0) return null;
-  // If a member's eviction is waiting in back-off, it does not begin, and the next candidate is tried.
-  let waiting = state;
-  const permitted = judged.filter(({ holds }) => holds.length === 0).map(({ node }) => node);
-  for (const node of permitted) {
-    const begun = startEviction({ ...tick, state: waiting }, node);
-    if (inFlightOf(begun.state) !== null) return withJointEvictions(tick, begun, node, permitted);
-    waiting = begun.state;
-  }
-  const blocks = judged.flatMap(({ holds }) => holds);
-  return { state: waiting, plan: withBlocks(idlePlan(tick, waiting).plan, blocks) };
-};
-
-/**
- * A graceful replacement waits during a handover or a restart, unless it is already stopping its member or rolling back.
- * In a handover its spare instance would arrive too late, and two members must not be stopped at once.
- */
-const planGracefulReplacement = (tick: PlanContext): PlanAndState => {
-  const { state } = tick;
-  const isStopping = waitsFor(state, 'replacementStep') !== undefined;
-  return isStopping && !['stop', 'undo'].includes(state.retirement?.phase ?? '')
-    ? idlePlan(tick, state)
-    : planReplacement(tick);
-};
-
-/** A plan with nothing else to do or to report is blocked by the members that only operators may remove. */
-const withMembersLeftToPeople = (tick: PlanContext, planned: PlanAndState): PlanAndState => {
-  const blocks = tick.nodes
-    .filter(({ isLeftToPeople }) => isLeftToPeople === true)
-    .map(({ instanceId, because, mayBeEvictedByCommand }) =>
-      (mayBeEvictedByCommand ? blockedUnlessEvicted : blockedBy)('I5', `${instanceId} ${because}`, instanceId),
-    );
-  return planned.plan.kind === 'watch' ? { ...planned, plan: withBlocks(planned.plan, blocks) } : planned;
-};
-
-const sinceMs = ({ suspicion }: Diagnosis): number => suspicion?.sinceMs ?? 0;
-
-/**
- * Begins an automatic eviction. If the member failed during a graceful replacement that an operator commanded, the
- * eviction takes over that command and completes it.
- */
-const startEviction = (tick: PlanContext, node: Diagnosis): PlanAndState => {
-  const { retirement } = tick.state;
-  const isRetiring = retirement?.instanceId === node.instanceId;
-  return beginEviction(tick, node, {
-    begunBy: 'tolerance',
-    orderId: isRetiring ? retirement.orderId : null,
-  });
-};
-
-/**
- * When the next tick is due. Ticks are more frequent while a member is suspect or an action is in progress. Probing an
- * unresponsive member takes a full probe timeout, so the deciding tick is timed for its probe round to end exactly when
- * the tolerance does.
- */
-const nextCheck = (situation: Assessment): number => {
-  const { policy, nodes, state, observation } = situation;
-  const { startedAtMs, nowMs } = observation;
-  const suspicions = nodes.flatMap(({ suspicion }) => suspicion ?? []);
-  // A member that has just recovered may be flapping, and packet loss shows only in many samples, so both get the higher rate too.
-  // So does the repeat of an application check, whose answer is news.
-  const isDoubtful = Object.values(activeGroupState(state).nodes).some(
-    (each) => hasRecentFailures(each) || losesPackets(each) || awaitsRepeat(each),
-  );
-  const isBusy =
-    activeGroupState(state).loss !== null ||
-    isDoubtful ||
-    // The suspension of an instance refresh does not need fast ticks: it lasts minutes, and nothing in it is timed to
-    // the second.
-    operationsOf(state).some(({ kind }) => kind !== 'refreshHold') ||
-    state.fences.length > 0;
-  if (suspicions.length === 0 && !isBusy) return startedAtMs + policy.tickEveryMs;
-  const fastTickAtMs = Math.max(nowMs, startedAtMs + policy.suspectTickEveryMs);
-  const decisive = [
-    ...suspicions.map(({ ripeAtMs, evidence }) =>
-      evidence === 'fault' ? ripeAtMs : ripeAtMs - policy.probeDeadlineMs,
-    ),
-    ...lossConfirmationTicksMs(situation),
-  ].filter((atMs) => atMs >= nowMs && atMs < fastTickAtMs + policy.probeDeadlineMs);
-  return decisive.length > 0 ? Math.min(...decisive) : fastTickAtMs;
-};
-
-/**
- * The two tick start times at which a loss of quorum can be confirmed without delay. The earlier one suits a probe
- * round that runs into its timeout, and the later one a round that returns at once.
- */
-const lossConfirmationTicksMs = ({ policy, state }: Assessment): readonly number[] => {
-  const { confirmMs, probeDeadlineMs } = policy;
-  const sureSinceMs = state.failover === null ? (activeGroupState(state).loss?.sureSinceMs ?? null) : null;
-  return sureSinceMs === null ? [] : [sureSinceMs + confirmMs - probeDeadlineMs, sureSinceMs + confirmMs];
-};
+/** If these stages have nothing to do or to report, the plan is blocked by the members that only operators may remove. */
+const unlessLeftToPeople =
+  (stages: readonly Stage[]): Stage =>
+  (tick) => {
+    const planned = firstOf(tick, stages);
+    const blocks = tick.nodes
+      .filter(({ isLeftToPeople }) => isLeftToPeople === true)
+      .map(({ instanceId, because, mayBeEvictedByCommand }) =>
+        (mayBeEvictedByCommand ? blockedUnlessEvicted : blockedBy)('I5', `${instanceId} ${because}`, instanceId),
+      );
+    return planned.plan.kind === 'watch' ? { ...planned, plan: withBlocks(planned.plan, blocks) } : planned;
+  };

@@ -40,7 +40,7 @@ import { activeGroupState, type State } from './model/state.ts';
 import { planNext } from './plan.ts';
 import type { Policy } from './policy.ts';
 import { planHostQueries } from './remediation/host-queries.ts';
-import { withWitnessedTolerance } from './remediation/operations/witnessed-kill.ts';
+import { withWitnessedTolerance } from './remediation/triggers/silent-member.ts';
 import { withRemedy } from './safety/remedy.ts';
 import { withRechecksDue } from './safety/silent-member.ts';
 import { withRemedyResults } from './safety/tried-remedies.ts';

@@ -16,7 +16,7 @@ import type { Instance } from '../core/model/observed/inventory.ts';
 import { activeGroupState, evictionsOf } from '../core/model/state.ts';
 import { type MemberState, NODE_CONDITIONS } from '../core/model/stored/group.ts';
 import type { Policy } from '../core/policy.ts';
-import { withWitnessedTolerance } from '../core/remediation/operations/witnessed-kill.ts';
+import { withWitnessedTolerance } from '../core/remediation/triggers/silent-member.ts';
 import { evictionLoss } from '../core/safety/expected-loss.ts';
 import { describeBudget } from '../text/degrading.ts';
 import { describeSuspicion } from '../text/tick.ts';

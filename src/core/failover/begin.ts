@@ -111,11 +111,11 @@ const areMissingMembersGone = ({ state, cluster }: PlanContext): boolean =>
   });
 
 /** Records that the remaining members serve although they have no quorum. */
-export const withServing = (tick: PlanContext): PlanContext => {
+export const withServing = (tick: PlanContext): State => {
   const { state, cluster, observation } = tick;
   const { seats } = activeGroupState(state);
   const isServing = seats.length < MIN_MEMBERS_FOR_QUORUM ? cluster.core.length > 0 : tick.facts.cluster.isRepairable;
-  return isServing ? { ...tick, state: withLoss(state, { servedAtMs: observation.nowMs }) } : tick;
+  return isServing ? withLoss(state, { servedAtMs: observation.nowMs }) : state;
 };
 
 const withLoss = (state: State, times: Pick<Loss, 'servedAtMs' | 'dueAtMs' | 'standbyUnreadSinceMs'>): State => {

@@ -332,6 +332,9 @@ export interface PlanAndState {
   readonly state: State;
 }
 
+/** What a stage of planning returns. Without a plan, the next stage follows: with this state, and these blocks to report. */
+export type StageResult = PlanAndState | { readonly state?: State; readonly blocks?: readonly SafetyBlock[] } | null;
+
 export interface PlanContext extends Assessment {
   readonly nextCheckAtMs: number;
   /** The blocks that apply to every action. */

@@ -4,13 +4,15 @@
  */
 
 import { isUnnoticed } from '../facts/instance.ts';
-import type { MaintenanceActions, PlanContext } from '../model/actions.ts';
+import type { MaintenanceActions, PlanAndState, PlanContext } from '../model/actions.ts';
 import { targetOf } from '../model/observed/identity.ts';
-import type { State } from '../model/state.ts';
 import { HEALTH_CHECK_PROCESSES } from './reversible/protection.ts';
 import { suspensionsOf } from './reversible/suspension-records.ts';
 
-export const planTakeover = ({ holds, observation: { inventory } }: PlanContext, state: State): MaintenanceActions => {
+export const planTakeover = (
+  { holds, observation: { inventory } }: PlanContext,
+  { state }: Pick<PlanAndState, 'state'>,
+): MaintenanceActions & Pick<PlanAndState, 'state'> => {
   const isSuspended = suspensionsOf(state).some(
     ({ side, processes }) => side === state.active && processes.some((each) => HEALTH_CHECK_PROCESSES.includes(each)),
   );
@@ -20,6 +22,7 @@ export const planTakeover = ({ holds, observation: { inventory } }: PlanContext,
   const ended =
     isDue && inventory.ok && inventory.value.groupTagged ? inventory.value.instances.filter(isUnnoticed) : [];
   return {
+    state,
     acts: ended.map((each) => ({ kind: 'replace', target: targetOf(each), shrink: false })),
     reason: "EC2 has ended it while Auto Scaling's health checks are suspended",
   };

@@ -1,4 +1,6 @@
 /**
+ * Begins the evictions of failed members.
+ *
  * Members that have vanished together, as with an availability zone, are evicted in one plan, because requests fail
  * until the last of them has left the cluster. Each has its own eviction, and must pass the safety rules by itself. The
  * quorum rule counts only healthy members, so it holds with all of them removed. One final check probes them all, and
@@ -6,17 +8,42 @@
  *
  * A member whose host can be reached is never evicted jointly (docs/adr/0027).
  */
+
 import type { Action, Member, PlanAndState, PlanContext } from '../../model/actions.ts';
-import { asFinishing, withEviction } from '../../model/evictions.ts';
+import { idlePlan, withBlocks } from '../../model/actions.ts';
+import { asFinishing, inFlightOf, withEviction } from '../../model/evictions.ts';
+import type { EvictionIntent } from '../../model/intent.ts';
 import { isSame } from '../../model/observed/identity.ts';
 import { activeGroupState } from '../../model/state.ts';
+import { blocksNewFence } from '../../safety/ghost.ts';
+import { blocksFor } from '../../safety/permit.ts';
 import { beginEviction } from './eviction.ts';
+
+/** Begins the eviction of the first candidate that is permitted. If all are blocked, the plan lists every block. */
+export const beginEvictions = (tick: PlanContext, { candidates }: EvictionIntent): PlanAndState => {
+  const { retirement } = tick.state;
+  const blocks = candidates.map((node) => [
+    ...blocksFor(tick, { kind: 'kill', purpose: 'eviction', instanceId: node.instanceId }),
+    ...blocksNewFence(tick.state, node),
+  ]);
+  const permitted = candidates.filter((_, at) => blocks[at]?.length === 0);
+  let { state } = tick;
+  for (const node of permitted) {
+    // If the member has failed during its commanded replacement, the eviction completes that command.
+    const orderId = retirement?.instanceId === node.instanceId ? retirement.orderId : null;
+    const begun = beginEviction({ ...tick, state }, node, { begunBy: 'tolerance', orderId });
+    if (inFlightOf(begun.state) !== null) return withJointEvictions(tick, begun, node, permitted);
+    // This eviction is waiting in back-off, so the next candidate is tried.
+    state = begun.state;
+  }
+  return { state, plan: withBlocks(idlePlan(tick, state).plan, blocks.flat()) };
+};
 
 /**
  * Adds the evictions of the members that have vanished with `first` to the plan that begins its own.
  * @param permitted the members whose eviction is due, and allowed by the safety rules
  */
-export const withJointEvictions = (
+const withJointEvictions = (
   tick: PlanContext,
   begun: PlanAndState,
   first: Member,

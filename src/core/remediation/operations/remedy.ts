@@ -1,100 +1,91 @@
 /**
- * Carries out the remedy for a degraded member that stalls its peers (degraded-choice.ts), with the operations that exist anyway:
+ * Carries out a `RemedyIntent` with the operations that exist anyway:
  *
- *   drain -> stop -> start          a restart (restart.ts). It is called off if the choice changes during the drain.
+ *   drain -> stop -> start          a restart (restart.ts). It is called off if its trigger ends during the drain.
  *             |-> replace           an eviction's last step, if a restart cannot help
  *             '-> kill -> either    an eviction, if the stop hangs
  *   kill -> replace                 an eviction at once, for a network fault. No stop would hand the data over in time.
  */
 
 import { SHORT_DRAIN_MS } from '../../diagnosis/short-waits.ts';
-import { blockedPlan, idlePlan, type PlanAndState, type PlanContext, withBlocks } from '../../model/actions.ts';
+import type { SafetyBlock, StageResult } from '../../model/actions.ts';
+import { blockedBy, blockedPlan, idlePlan, type PlanAndState, type PlanContext } from '../../model/actions.ts';
+import type { RemedyIntent } from '../../model/intent.ts';
 import { isSame } from '../../model/observed/identity.ts';
 import { unfinishedRestarts, withoutRestart, withRestart } from '../../model/restarts.ts';
 import type { State } from '../../model/state.ts';
-import type { Restart } from '../../model/stored/restart.ts';
-import { describeDegradation } from '../../model/symptoms.ts';
+import { blocksTooManyRemedies } from '../../safety/limits.ts';
 import { waitsFor } from '../../safety/one-at-a-time.ts';
 import { blocksFor } from '../../safety/permit.ts';
-import { withTriedRemedy } from '../../safety/tried-remedies.ts';
+import { blocksMovedSymptom, withTriedRemedy } from '../../safety/tried-remedies.ts';
 import { trackRestarts } from '../deregistered.ts';
-import { blocksRemedy, type Choice, chooseRemedy } from '../triggers/degraded-member.ts';
 import { beginEviction, beginEvictionAfterStop } from './eviction.ts';
 import { evictionAfterStop } from './restart.ts';
 import { newRestart } from './restart-begin.ts';
 
-/** @param otherwise gives the plan if no remedy begins */
-export const planDegraded = (tick: PlanContext, otherwise: (tick: PlanContext) => PlanAndState): PlanAndState => {
-  const choice = chooseRemedy(tick);
-  const isDue = choice !== null && waitsFor(tick.state, 'remedy', choice.node.instanceId) === undefined;
-  const blocks = isDue ? blocksRemedy(tick, choice) : [];
-  if (isDue && blocks.length === 0 && failsNow(tick, choice)) return begin(tick, choice);
-  const planned = otherwise(tick);
-  return { ...planned, plan: withBlocks(planned.plan, blocks) };
-};
+export const blocksRemedy = (
+  tick: PlanContext,
+  { node: { instanceId }, symptom }: RemedyIntent,
+): readonly SafetyBlock[] =>
+  tick.policy.leavesDegraded === true
+    ? [blockedBy('I5', 'policy.failureBudget is off', instanceId)]
+    : [
+        ...blocksMovedSymptom(tick, instanceId, symptom),
+        ...blocksTooManyRemedies(tick, instanceId),
+        ...blocksFor(tick, { kind: 'stop', purpose: 'degraded', instanceId }),
+      ];
 
-const begin = (tick: PlanContext, choice: Choice): PlanAndState => {
-  const { state, observation } = tick;
-  const { node, kind } = choice;
-  const { retirement } = state;
-  const because = describeDegradation(node.degraded);
-  if (node.degraded.isNetworkFault)
-    return beginEviction({ ...tick, state: recorded(tick, choice) }, node, {
+/** @returns only the blocks, if the remedy does not begin */
+export const beginRemedy = (tick: PlanContext, intent: RemedyIntent): StageResult => {
+  const { node, kind, symptom, because } = intent;
+  if (waitsFor(tick.state, 'remedy', node.instanceId) !== undefined) return null;
+  const blocks = blocksRemedy(tick, intent);
+  if (blocks.length > 0 || intent.isUnconfirmed === true) return { blocks };
+  if (intent.isNetworkFault === true)
+    return beginEviction({ ...tick, state: recorded(tick, intent) }, node, {
       begunBy: 'retirement',
       orderId: null,
       because,
     });
+  const { retirement } = tick.state;
+  const fence = tick.state.fence + 1;
   if (retirement !== null && isSame(node)(retirement)) {
-    const stopping = { ...retirement, phase: 'stop', phaseSinceMs: observation.nowMs, isAsked: false } as const;
-    const fence = state.fence + 1;
-    return idlePlan(tick, {
-      ...recorded(tick, { node, kind: 'replacement' }),
-      fence,
-      retirement: { ...stopping, fence },
-    });
+    const stopping = { fence, phase: 'stop', phaseSinceMs: tick.observation.nowMs, isAsked: false } as const;
+    const state = recorded(tick, { ...intent, kind: 'replacement' });
+    return idlePlan(tick, { ...state, fence, retirement: { ...retirement, ...stopping } });
   }
-  const fence = state.fence + 1;
   const restart = newRestart(tick, node, { fence, cause: 'degraded', phase: 'drain', orderId: null });
-  const remedy = { kind, symptom: node.degraded.symptom, because };
-  const draining = trackRestarts({ ...tick, state: withRestart({ ...state, fence }, { ...restart, remedy }) });
-  return idlePlan(tick, draining.state);
+  const state = withRestart({ ...tick.state, fence }, { ...restart, remedy: { kind, symptom, because } });
+  return idlePlan(tick, trackRestarts({ ...tick, state }).state);
 };
 
-const recorded = (tick: PlanContext, { node: { instanceId, degraded }, kind }: Choice): State =>
-  withTriedRemedy(tick, { instanceId, symptom: degraded.symptom, kind });
+const recorded = (tick: PlanContext, { node: { instanceId }, symptom, kind }: RemedyIntent): State =>
+  withTriedRemedy(tick, { instanceId, symptom, kind });
 
-/** Ends a degraded member's drain: with its stop if the same choice is still made and permitted, and otherwise without. */
-export const reviewDrain = (given: PlanContext): PlanContext => {
+/** Ends a remedy's drain: with its stop if that is still wanted and permitted, and otherwise without. */
+export const reviewDrain = (given: PlanContext, trigger: (tick: PlanContext) => RemedyIntent | null): State => {
   const restart = unfinishedRestarts(given.state).find(
     ({ remedy, phase }) => remedy !== undefined && phase === 'drain',
   );
-  if (restart?.remedy === undefined) return given;
+  if (restart?.remedy === undefined) return given.state;
   const tick = { ...given, state: withoutRestart(given.state, restart) };
-  const choice = chooseRemedy(tick);
-  if (choice === null || !isSame(restart)(choice.node)) return tick;
-  if (waitsFor(tick.state, 'remedy', restart.instanceId) !== undefined) return tick;
-  if (blocksRemedy(tick, choice).length > 0) return tick;
-  if (choice.node.degraded.isNetworkFault) return tick;
-  if (!isDrainOver(tick, restart, choice) || !failsNow(tick, choice)) return given;
-  const { node } = choice;
+  const { policy, state, observation } = tick;
+  const intent = trigger(tick);
+  if (intent === null || !isSame(restart)(intent.node) || intent.isNetworkFault === true) return state;
+  if (waitsFor(state, 'remedy', restart.instanceId) !== undefined || blocksRemedy(tick, intent).length > 0)
+    return state;
+  // The drain is short, because waiting for the member's open requests would fail more of them on its peers.
+  const outAtMs = state.aside.find(isSame(restart))?.outAtMs ?? restart.phaseSinceMs;
+  if (observation.nowMs < outAtMs + Math.min(SHORT_DRAIN_MS, policy.drainMs) || intent.isUnconfirmed === true)
+    return given.state;
   // This restart's record has taken the place of the earlier one that called for a replacement.
-  const kind = restart.remedy.kind === 'replacement' ? 'replacement' : choice.kind;
-  const remedy = { kind, symptom: node.degraded.symptom, because: describeDegradation(node.degraded) };
+  const kind = restart.remedy.kind === 'replacement' ? 'replacement' : intent.kind;
+  const remedy = { kind, symptom: intent.symptom, because: intent.because };
   // The host refuses a fencing token that is older than that of a conditional kill during the drain.
-  const fence = tick.state.fence + 1;
-  const stopping = { ...restart, remedy, fence, phase: 'stop', phaseSinceMs: tick.observation.nowMs };
-  return { ...tick, state: withRestart({ ...recorded(tick, { node, kind }), fence }, stopping) };
+  const fence = state.fence + 1;
+  const stopping = { ...restart, remedy, fence, phase: 'stop', phaseSinceMs: observation.nowMs };
+  return withRestart({ ...recorded(tick, { ...intent, kind }), fence }, stopping);
 };
-
-/** Waiting for the member's open requests would fail more of them on its peers. */
-const isDrainOver = ({ policy, state, observation }: PlanContext, restart: Restart, { node }: Choice): boolean => {
-  const outAtMs = state.aside.find(isSame(node))?.outAtMs ?? restart.phaseSinceMs;
-  return observation.nowMs >= outAtMs + Math.min(SHORT_DRAIN_MS, policy.drainMs);
-};
-
-/** The final check: this very round shows the symptom, unless that comes and goes. */
-const failsNow = ({ observation }: PlanContext, { node: { degraded } }: Choice): boolean =>
-  degraded.symptom === 'silence' || degraded.seenAtMs === observation.nowMs;
 
 /** Hands a degraded member over to an eviction, which kills it if its stop hangs, and replaces its instance if that is due. */
 export const planAfterStop = (given: PlanContext): PlanAndState | null => {

@@ -12,7 +12,6 @@
  */
 
 import { isBackupWaitOver } from '../../diagnosis/backups.ts';
-import { mayBeLoad } from '../../diagnosis/forecast/memory.ts';
 import { graceOf } from '../../facts/grace.ts';
 import { isInstanceGone, isLeaving, isRunning } from '../../facts/instance.ts';
 import { certainlyServes } from '../../facts/serving.ts';
@@ -29,6 +28,7 @@ import {
 } from '../../model/actions.ts';
 import { applicationRemediesOf, areRestartsPending } from '../../model/application-remedies.ts';
 import type { Diagnosis } from '../../model/diagnosis.ts';
+import type { ReplacementIntent } from '../../model/intent.ts';
 import { instanceIn } from '../../model/observation.ts';
 import { type InstanceId, isSame, targetOf } from '../../model/observed/identity.ts';
 import { type Instance, type Inventory, isDrained, isInOwnStandby } from '../../model/observed/inventory.ts';
@@ -41,73 +41,23 @@ import { blocksReplacement, blocksSharedInstance } from '../../safety/operator-i
 import { blocksFor, blocksRemoval } from '../../safety/permit.ts';
 import { blocksQuorumLoss } from '../../safety/quorum.ts';
 import { commandResult } from '../host-commands.ts';
-import { CRASH_LOOP_REASON, crashLoopToReplace } from '../triggers/crash-loop.ts';
 import { beginEviction, beginEvictionAfterStop } from './eviction.ts';
 import { isFinishing } from './finishing.ts';
 import { stopAction, stopStatusOf } from './stop.ts';
 
-/** Continues the replacement in progress, or begins the next one if the cluster is healthy. */
-export const planReplacement = (tick: PlanContext): PlanAndState => {
-  const { state, cluster, observation } = tick;
-  if (state.retirement !== null) return continueReplacement(tick, state.retirement);
+export const beginReplacement = (
+  tick: PlanContext,
+  { node, because, isCrashLoop }: ReplacementIntent,
+): PlanAndState => {
+  const { state, observation } = tick;
+  const { instanceId } = node;
   if (observation.nowMs < state.retireAfterMs || waitsFor(state, 'replacement') !== undefined)
     return idlePlan(tick, state);
-  const looping = crashLoopToReplace(tick);
-  const node = looping ?? (cluster.condition === 'Quorate' ? nextToReplace(tick) : null);
-  if (node === null) return idlePlan(tick, state);
-  const holds = blocksGracefulReplacement(tick, node.instanceId);
+  const holds = blocksGracefulReplacement(tick, instanceId);
   if (holds.length > 0) return blockedPlan(tick, state, holds);
-  if (looping === null)
-    return beginGracefulReplacement(tick, node, { because: node.impairment ?? node.because, orderId: null });
-  const noted = { ...state, crashLoopReplacement: { instanceId: node.instanceId, atMs: observation.nowMs } };
-  return beginGracefulReplacement({ ...tick, state: noted }, node, { because: CRASH_LOOP_REASON, orderId: null });
+  const noted = isCrashLoop && { crashLoopReplacement: { instanceId, atMs: observation.nowMs } };
+  return beginGracefulReplacement({ ...tick, state: { ...state, ...noted } }, node, { because, orderId: null });
 };
-
-/**
- * The member to replace next. Among the members whose instance AWS will retire or whose memory will run out, this is
- * the one that is due first.
- */
-const nextToReplace = ({ state, nodes, observation }: PlanContext): Diagnosis | null => {
-  const short = nodes.filter(({ shortage }) => shortage !== undefined);
-  const isEach = short.some(({ shortage }) => shortage?.isShared === true);
-  const filling = isEach ? nodes.length : short.length;
-  const dueAtMs = ({ instanceId, shortage }: Diagnosis): number => {
-    const { impairments = [], kept } = instanceIn(observation, instanceId) ?? {};
-    // A member that is protected, or shares its instance with another member, goes last so that it delays no other.
-    if (kept !== undefined || blocksSharedInstance(state, instanceId).length > 0) {
-      return Number.MAX_SAFE_INTEGER;
-    }
-    return Math.min(
-      observation.nowMs + (shortage?.inMs ?? Infinity) - filling * LEAD_TIME_PER_MEMBER_MS,
-      ...impairments.map((each) => each.atMs ?? 0),
-    );
-  };
-  const mayBeUnderLoad = ({ instanceId, shortage }: Diagnosis): boolean => {
-    const member = activeGroupState(state).nodes[instanceId];
-    if (shortage?.of !== 'heap') return false;
-    // Only a successor with a lower heap shows that the cause is a leak, and not the data.
-    if (state.summary?.fullHeaps?.tried !== undefined) return true;
-    return shortage.isShared === true && member !== undefined && mayBeLoad(member, observation.nowMs);
-  };
-  const [first] = nodes
-    .filter(({ condition, suspicion }) => condition === 'Impaired' && suspicion === null)
-    .filter(({ facts }) => !facts.isDeregisteredByOthers)
-    // degraded.ts and application/ have the remedies for a member that is only degraded.
-    .filter(({ degraded, impairment }) => degraded === undefined || impairment !== undefined)
-    // A member with an event that AWS has announced can be replaced at once, because the event is certain however far
-    // off it is. A member whose memory is filling waits until it is due, because its memory use may still level off.
-    .filter((node) => node.shortage === undefined || dueAtMs(node) <= observation.nowMs)
-    .filter((node) => !mayBeUnderLoad(node))
-    .sort((a, b) => dueAtMs(a) - dueAtMs(b));
-  return first ?? null;
-};
-
-/**
- * How long before memory is forecast to run out the replacements begin, per member whose memory is filling. The times
- * add up because members are replaced one at a time, and the fleet's rate limit (I9) allows one replacement every 20
- * minutes.
- */
-const LEAD_TIME_PER_MEMBER_MS = 1_800_000;
 
 /** The safety rules that currently block the graceful replacement of a member. */
 export const blocksGracefulReplacement = (
@@ -155,8 +105,20 @@ export const newReplacement = (
       }
     : null;
 
-const continueReplacement = (tick: PlanContext, retirement: GracefulReplacement): PlanAndState => {
+/**
+ * The replacement waits during a handover or a restart, unless it is already stopping its member or rolling back. In a
+ * handover its spare would arrive too late, and two members must not be stopped at once.
+ */
+export const delayReplacement = (tick: PlanContext): PlanAndState | null =>
+  ['spare', 'safe', 'drain'].includes(tick.state.retirement?.phase ?? '') &&
+  waitsFor(tick.state, 'replacementStep') !== undefined
+    ? idlePlan(tick, tick.state)
+    : null;
+
+export const continueReplacement = (tick: PlanContext): PlanAndState | null => {
   const { state, nodes, observation } = tick;
+  const { retirement } = state;
+  if (retirement === null) return null;
   // The member has left the cluster. Its eviction waits for the instance to terminate, and then ends this replacement
   // too.
   if (isFinishing(tick, retirement) || !observation.inventory.ok) return idlePlan(tick, state);

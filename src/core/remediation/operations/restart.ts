@@ -47,7 +47,10 @@ interface Progress {
   readonly act?: Action;
 }
 
-export const planRestarts = (given: PlanContext, state: State): MaintenanceActions & Pick<PlanAndState, 'state'> => {
+export const planRestarts = (
+  given: PlanContext,
+  { state }: Pick<PlanAndState, 'state'>,
+): MaintenanceActions & Pick<PlanAndState, 'state'> => {
   const tick = { ...given, state };
   const { nowMs } = tick.observation;
   const steps = (state.restarts ?? [])
@@ -90,7 +93,7 @@ const STOP_MS = 12_000;
 /** The exit code of a host whose process still runs at the stop's deadline (infra/host/stop-member.sh). */
 const STILL_RUNNING = 20;
 
-/** The step with which an eviction must take over from a degraded member's stop (degraded.ts); `null`: none, or not yet. */
+/** The step with which an eviction must take over from a degraded member's stop (remedy.ts); `null`: none, or not yet. */
 export const evictionAfterStop = (tick: PlanContext, restart: Restart): 'kill' | 'replace' | null => {
   const { remedy, phase, phaseSinceMs, commandId, instanceId } = restart;
   const member = tick.facts.members.get(instanceId);
@@ -128,7 +131,7 @@ const advance = (tick: PlanContext, restart: Restart): Progress => {
   if (state.evictions.some(isSame(restart))) return fail(tick, restart, 'it is being evicted');
   if (state.failover !== null && (phase === 'drain' || (phase === 'stop' && restart.commandId === null)))
     return fail(tick, restart, 'a failover has begun');
-  // degraded.ts ends a degraded member's drain, and a stop that is not followed by a start.
+  // remedy.ts ends a degraded member's drain, and a stop that is not followed by a start.
   if ((phase === 'drain' && restart.remedy !== undefined) || evictionAfterStop(tick, restart) !== null)
     return { restart };
   const isReplaced = restart.remedy?.kind === 'replacement' && phase === 'stop' && member?.isLeaving === false;

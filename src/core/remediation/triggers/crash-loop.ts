@@ -5,7 +5,8 @@
 
 import { EXITS_WINDOW_MS, exitsOf } from '../../diagnosis/exits.ts';
 import { isLeaving } from '../../facts/instance.ts';
-import type { Assessment, Member, PlanContext } from '../../model/actions.ts';
+import type { Assessment, PlanContext } from '../../model/actions.ts';
+import type { ReplacementIntent } from '../../model/intent.ts';
 import { instanceIn } from '../../model/observation.ts';
 import { type InstanceId, isSame } from '../../model/observed/identity.ts';
 import type { CrashLoop } from '../../model/stored/history.ts';
@@ -62,11 +63,12 @@ const obstacleOf = (
   return isDeploying(observation) ? 'deployment' : null;
 };
 
-export const CRASH_LOOP_REASON = `it has crashed at least ${EXITS_MIN} times in ${seconds(EXITS_WINDOW_MS)}`;
+const REASON = `it has crashed at least ${EXITS_MIN} times in ${seconds(EXITS_WINDOW_MS)}`;
 
 /** The member to replace for a crash loop. It may be down unless somebody has stopped it, and all others must be healthy. */
-export const crashLoopToReplace = (tick: PlanContext): Member | null => {
+export const crashLoopingMember = (tick: PlanContext): ReplacementIntent | null => {
   const loop = crashLoopsOf(tick).find(({ obstacle }) => obstacle === undefined);
   const node = loop && tick.nodes.find(isSame(loop));
-  return node !== undefined && node.facts.absence !== 'stopped' && areOthersHealthy(tick, node) ? node : null;
+  const isDue = node !== undefined && node.facts.absence !== 'stopped' && areOthersHealthy(tick, node);
+  return isDue ? { node, because: REASON, isCrashLoop: true } : null;
 };

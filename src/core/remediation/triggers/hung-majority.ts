@@ -7,55 +7,29 @@
  * are asked or none, because the survivors wait for as long as one member hangs.
  */
 
-import {
-  actionPlan,
-  blockedBy,
-  idlePlan,
-  type Member,
-  type PlanAndState,
-  type PlanContext,
-  type SafetyBlock,
-} from '../../model/actions.ts';
+import { blockedBy, type Member, type PlanContext, type SafetyBlock } from '../../model/actions.ts';
 import { quorumOf } from '../../model/diagnosis.ts';
+import type { KillIntent } from '../../model/intent.ts';
 import { isSame } from '../../model/observed/identity.ts';
 import { isRestarting } from '../../model/restarts.ts';
 import { activeGroupState } from '../../model/state.ts';
-import { withWitnessedKills, witnessedKillsOf } from '../../model/witnessed-kills.ts';
+import { witnessedKillsOf } from '../../model/witnessed-kills.ts';
 import { ruleOf } from '../../safety/names.ts';
 import { waitsFor } from '../../safety/one-at-a-time.ts';
 import { blocksFor } from '../../safety/permit.ts';
 import { isHostFit } from '../operations/restart-begin.ts';
-import {
-  awaitsTimedKill,
-  conditionalKill,
-  followWitnessedKills,
-  hasHadTimedKill,
-  timedKillLeadMs,
-} from '../operations/witnessed-kill.ts';
+import { awaitsTimedKill, hasHadTimedKill, timedKillLeadMs } from '../operations/witnessed-kill.ts';
 
-/** @returns `null` if there is nothing to send or to wait for */
-export const planMajorityRestart = (tick: PlanContext): PlanAndState | null => {
-  const { policy, state, observation } = tick;
-  const sent = state.majorityKills ?? [];
-  const followed = sent.length > 0 ? followWitnessedKills(tick) : null;
-  if (followed !== null) return followed;
+export const hungMajority = (tick: PlanContext): KillIntent | null => {
+  const { policy, observation } = tick;
   const hung = hungTogether(tick);
   const atMs = Math.max(observation.nowMs, ...hung.map(toleranceEndOf));
-  const unsent = hung.filter((node) => isUnasked(tick, node));
-  const isComplete = hung.every((node) => unsent.includes(node) || awaitsTimedKill(tick, node));
-  const isDue = unsent.length > 0 && isComplete && atMs - observation.nowMs <= timedKillLeadMs(policy);
-  if (!isDue || blocksOfVictims(tick, hung).length > 0)
-    return sent.some((each) => awaitsTimedKill(tick, each)) ? idlePlan(tick, state) : null;
-  const kills = unsent.map((node) => conditionalKill(tick, node, { atMs, isTimed: true }));
-  const kept = withWitnessedKills(state, (each) => (unsent.some(isSame(each)) ? [] : [each]));
-  const majorityKills = [...(kept.majorityKills ?? []), ...kills.map(({ record }) => record)];
-  const reason = 'the others hold all data, so the host is to kill it if it stays silent';
-  return actionPlan(
-    tick,
-    { ...kept, fence: state.fence + 1, majorityKills },
-    kills.map(({ act }) => act),
-    reason,
-  );
+  const members = hung.filter((node) => isUnasked(tick, node));
+  const isComplete = hung.every((node) => members.includes(node) || awaitsTimedKill(tick, node));
+  const isDue = members.length > 0 && isComplete && atMs - observation.nowMs <= timedKillLeadMs(policy);
+  return isDue && blocksOfVictims(tick, hung).length === 0
+    ? { members, atMs, isTimed: true, isOfMajority: true }
+    : null;
 };
 
 /** Why members that have hung together for their whole tolerance are not restarted. */

@@ -5,7 +5,8 @@ import { mayShortenWaits } from '../../diagnosis/short-waits.ts';
 import type { Member, PlanContext } from '../../model/actions.ts';
 import { isSame } from '../../model/observed/identity.ts';
 import { activeGroupState } from '../../model/state.ts';
-import { blocksRemedy, remedyFor } from './degraded-member.ts';
+import { blocksRemedy } from '../operations/remedy.ts';
+import { remedyFor } from './degraded-member.ts';
 
 /**
  * Whether the same process has had a long pause within the last minute, and no other member has. The kill takes the
@@ -33,6 +34,6 @@ export const isInSecondPause = (tick: PlanContext, node: Member): boolean => {
     seenAtMs: nowMs,
     isNetworkFault: false,
   } as const;
-  const choice = remedyFor(tick, { ...node, degraded });
-  return choice?.kind === 'restart' && blocksRemedy(tick, choice).length === 0;
+  const intent = remedyFor(tick, { ...node, degraded });
+  return intent?.kind === 'restart' && blocksRemedy(tick, intent).length === 0;
 };

@@ -207,5 +207,5 @@ describe('when two members hang', () => {
 });
 
 it('a healthy fleet of two records no loss of quorum', () => {
-  expect(withServing(tickOf(assessmentOf({}, { size: 2, untilS: 0 }))).state.sides.blue.loss).toBeNull();
+  expect(withServing(tickOf(assessmentOf({}, { size: 2, untilS: 0 }))).sides.blue.loss).toBeNull();
 });

@@ -1,7 +1,8 @@
 /** When a host is asked to kill its member if it stays silent, alone or with others, and what follows its answer. */
+
 import { describe, expect, it } from 'vitest';
 import { withFacts } from '../../../../src/core/derived/assess.ts';
-import type { Assessment, PlanAndState } from '../../../../src/core/model/actions.ts';
+import type { Assessment, PlanAndState, PlanContext } from '../../../../src/core/model/actions.ts';
 import type { Suspicion } from '../../../../src/core/model/diagnosis.ts';
 import { activeGroupState, type State } from '../../../../src/core/model/state.ts';
 import type { GroupState } from '../../../../src/core/model/stored/group.ts';
@@ -9,12 +10,13 @@ import type { WitnessedKill } from '../../../../src/core/model/stored/restart.ts
 import { planNext, tickOf } from '../../../../src/core/plan.ts';
 import type { Policy } from '../../../../src/core/policy.ts';
 import {
+  beginWitnessedKills,
+  followMajorityKills,
   followWitnessedKills,
-  planWitnessedKill,
   withWitnessedOutcome,
-  withWitnessedTolerance,
 } from '../../../../src/core/remediation/operations/witnessed-kill.ts';
-import { planMajorityRestart } from '../../../../src/core/remediation/triggers/hung-majority.ts';
+import { hungMajority } from '../../../../src/core/remediation/triggers/hung-majority.ts';
+import { silentMember, withWitnessedTolerance } from '../../../../src/core/remediation/triggers/silent-member.ts';
 import {
   all,
   type Change,
@@ -45,6 +47,14 @@ const killsOf = (planned: PlanAndState | null): string[] =>
   planned?.plan.kind === 'act'
     ? planned.plan.acts.flatMap((act) => (act.kind === 'kill' ? [act.target.instanceId] : []))
     : [];
+const planWitnessedKill = (tick: PlanContext) => {
+  const intent = silentMember(tick);
+  return followWitnessedKills(tick) ?? (intent && beginWitnessedKills(tick, intent));
+};
+const planMajorityRestart = (tick: PlanContext) => {
+  const intent = hungMajority(tick);
+  return followMajorityKills(tick) ?? (intent && beginWitnessedKills(tick, intent));
+};
 const tickAfter = (change: Change, base: Assessment) => tickOf(withFacts(change(base)));
 const killOf = (n: number, change: Partial<WitnessedKill> = {}): WitnessedKill => ({
   instanceId: idOf(n),

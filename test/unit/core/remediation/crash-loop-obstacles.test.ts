@@ -4,7 +4,7 @@ import { withFacts } from '../../../../src/core/derived/assess.ts';
 import type { Assessment } from '../../../../src/core/model/actions.ts';
 import type { Exit } from '../../../../src/core/model/stored/host-record.ts';
 import { tickOf } from '../../../../src/core/plan.ts';
-import { crashLoopsOf, crashLoopToReplace } from '../../../../src/core/remediation/triggers/crash-loop.ts';
+import { crashLoopingMember, crashLoopsOf } from '../../../../src/core/remediation/triggers/crash-loop.ts';
 import { all, type Change, core, host, state, thirdInstance } from '../../../support/core/changes.ts';
 import { idOf, T0 } from '../../../support/core/observations.ts';
 import { decide } from '../../../support/core/timeline.ts';
@@ -58,5 +58,5 @@ it.each<[string, string | undefined, Change]>([
   ],
   ['has an unhealthy peer', undefined, core(1)],
 ])('a member in a crash loop that %s leads to the replacement of %s', (_, expected, change) => {
-  expect(crashLoopToReplace(tickOf(withFacts(change(LOOPING))))?.instanceId).toBe(expected);
+  expect(crashLoopingMember(tickOf(withFacts(change(LOOPING))))?.node.instanceId).toBe(expected);
 });

@@ -15,7 +15,7 @@ it('Quorate replaces the ended instance in place of Auto Scaling, but not during
     const tick = tickOf(
       all(thirdInstance({ ec2State: 'terminated' }), state({ still }), observed({ pause }))(situation),
     );
-    return planTakeover(tick, tick.state).acts;
+    return planTakeover(tick, { state: tick.state }).acts;
   };
 
   expect(actionsWith(null)).toMatchObject([{ kind: 'replace', target: { instanceId: 'i-3' } }]);

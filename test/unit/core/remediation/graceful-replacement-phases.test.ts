@@ -1,4 +1,5 @@
 /** Which member is replaced gracefully next, and what moves a replacement from one phase to another. */
+
 import { describe, expect, it } from 'vitest';
 import { withFacts } from '../../../../src/core/derived/assess.ts';
 import type { ActionOutcome, Assessment } from '../../../../src/core/model/actions.ts';
@@ -7,14 +8,24 @@ import type { CommandStatus } from '../../../../src/core/model/observed/commands
 import type { Instance } from '../../../../src/core/model/observed/inventory.ts';
 import type { GracefulReplacement } from '../../../../src/core/model/stored/eviction.ts';
 import { tickOf } from '../../../../src/core/plan.ts';
-import { planReplacement, withReplacementOutcome } from '../../../../src/core/remediation/operations/replacement.ts';
+import {
+  beginReplacement,
+  continueReplacement,
+  withReplacementOutcome,
+} from '../../../../src/core/remediation/operations/replacement.ts';
+import { impairedMember } from '../../../../src/core/remediation/triggers/impaired-member.ts';
 import { all, type Change, core, evicting, memory, node, observed, state } from '../../../support/core/changes.ts';
 import * as w from '../../../support/core/observations.ts';
 import { decide, type Look } from '../../../support/core/timeline.ts';
 
 const NOW_MS = w.T0 + 2_000;
 const KEPT = { kept: { reason: 'heap dump', untilMs: null } };
-const planOf = (situation: Assessment) => planReplacement(tickOf(withFacts(situation)));
+const planOf = (situation: Assessment) => continueReplacement(tickOf(withFacts(situation)))!;
+const begunIn = (situation: Assessment) => {
+  const tick = tickOf(withFacts(situation));
+  const intent = impairedMember(tick);
+  return (intent ? beginReplacement(tick, intent) : tick).state.retirement;
+};
 
 describe('the next member to be replaced', () => {
   const healthy = decide({ nodes: {}, untilS: 2 }).situation;
@@ -49,7 +60,7 @@ describe('the next member to be replaced', () => {
     ['most heaps are filling, but have room', undefined, filling({ isShared: true })],
     ['most heaps are filling, and one is nearly full', 'i-3', filling({ isShared: true }, 9_900)],
   ])('when %s is %s', (_, expected, change) => {
-    expect(planOf(change(healthy)).state.retirement?.instanceId).toBe(expected);
+    expect(begunIn(change(healthy))?.instanceId).toBe(expected);
   });
 });
 

@@ -34,7 +34,7 @@ const planOf = (record: Partial<Restart> & Pick<Restart, 'phase'>, situation: As
   const begun = { ...THIRD, fence: 1, cause: 'commanded', orderId: null, commandId: null };
   const restarts = [{ ...begun, startedAtMs: T0 - 1_000, phaseSinceMs: T0 - 1_000, ...record }];
   const tick = tickOf(withFacts(state({ restarts })(situation)));
-  return planRestarts(tick, tick.state);
+  return planRestarts(tick, { state: tick.state });
 };
 
 const FAILOVER = state({ failover: failoverTo() });
