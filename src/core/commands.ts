@@ -5,6 +5,7 @@
  * rate limit.
  */
 
+import { replacementOf } from './facts/operation.ts';
 import { begin, chooseRecoveryPath, force, type RecoveryPath, requiredSize } from './failover/begin.ts';
 import { beginRetiringGroup, blocksRetiringGroup } from './failover/retained.ts';
 import { abort } from './failover/transitions.ts';
@@ -246,7 +247,8 @@ const awaitsOperator = (tick: PlanContext, node: Diagnosis): boolean => {
  * operator's `evict` is not refused as "busy", even if a graceful replacement is waiting for the member.
  */
 const isStoppedAtGate = (tick: PlanContext, node: Diagnosis): boolean => {
-  const isDue = node.suspicion !== null || tick.state.retirement?.phase === 'stop';
+  const isDue =
+    node.suspicion !== null || replacementOf(tick.state, tick.state.retirement?.instanceId ?? '') === 'stopping';
   return (
     (evictionsOf(tick.state).some(isSame(node)) || (isDue && inFlightOf(tick.state) === null)) &&
     blocksDestruction(tick, node.instanceId).length > 0

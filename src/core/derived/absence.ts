@@ -12,7 +12,7 @@ import type { BasicFacts } from '../model/facts.ts';
 import { instanceIn } from '../model/observation.ts';
 import { type InstanceId, isSame } from '../model/observed/identity.ts';
 import type { Instance } from '../model/observed/inventory.ts';
-import { isRestarting, restartOf } from '../model/restarts.ts';
+import { isRestarting, isStoppingForRestart } from '../model/restarts.ts';
 import { activeGroupState, hostOf } from '../model/state.ts';
 import type { MemberState } from '../model/stored/group.ts';
 import type { HostOutage } from '../model/stored/host-record.ts';
@@ -31,7 +31,7 @@ export const mayBeRunning = (
 export const absenceOf = (diagnosed: Diagnosed, node: Diagnosis): MemberFacts['absence'] => {
   const { outage, report, isExhausted } = hostOf(diagnosed.state, node.instanceId) ?? {};
   // A process that runs out of memory during a restart's stop never ends, so it is not about to come back.
-  if (isExhausted === true && restartOf(diagnosed.state, node.instanceId)?.phase === 'stop') return null;
+  if (isExhausted === true && isStoppingForRestart(diagnosed.state, node.instanceId)) return null;
   if (isRestarting(diagnosed.state, node.instanceId) && outage?.mayRestart === true) return 'restarting';
   if (outage?.mayRestart !== true || isExhausted === true || !canComeBack(diagnosed, node)) return null;
   // A member that the cluster still lists gets no time to come back, because requests wait for it meanwhile. The

@@ -56,3 +56,13 @@ export const isBeingStopped = (
     restart?.phase === 'stop' ? restart.phaseSinceMs : undefined,
   ].some((sinceMs = -Infinity) => nowMs < sinceMs + stopDeadlineMs + STOP_MARGIN_MS);
 };
+
+/** How far the member's graceful replacement has come. One that is being rolled back counts as none. */
+export const replacementOf = (
+  { retirement }: State,
+  instanceId: InstanceId,
+): 'none' | 'awaitsSpare' | 'hasSpare' | 'stopping' => {
+  if (retirement?.instanceId !== instanceId || retirement.phase === 'undo') return 'none';
+  if (retirement.phase === 'stop') return 'stopping';
+  return retirement.phase === 'spare' ? 'awaitsSpare' : 'hasSpare';
+};

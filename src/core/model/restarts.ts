@@ -8,6 +8,18 @@ type Restarts = Pick<State, 'restarts'>;
 
 export const isUnfinished = ({ phase }: Restart): boolean => phase !== 'rejoined' && phase !== 'failed';
 
+export const hasRestartFailed = (state: Restarts, instanceId: InstanceId): boolean =>
+  restartOf(state, instanceId)?.phase === 'failed';
+
+export const isStoppingForRestart = (state: Restarts, instanceId: InstanceId): boolean =>
+  restartOf(state, instanceId)?.phase === 'stop';
+
+/** Whether a start of the member has failed, or its new process has not joined since this time. */
+export const isStartOverdue = (state: Restarts, instanceId: InstanceId, sinceMs: number): boolean => {
+  const { retry, phase, phaseSinceMs = Infinity } = unfinishedRestarts(state).find(isSame({ instanceId })) ?? {};
+  return retry !== undefined || (phase === 'join' && phaseSinceMs <= sinceMs);
+};
+
 /** An operator has requested the restart of a healthy member. */
 export const isPlannedRestart = ({ isPlanned }: Restart): boolean => isPlanned === true;
 

@@ -5,7 +5,7 @@
  */
 
 import { isStopUnclear } from '../diagnosis/host-reports.ts';
-import { isPossiblyKilled, killStateOf } from '../facts/operation.ts';
+import { isPossiblyKilled, killStateOf, replacementOf } from '../facts/operation.ts';
 import { type Assessment, blockedUnlessEvicted, type SafetyBlock } from '../model/actions.ts';
 import type { MemberFacts } from '../model/derived-facts.ts';
 import { instanceIn } from '../model/observation.ts';
@@ -41,11 +41,12 @@ const MAY_BE_STOPPED =
  */
 const isRemovedByQuorate = ({ state, observation }: Assessment, node: MemberFacts): boolean => {
   const { changedAtMs = 0, sinceMs = Infinity } = hostOf(state, node.instanceId)?.outage ?? {};
-  const { retirement, fences } = state;
-  if (retirement?.instanceId === node.instanceId && !['spare', 'undo'].includes(retirement.phase)) return true;
+  if (['hasSpare', 'stopping'].includes(replacementOf(state, node.instanceId))) return true;
   if ((instanceIn(observation, node.instanceId)?.launchedAtMs ?? 0) > sinceMs) return false;
   // A fence that is being lifted has shut out an earlier process. That of a member that is being restarted is about to be.
-  const isFenced = fences.some((each) => isSame(node)(each) && each.hosts.every(({ wanted }) => wanted === 'fence'));
+  const isFenced = state.fences.some(
+    (each) => isSame(node)(each) && each.hosts.every(({ wanted }) => wanted === 'fence'),
+  );
   if (isFenced && !isRestarting(state, node.instanceId)) return true;
   const eviction = evictionsOf(state).find(isSame(node));
   if (eviction !== undefined && completesRemedy(eviction)) return true;

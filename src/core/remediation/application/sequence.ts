@@ -9,14 +9,16 @@
  * records, from which registrations.ts, restart.ts and replacement.ts plan the actions.
  */
 
+import { replacementOf } from '../../facts/operation.ts';
 import { answersLate, answersWithError } from '../../facts/serving.ts';
 import { hasTrafficLeft } from '../../group-by-tag.ts';
 import { blockedBy, type Member, type PlanContext, type SafetyBlock } from '../../model/actions.ts';
 import { isPaused } from '../../model/observation.ts';
 import { isSame } from '../../model/observed/identity.ts';
-import { isRestarting, restartOf } from '../../model/restarts.ts';
+import { hasRestartFailed, isRestarting, isStartOverdue } from '../../model/restarts.ts';
 import { activeGroupState, type State } from '../../model/state.ts';
 import type { ApplicationRemedies, ApplicationRemedy, RemedyStep } from '../../model/stored/application.ts';
+import { withSpareAccepted, withSpareDismissed } from '../operations/replacement.ts';
 import { isHostFit } from '../operations/restart-begin.ts';
 import {
   brokenMembers,
@@ -84,14 +86,21 @@ const mustKeepTraffic = (tick: PlanContext, node: Member, others: readonly Appli
     waitsForOther(tick, node, others) ||
     others.some((each) => each.step === 'drain' && brokenSinceMs(tick, each) <= brokenSinceMs(tick, node)));
 
-/** The drained process or its failure has gone, or the drain would only keep a busy fleet short of a member. */
-const isDrainPointless = ({ tick, node, record, remedies }: Case): boolean =>
-  isPaused(tick.observation) ||
-  !node.facts.isListed ||
-  processSinceMs(tick, node) > record.sinceMs ||
-  (record.isStuck !== true && (failureOf(tick, node)?.sinceMs ?? 0) > record.sinceMs) ||
-  (record.hadTraffic === true && record.isUrgent !== true && isExplainedByLoad(tick, node)) ||
-  ((record.hadTraffic ?? areMostBroken(tick)) && mustKeepTraffic(tick, node, remedies.members));
+const isFleetPaused = ({ tick }: Case): boolean => isPaused(tick.observation);
+
+const hasProcessEnded = ({ tick, node, record }: Case): boolean =>
+  !node.facts.isListed || (activeGroupState(tick.state).nodes[node.instanceId]?.uuidSinceMs ?? 0) > record.sinceMs;
+
+/** The failure for which the member was drained has ended, and this is another one. */
+const failsAnew = ({ tick, node, record }: Case): boolean =>
+  record.isStuck !== true && (failureOf(tick, node)?.sinceMs ?? 0) > record.sinceMs;
+
+/** The drain would only keep a busy fleet short of a member. */
+const isOnlyBusy = ({ tick, node, record }: Case): boolean =>
+  record.hadTraffic === true && record.isUrgent !== true && isExplainedByLoad(tick, node);
+
+const isNotNext = ({ tick, node, record, remedies }: Case): boolean =>
+  (record.hadTraffic ?? areMostBroken(tick)) && mustKeepTraffic(tick, node, remedies.members);
 
 const passesAgain = ({ tick, node, record }: Case): boolean => record.isStuck !== true && hasRecovered(tick, node);
 
@@ -126,10 +135,10 @@ const both =
     conditions.every((holds) => holds(it));
 
 /** A member whose port is still closed is starting, so it has its startup grace. That begins when the others have recovered. */
-const hasRestartFailed = ({ tick, node, record, nowMs }: Case): boolean => {
+const wasRestartInVain = ({ tick, node, record, nowMs }: Case): boolean => {
   const { state, policy } = tick;
   if (record.passesSinceMs !== undefined || state.evictions.some(isSame(node))) return false;
-  if (restartOf(state, node.instanceId)?.phase === 'failed') return true;
+  if (hasRestartFailed(state, node.instanceId)) return true;
   const isStarting = isRestarting(state, node.instanceId) || node.facts.serving.errors.includes('refused');
   const joinedAtMs = Math.max(record.sinceMs, activeGroupState(state).nodes[node.instanceId]?.listedSinceMs ?? nowMs);
   return isStarting
@@ -138,17 +147,13 @@ const hasRestartFailed = ({ tick, node, record, nowMs }: Case): boolean => {
 };
 
 /** A dependency that fails the others keeps it from starting, and would keep a spare from starting too. */
-const cannotStartBesideOthers = ({ tick, node, nowMs }: Case): boolean => {
-  const { retry, phase, phaseSinceMs = nowMs } = restartOf(tick.state, node.instanceId) ?? {};
-  const isOverdue = retry !== undefined || (phase === 'join' && nowMs - phaseSinceMs >= timeOf(tick, 'warmUp'));
-  return isOverdue && isRestarting(tick.state, node.instanceId) && doOthersFail(tick, node);
-};
+const cannotStartBesideOthers = ({ tick, node, nowMs }: Case): boolean =>
+  isStartOverdue(tick.state, node.instanceId, nowMs - timeOf(tick, 'warmUp')) && doOthersFail(tick, node);
 
-const hasSpare = ({ tick: { state }, node }: Case): boolean =>
-  state.retirement?.instanceId === node.instanceId && state.retirement.phase !== 'undo';
+const hasSpare = ({ tick, node }: Case): boolean => replacementOf(tick.state, node.instanceId) !== 'none';
 
 /** The member's replacement can no longer be called off. */
-const isStopping = (it: Case): boolean => hasSpare(it) && it.tick.state.retirement?.phase === 'stop';
+const isStopping = ({ tick, node }: Case): boolean => replacementOf(tick.state, node.instanceId) === 'stopping';
 
 const isRetryDue = ({ tick, node, record, remedies, nowMs }: Case): boolean =>
   record.passesSinceMs === undefined &&
@@ -178,11 +183,8 @@ const ends = (it: Case): Result => changed(it, {});
 /** A spare that has already passed its check is terminated too, because the member has not been stopped yet. */
 const calledOff = (it: Case, change: Partial<ApplicationRemedies> = {}): Result => {
   const { state } = changed(it, change);
-  const { retirement } = state;
-  const isOwn = it.record.step === 'spare' || retirement?.awaitsCheck === true;
-  if (retirement === null || !isOwn || !hasSpare(it) || isStopping(it)) return { state };
-  const undo = { phase: 'undo', phaseSinceMs: it.nowMs, isAsked: false, awaitsCheck: true } as const;
-  return { state: { ...state, retirement: { ...retirement, ...undo } } };
+  const isOwn = it.record.step === 'spare' || state.retirement?.awaitsCheck === true;
+  return { state: isOwn && hasSpare(it) && !isStopping(it) ? withSpareDismissed(state, it.nowMs) : state };
 };
 
 const overloaded = (it: Case): Result =>
@@ -203,12 +205,9 @@ const helpOf = ({ tick, node, record: { step, sinceMs } }: Case): Partial<Applic
   brokenMembers(tick).some((each) => !isSame(node)(each)) ? { helped: { step, sinceMs } } : {};
 
 /** The spare may now take the member's place. The record stays until the stop, because the member may yet recover. */
-const spareHelped = (it: Case): Result => {
-  const { state } = stays({ ...it, remedies: { ...it.remedies, ...helpOf(it) } });
-  if (state.retirement === null) return { state };
-  const { awaitsCheck: _, ...retirement } = state.retirement;
-  return { state: { ...state, retirement } };
-};
+const spareHelped = (it: Case): Result => ({
+  state: withSpareAccepted(stays({ ...it, remedies: { ...it.remedies, ...helpOf(it) } }).state),
+});
 
 const enter = ({ record, tick, node, nowMs }: Case, step: RemedyStep): ApplicationRemedy => {
   const { instanceId, isStuck, failedAtMs, retries } = record;
@@ -290,7 +289,11 @@ const drains = (it: Case): Result => {
 const TRANSITIONS: Readonly<Record<RemedyStep, readonly (readonly [(it: Case) => boolean, (it: Case) => Result])[]>> = {
   drain: [
     [isReleased, calledOff],
-    [isDrainPointless, calledOff],
+    [isFleetPaused, calledOff],
+    [hasProcessEnded, calledOff],
+    [failsAnew, calledOff],
+    [isOnlyBusy, calledOff],
+    [isNotNext, calledOff],
     [showsLoad, overloaded],
     [both(passesAgain, haveOthersRecovered), calledOff],
     [both(passesAgain, passesWithoutTraffic), mayRelapse],
@@ -301,7 +304,7 @@ const TRANSITIONS: Readonly<Record<RemedyStep, readonly (readonly [(it: Case) =>
     [isReleased, calledOff],
     [hasHelped, (it) => calledOff(it, helpOf(it))],
     [cannotStartBesideOthers, pages('restarted @, but it has not started yet')],
-    [hasRestartFailed, escalates],
+    [wasRestartInVain, escalates],
     [always, stays],
   ],
   spare: [
@@ -321,9 +324,6 @@ const TRANSITIONS: Readonly<Record<RemedyStep, readonly (readonly [(it: Case) =>
     [always, pages('no remedy has helped the application of @')],
   ],
 };
-
-const processSinceMs = ({ state }: PlanContext, { instanceId }: Member): number =>
-  activeGroupState(state).nodes[instanceId]?.uuidSinceMs ?? 0;
 
 /** Adds what this tick shows to the record. */
 const observed = (tick: PlanContext, node: Member, known: ApplicationRemedy): ApplicationRemedy => {

@@ -154,6 +154,24 @@ export const continueReplacement = (tick: PlanContext): PlanAndState | null => {
   }
 };
 
+/** The spare's application has passed its check, so the replacement goes on. */
+export const withSpareAccepted = (state: State): State => {
+  if (state.retirement === null) return state;
+  const { awaitsCheck: _, ...retirement } = state.retirement;
+  return { ...state, retirement };
+};
+
+export const withSpareDismissed = (state: State, phaseSinceMs: number): State => ({
+  ...state,
+  retirement: state.retirement && {
+    ...state.retirement,
+    phase: 'undo',
+    phaseSinceMs,
+    isAsked: false,
+    awaitsCheck: true,
+  },
+});
+
 const waitForSpare = (tick: PlanContext, retirement: GracefulReplacement, instance: Instance): PlanAndState => {
   const { policy, state, observation } = tick;
   const isOut = isInOwnStandby(instance);
