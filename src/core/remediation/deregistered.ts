@@ -9,7 +9,7 @@ import { isStopUnclear } from '../diagnosis/host-reports.ts';
 import { isHealthyTarget } from '../facts/targets.ts';
 import type { Member, PlanContext } from '../model/actions.ts';
 import { isDrainedForApplication } from '../model/application-remedies.ts';
-import { isEvictable } from '../model/diagnosis.ts';
+import { clusterHasQuorum, isEvictable } from '../model/diagnosis.ts';
 import { isSame, targetOf } from '../model/observed/identity.ts';
 import { isRestarting, restartOf } from '../model/restarts.ts';
 import { activeGroupState, evictionsOf, hostOf } from '../model/state.ts';
@@ -112,4 +112,21 @@ export const isInStartupGrace = (tick: PlanContext, node: Member): boolean => {
   return (
     isInGrace && (ruleOf(block).isGrace === true || tick.facts.cluster.canServe || announcedStopsOf(tick).length > 0)
   );
+};
+
+/** The time in which a load balancer's default health check, two failures 30 s apart, finds a target unhealthy. */
+const DEFAULT_CHECK_MS = 60_000;
+
+/** Whether the member is deregistered, and needs Auto Scaling's health checks suspended until it is back. */
+export const deregistrationNeedsProtection = ({ state, cluster, observation }: PlanContext, node: Member): boolean => {
+  const aside = state.aside.find(isSame(node));
+  // Auto Scaling does not check an instance that a graceful replacement has put in Standby.
+  if (aside === undefined || state.retirement?.instanceId === node.instanceId) return false;
+  if (isRestarting(state, node.instanceId)) return true;
+  if (aside.service === 'failed') return false;
+  if (aside.isEarly !== true) return aside.deregistrations !== undefined;
+  // A member that was deregistered early is left to Auto Scaling after its tolerance. Without quorum its data may have
+  // no other copy, so it also gets the time that the load balancer would have needed to find it unhealthy.
+  const graceMs = clusterHasQuorum(cluster) ? 0 : DEFAULT_CHECK_MS;
+  return node.condition !== 'Zombie' || observation.nowMs - (node.suspicion?.sinceMs ?? 0) < graceMs;
 };

@@ -5,6 +5,7 @@ import { mayShortenWaits, SHORT_DRAIN_MS } from '../../diagnosis/short-waits.ts'
 import { answersLate, answersWithError } from '../../facts/serving.ts';
 import { isHealthyTarget, lacksTargetHealth } from '../../facts/targets.ts';
 import { type Assessment, blockedBy, type Member, type PlanContext, type SafetyBlock } from '../../model/actions.ts';
+import { applicationRemediesOf } from '../../model/application-remedies.ts';
 import { currentCountsOf } from '../../model/copies.ts';
 import { instanceIn } from '../../model/observation.ts';
 import { isSame } from '../../model/observed/identity.ts';
@@ -227,3 +228,7 @@ export const withStepBegun = (
   const retirement = newReplacement(tick, node, { because, orderId: null });
   return { ...state, retirement: retirement && { ...retirement, awaitsCheck: true } };
 };
+
+/** Operators have been told of a restart or a spare, and may keep the instance instead. Auto Scaling must not be quicker. */
+export const applicationsNeedProtection = ({ state }: Assessment): boolean =>
+  applicationRemediesOf(state).some(({ mayBeDeliberate, next }) => mayBeDeliberate && next !== undefined);

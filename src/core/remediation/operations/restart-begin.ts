@@ -7,7 +7,7 @@ import { hasProcessJoined } from '../../facts/membership.ts';
 import type { Assessment, Member, PlanContext } from '../../model/actions.ts';
 import { instanceIn } from '../../model/observation.ts';
 import { type InstanceId, type InstanceRef, isSame, targetOf } from '../../model/observed/identity.ts';
-import { isRestarting, isUnfinished, restartOf, withRestart } from '../../model/restarts.ts';
+import { isRestarting, isUnfinished, restartOf, restartsAwaitingTarget, withRestart } from '../../model/restarts.ts';
 import { activeGroupState, hostOf, type State } from '../../model/state.ts';
 import { causeOf, type Eviction, evictionStepOf } from '../../model/stored/eviction.ts';
 import type { Restart } from '../../model/stored/restart.ts';
@@ -160,3 +160,13 @@ export const mayFormOwnCluster = ({ state, nodes, facts: { cluster } }: Assessme
   const isReachable = ({ facts }: Member): boolean => facts.isHealthy && facts.failingProbers === 0;
   return holders.length > 0 && !(holders.every(admitsJoins) && holders.some(isReachable));
 };
+
+/** The longest time from a kill until its restart begins. An eviction that takes longer is blocked or paused. */
+const KILL_TO_RESTART_MS = 60_000;
+
+/** A restart needs Auto Scaling's health checks suspended from its kill until its target is healthy again. */
+export const restartsNeedProtection = (tick: PlanContext): boolean =>
+  restartsAwaitingTarget(tick.state).length > 0 ||
+  tick.state.evictions.some(
+    (each) => tick.observation.nowMs - each.startedAtMs < KILL_TO_RESTART_MS && endsInRestart(tick, each),
+  );

@@ -16,17 +16,16 @@ import { possiblyFailsUsers } from '../../facts/serving.ts';
 import { isUnhealthyTarget } from '../../facts/targets.ts';
 import { hasTrafficLeft } from '../../group-by-tag.ts';
 import type { PlanContext } from '../../model/actions.ts';
-import { applicationRemediesOf } from '../../model/application-remedies.ts';
-import { clusterHasQuorum, type Diagnosis } from '../../model/diagnosis.ts';
+import type { Diagnosis } from '../../model/diagnosis.ts';
 import { isSame } from '../../model/observed/identity.ts';
 import type { Instance, Inventory } from '../../model/observed/inventory.ts';
-import { isRestarting, restartsAwaitingTarget } from '../../model/restarts.ts';
 import { activeGroupState, evictionsOf, type State } from '../../model/state.ts';
-import type { Eviction } from '../../model/stored/eviction.ts';
 import type { HealthCheckSuspension } from '../../model/stored/reversible-changes.ts';
 import { blocksDestruction } from '../../safety/gate.ts';
 import { isAwaitedLastCopy } from '../../safety/silent-member.ts';
-import { endsInRestart } from '../operations/restart-begin.ts';
+import { applicationsNeedProtection } from '../application/steps.ts';
+import { deregistrationNeedsProtection } from '../deregistered.ts';
+import { restartsNeedProtection } from '../operations/restart-begin.ts';
 import { RECHECK_MS } from './resuming.ts';
 import { type Suspension, suspensionsOf } from './suspension-records.ts';
 
@@ -112,15 +111,6 @@ const isHeldByFailover =
 export const isLeftToAutoScaling = ({ badAtMs, curingAtMs = badAtMs }: HealthCheckSuspension): boolean =>
   badAtMs - curingAtMs >= RECHECK_MS;
 
-/** The time in which a load balancer's default health check, two failures 30 s apart, finds a target unhealthy. */
-const DEFAULT_CHECK_MS = 60_000;
-
-/** The longest time from a kill until its restart begins. An eviction that takes longer is blocked or paused. */
-const KILL_TO_RESTART_MS = 60_000;
-
-const isAboutToRestart = (tick: PlanContext, eviction: Eviction): boolean =>
-  tick.observation.nowMs - eviction.startedAtMs < KILL_TO_RESTART_MS && endsInRestart(tick, eviction);
-
 /**
  * Whether Auto Scaling would replace members that must stay.
  * @param failing members that fail the application's check
@@ -132,21 +122,6 @@ const protectsMembers = (tick: PlanContext, { instances }: Inventory, failing: r
       (node.isResponsive === true || activeGroupState(state).nodes[node.instanceId]?.hasWorked === true) &&
       instances.some((each) => isSame(node)(each) && !isLeaving(each)),
   );
-  // A member that was deregistered early is left to Auto Scaling after its tolerance. Without quorum its data may have
-  // no other copy, so it also gets the time that the load balancer would have needed to find it unhealthy.
-  const graceMs = clusterHasQuorum(tick.cluster) ? 0 : DEFAULT_CHECK_MS;
-  const isOverdue = ({ condition, suspicion }: Diagnosis): boolean =>
-    condition === 'Zombie' && tick.observation.nowMs - (suspicion?.sinceMs ?? 0) >= graceMs;
-  // Auto Scaling does not check an instance that a graceful replacement has put in Standby.
-  const isDeregistered = (node: Diagnosis): boolean =>
-    state.retirement?.instanceId !== node.instanceId &&
-    state.aside.some(
-      (each) =>
-        isSame(node)(each) &&
-        (isRestarting(state, node.instanceId) ||
-          ((each.isEarly === true ? !isOverdue(node) : each.deregistrations !== undefined) &&
-            each.service !== 'failed')),
-    );
   const isThreatened = (node: Diagnosis): boolean => node.suspicion !== null || failing.some(isSame(node));
   const responsive = staying.filter((node) => node.isResponsive === true && failing.some(isSame(node)));
   // A stalled or slow member is protected too. If it were replaced, its load and its long calls would move with its
@@ -161,16 +136,12 @@ const protectsMembers = (tick: PlanContext, { instances }: Inventory, failing: r
     responsive.some(isBusy) ||
     // A member that is already leaving counts as the first of several. Its load has moved to those that stay.
     (responsive.some(hasServed) && isShortOfMember(tick, instances)) ||
-    // Operators have been told of a restart or a spare, and may keep the instance instead.
-    applicationRemediesOf(state).some(({ mayBeDeliberate, next }) => mayBeDeliberate && next !== undefined) ||
     failing.some(({ kept }) => kept !== undefined) ||
-    // A restart takes the member out of service from its kill until its target is healthy again.
-    restartsAwaitingTarget(state).length > 0 ||
-    state.evictions.some((each) => isAboutToRestart(tick, each)) ||
-    staying.some(({ facts }) => isAwaitedLastCopy(tick, facts)) ||
-    staying.some(
-      (node) => isDeregistered(node) || (isThreatened(node) && blocksDestruction(tick, node.instanceId).length > 0),
-    )
+    staying.some((node) => isThreatened(node) && blocksDestruction(tick, node.instanceId).length > 0) ||
+    // The claims of the other features.
+    applicationsNeedProtection(tick) ||
+    restartsNeedProtection(tick) ||
+    staying.some((node) => isAwaitedLastCopy(tick, node.facts) || deregistrationNeedsProtection(tick, node))
   );
 };
 
