@@ -9,7 +9,7 @@ import type { Incident, NotificationState } from '../model/stored/history.ts';
 import { listActions, tellOfActions } from './action-news.ts';
 import { impactOf } from './impact.ts';
 import type { Message } from './message.ts';
-import { doMostFail, GAP_MS, haveMostFailedLately, isOngoing, MOST_FAIL } from './outage.ts';
+import { doMostRequestsFail, GAP_MS, haveMostFailedLately, isOngoing, MOST_FAIL } from './outage.ts';
 import { type Level, type Problem, rankOf, type Situation, situationOf } from './problem.ts';
 import { problemsOf } from './problems.ts';
 import { healthOf } from './recovery.ts';
@@ -63,7 +63,7 @@ const withMostFail = ({ state, summary: { outage }, told, nowMs }: Situation): S
   const others = told.topics.filter((key) => key !== MOST_FAIL);
   const wasTold = others.length < told.topics.length;
   const isJustPaged = nowMs - (told.pagedAtMs ?? -Infinity) < CONFIRMED_WITHIN_MS;
-  const isTold = (isJustPaged && doMostFail(outage, nowMs)) || (wasTold && haveMostFailedLately(outage, nowMs));
+  const isTold = (isJustPaged && doMostRequestsFail(outage, nowMs)) || (wasTold && haveMostFailedLately(outage, nowMs));
   return isTold === wasTold ? state : { ...state, told: { ...told, topics: isTold ? [...others, MOST_FAIL] : others } };
 };
 

@@ -189,12 +189,12 @@ export const isPageOverdue = ({ sinceMs, isRecurring, affected }: Outage, nowMs:
 /** The topic that records that a page stands for the failure of most requests. */
 export const MOST_FAIL = 'most fail';
 
-export const doMostFail = (outage: Outage | undefined, nowMs: number): boolean =>
+export const doMostRequestsFail = (outage: Outage | undefined, nowMs: number): boolean =>
   outage?.failing?.atMs === nowMs && outage.failing.share > 0.5;
 
 /** Whether most requests fail, and over half of those of the last minute have. */
 export const doMostKeepFailing = (outage: Outage, nowMs: number): boolean =>
-  doMostFail(outage, nowMs) &&
+  doMostRequestsFail(outage, nowMs) &&
   confirmedMsOf(outage.affected.filter(({ fromMs }) => nowMs - fromMs < MINUTE_MS)) > MINUTE_MS / 2;
 
 /** Whether most requests may have failed at some time in the last minute. Only then is time confirmed. */

@@ -58,5 +58,5 @@ const isAnswer = ({ judgement, cluster }: ProbeResult): boolean =>
     : judgement.says === 'works';
 
 /** The member has answered most of its recent rechecks. */
-export const answersLate = ({ rechecks }: Pick<MemberState, 'rechecks'>): boolean =>
+export const answersRechecks = ({ rechecks }: Pick<MemberState, 'rechecks'>): boolean =>
   rechecks !== undefined && 2 * rechecks.answers.replaceAll('0', '').length > rechecks.answers.length;

@@ -27,7 +27,7 @@ import { seconds } from '../seconds.ts';
 import { degradationOf } from './degradation.ts';
 import { shortageOf } from './forecast/memory.ts';
 import { isJoining } from './island.ts';
-import { answersLate } from './late-responses.ts';
+import { answersRechecks } from './late-responses.ts';
 import { slownessOf } from './latency.ts';
 import { type NodeAssessment, neighbourRemark, unlessInstanceIsShared } from './neighbour.ts';
 import { disconnectedPeers, unreachedSince } from './peers.ts';
@@ -159,7 +159,7 @@ const hasFormedOwnCluster = ({ instance, memory, timers, facts }: ProbedNode, co
  */
 const isLate = ({ verdict, memory, facts }: ProbedNode): boolean => {
   const isSilent = verdict.verdict === 'fails' && verdict.evidence === 'silence';
-  return isSilent && answersLate(memory) && facts.process !== 'outOfMemory';
+  return isSilent && answersRechecks(memory) && facts.process !== 'outOfMemory';
 };
 
 /**

@@ -33,7 +33,7 @@ const FIRST_DELAY_MS = 2_000;
 const REFUSED_DELAY_MAX_MS = 30_000;
 /**
  * The longest delay between attempts at an action that AWS accepted, and that is unlikely to help when repeated. Fences
- * and suspensions are renewed 300 s before they expire, so the delay must stay below that.
+ * are renewed 300 s before they expire, and suspensions 360 s, so the delay must stay below that.
  */
 const ACCEPTED_DELAY_MAX_MS = 120_000;
 /**

@@ -162,7 +162,7 @@ const REPRIEVES: Readonly<Record<string, string>> = {
   partial: 'giving @ time to recover, because only some of its partitions are stalled',
 } satisfies Record<Reprieve, string>;
 
-const STEADY_MS = 4_000;
+const COUNTDOWN_AFTER_MS = 4_000;
 
 /** The countdown is stated only for a single suspect in a cluster that can spare it. */
 const tolerating = ({ summary, group, nowMs }: Situation): Activity | null => {
@@ -178,7 +178,7 @@ const tolerating = ({ summary, group, nowMs }: Situation): Activity | null => {
     more.length === 0 &&
     (sign?.kind === 'silent' || sign?.kind === 'stalled') &&
     sign.onlyBy === undefined &&
-    nowMs - first.sinceMs >= STEADY_MS;
+    nowMs - first.sinceMs >= COUNTDOWN_AFTER_MS;
   const isDue = others.length === 0 && summary.mode === 'act' && isSteady && summary.outage?.isRecurring !== true;
   if (!isDue || group.core.length < Math.max(2, group.seats.length - 1))
     return waiting(`giving ${others.length === 0 ? instanceId : 'the failing members'} time to recover`);

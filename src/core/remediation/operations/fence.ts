@@ -195,14 +195,14 @@ const RETRY_LOST_CALL_MS = 1_000;
 /** A fence is renewed when this fraction of its lifetime is left, which leaves time for several attempts. */
 const RENEW_FRACTION = 0.5;
 /** A fence or lift command expires this long after it is planned. */
-const COMMAND_EXPIRY_MS = 10_000;
+const FENCE_COMMAND_EXPIRY_MS = 10_000;
 /** By then, a fence that reached its host at the last moment shows in two rounds of member lists. */
-export const FENCE_EFFECT_DUE_MS = COMMAND_EXPIRY_MS + 3_000;
+export const FENCE_EFFECT_DUE_MS = FENCE_COMMAND_EXPIRY_MS + 3_000;
 /**
  * The retry interval for a host that has not answered. Only the latest command's result is read, so an earlier retry
  * would discard the answer of a slow host every time.
  */
-const RETRY_UNANSWERED_MS = COMMAND_EXPIRY_MS + 5_000;
+const RETRY_UNANSWERED_MS = FENCE_COMMAND_EXPIRY_MS + 5_000;
 /**
  * The fence record is kept this long after the fence expires, because hosts remove the firewall rule by their own
  * clocks, which may be off by this much.
@@ -387,7 +387,7 @@ export const fenceAct = (fence: Fence, hosts: readonly InstanceId[], nowMs: numb
   ...(fence.otherAddresses !== undefined && { otherAddresses: fence.otherAddresses }),
   hosts,
   fence: fence.fence,
-  notAfterMs: nowMs + COMMAND_EXPIRY_MS,
+  notAfterMs: nowMs + FENCE_COMMAND_EXPIRY_MS,
   untilMs: fence.untilMs,
   seats,
 });
@@ -397,6 +397,6 @@ const liftAct = (fence: Fence, hosts: readonly InstanceId[], nowMs: number, seat
   target: targetOf(fence),
   hosts,
   fence: fence.fence,
-  notAfterMs: nowMs + COMMAND_EXPIRY_MS,
+  notAfterMs: nowMs + FENCE_COMMAND_EXPIRY_MS,
   seats,
 });

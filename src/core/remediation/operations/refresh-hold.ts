@@ -65,7 +65,7 @@ const holdOf = (
   // A member that will have served steadily by the end of its warm-up needs no hold.
   const isUnsteady = (each: Instance): boolean => {
     const atMs = watched?.awaited.find(isSame(each))?.atMs;
-    return atMs !== undefined && (isHolding(known) || atMs + STEADY_MS > each.launchedAtMs + refresh.warmupMs);
+    return atMs !== undefined && (isHolding(known) || atMs + PROBATION_MS > each.launchedAtMs + refresh.warmupMs);
   };
   const waiting = [...unjoined.filter((each) => !discarded.includes(each)), ...joined.filter(isUnsteady)];
   // Once suspended, the refresh also waits while fewer members have joined than the group should have. That covers a
@@ -119,7 +119,7 @@ const awaitingBackups = (
 };
 
 /** A new member must serve for this long, because a resumed refresh takes the next instance at once. */
-const STEADY_MS = 30_000;
+const PROBATION_MS = 30_000;
 /** How long a fault must last before it pages. Members do not all recover from a shared outage at the same moment. */
 const OVERDUE_MS = { application: 60_000, traffic: TRAFFIC_DUE_MS } as const;
 
@@ -141,7 +141,7 @@ export const watchedRefreshOf = (tick: Assessment): WatchedRefresh | undefined =
       const { instanceId } = each;
       const before = known?.awaited.find(isSame(each));
       const cause = obstacleOf(tick, each);
-      if (cause === null) return before !== undefined && nowMs - before.atMs < STEADY_MS ? before : [];
+      if (cause === null) return before !== undefined && nowMs - before.atMs < PROBATION_MS ? before : [];
       if (cause === 'unknown' || before?.fault?.isOverdue) return { ...before, instanceId, atMs: nowMs };
       if (!doOldServe) return { instanceId, atMs: nowMs };
       const sinceMs = before?.fault?.sinceMs ?? nowMs;

@@ -3,7 +3,7 @@
  * the process that sent it.
  */
 import { expect, it } from 'vitest';
-import { answersLate } from '../../../../src/core/diagnosis/late-responses.ts';
+import { answersRechecks } from '../../../../src/core/diagnosis/late-responses.ts';
 import { knownOf } from '../../../../src/core/diagnosis/process.ts';
 import { toEvaluatedRound } from '../../../../src/prober/evaluate/results.ts';
 import {
@@ -31,5 +31,5 @@ it.each([
     scene,
   }));
   const steps = play(scenes, T0 + 6_000, { state: quorate() });
-  expect(answersLate(activeGroupAfter(steps.at(-1))!.nodes[idOf(3)]!)).toBe(expected);
+  expect(answersRechecks(activeGroupAfter(steps.at(-1))!.nodes[idOf(3)]!)).toBe(expected);
 });

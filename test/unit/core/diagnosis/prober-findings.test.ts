@@ -1,7 +1,7 @@
 /** How the findings of several probers, and the member lists in them, are combined. */
 import { describe, expect, it } from 'vitest';
 import { reportsOf } from '../../../../src/core/diagnosis/backup-answers.ts';
-import { answersLate, rechecksAfter } from '../../../../src/core/diagnosis/late-responses.ts';
+import { answersRechecks, rechecksAfter } from '../../../../src/core/diagnosis/late-responses.ts';
 import { answersInTime, isReplyDue } from '../../../../src/core/diagnosis/latency.ts';
 import { majorityPartitionOf, withEc2Addresses } from '../../../../src/core/diagnosis/membership.ts';
 import { knownOf, processIn } from '../../../../src/core/diagnosis/process.ts';
@@ -85,7 +85,7 @@ describe('slow responses', () => {
   ])('a recheck that finds %s shows that the member is only slow: %s', (_, isSlow, finding) => {
     const rechecks = rechecksAfter(POLICY, undefined, 'i-1', { ...OBSERVATION, rechecks: roundsOf([finding]) });
 
-    expect(rechecks !== undefined && answersLate({ rechecks })).toBe(isSlow);
+    expect(rechecks !== undefined && answersRechecks({ rechecks })).toBe(isSlow);
   });
 
   it('a member has caught up only once it has served a read promptly', () => {
