@@ -35,11 +35,8 @@ export const isPossiblyKilled = (kill: KillState): boolean => kill === 'done' ||
 
 export type Stops = Pick<State, 'handover' | 'retirement' | 'restarts'>;
 
-/**
- * Added to a stop's deadline to allow for SSM, which takes 3 s to dispatch a command and report its result, and longer
- * on a busy host.
- */
-export const STOP_MARGIN_MS = 10_000;
+/** A host refuses a command that is older than this. SSM dispatches a command and reports its result in 3 s; a busy host takes longer. */
+export const COMMAND_EXPIRY_MS = 15_000;
 
 /** Whether Quorate is stopping the member for a handover, a replacement or a restart, and the stop is not overdue. */
 export const isBeingStopped = (
@@ -54,7 +51,7 @@ export const isBeingStopped = (
     handover?.turn?.instanceId === instanceId ? handover.turn.stop?.atMs : undefined,
     retirement?.instanceId === instanceId && retirement.phase === 'stop' ? retirement.phaseSinceMs : undefined,
     restart?.phase === 'stop' ? restart.phaseSinceMs : undefined,
-  ].some((sinceMs = -Infinity) => nowMs < sinceMs + stopDeadlineMs + STOP_MARGIN_MS);
+  ].some((sinceMs = -Infinity) => nowMs < sinceMs + stopDeadlineMs + COMMAND_EXPIRY_MS);
 };
 
 /** How far the member's graceful replacement has come. One that is being rolled back counts as none. */

@@ -22,6 +22,7 @@
 
 import { isTerminating } from '../../facts/instance.ts';
 import type { KillState } from '../../facts/operation.ts';
+import { COMMAND_EXPIRY_MS } from '../../facts/operation.ts';
 import type { Action, ActionOutcome, Assessment } from '../../model/actions.ts';
 import type { CommandStatus } from '../../model/observed/commands.ts';
 import { targetOf } from '../../model/observed/identity.ts';
@@ -35,7 +36,6 @@ import {
   type Fence,
 } from '../../model/stored/eviction.ts';
 import { type Peers, refusalForFence } from '../../safety/fence-peers.ts';
-import { COMMAND_EXPIRY_MS } from '../host-commands.ts';
 import {
   beginFence,
   commandBatchesOf,

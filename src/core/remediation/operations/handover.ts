@@ -13,6 +13,7 @@ import { dataAccountOf } from '../../data/account.ts';
 import { areLeftToHook, isAnyNoticeUnread, type Leaver, leaversOf } from '../../data/departures.ts';
 import { backupsOf } from '../../diagnosis/backups.ts';
 import { isHeldByHook, isLeaving } from '../../facts/instance.ts';
+import { COMMAND_EXPIRY_MS } from '../../facts/operation.ts';
 import {
   type Action,
   type ActionOutcome,
@@ -30,7 +31,6 @@ import type { Handover } from '../../model/stored/departures.ts';
 import { ruleOf } from '../../safety/names.ts';
 import { blocksFor } from '../../safety/permit.ts';
 import { restartRecordOf } from '../deregistered.ts';
-import { COMMAND_EXPIRY_MS } from '../host-commands.ts';
 import { beginEvictionAfterStop } from './eviction.ts';
 import { stopAction, stopStatusOf } from './stop.ts';
 
@@ -180,7 +180,7 @@ const followStop = (tick: PlanContext, known: Handover, turn: Turn): PlanAndStat
       ? planned(tick, state, { kind: 'replace', target: targetOf(turn), shrink: false })
       : idlePlan(tick, { ...state, handover });
   }
-  const status = stopStatusOf(tick, { commandId, phaseSinceMs: atMs }, COMMAND_EXPIRY_MS);
+  const status = stopStatusOf(tick, { commandId, phaseSinceMs: atMs });
   // The other members' time runs out meanwhile, so a stop that SSM does not accept is given up early.
   if (status === 'unsent' ? nowMs >= atMs + COMMAND_EXPIRY_MS : status !== 'pending')
     return idlePlan(tick, { ...state, handover: { ...handover, problem: 'stopFailed' } });

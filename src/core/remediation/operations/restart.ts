@@ -11,6 +11,7 @@
 
 import { isStoppedByOthers } from '../../diagnosis/host-reports.ts';
 import { memberGraceOf } from '../../facts/grace.ts';
+import { COMMAND_EXPIRY_MS } from '../../facts/operation.ts';
 import { hasStoppedServing } from '../../facts/serving.ts';
 import { isAwaitedTarget } from '../../facts/targets.ts';
 import type { Action, MaintenanceActions, PlanAndState, PlanContext } from '../../model/actions.ts';
@@ -23,7 +24,7 @@ import type { Restart } from '../../model/stored/restart.ts';
 import { stallsPeers } from '../../model/symptoms.ts';
 import { blocksKept } from '../../safety/operator-intent.ts';
 import { blocksFor } from '../../safety/permit.ts';
-import { COMMAND_EXPIRY_MS, commandResult } from '../host-commands.ts';
+import { commandResult } from '../host-commands.ts';
 import { awaitsSpare, isHostFit, mayFormOwnCluster } from './restart-begin.ts';
 import { stopAction, stopStatusOf } from './stop.ts';
 
@@ -191,7 +192,7 @@ const drain = (tick: PlanContext, restart: Restart): Progress =>
 const stop = (tick: PlanContext, restart: Restart): Progress => {
   const { instanceId, fence } = restart;
   const isRunning = tick.facts.members.get(instanceId)?.isResponsive === true;
-  const status = stopStatusOf(tick, restart, COMMAND_EXPIRY_MS);
+  const status = stopStatusOf(tick, restart);
   if (status === 'overdue') return (isRunning ? fail : failStart)(tick, restart, 'the member did not stop in time');
   if (status !== 'unsent') return { restart };
   const purpose = restart.remedy === undefined ? 'restart' : 'degraded';

@@ -1,9 +1,9 @@
 /** The graceful stop of a member, for a restart, a replacement or a handover. Each of those decides what follows it. */
 
-import { STOP_MARGIN_MS } from '../../facts/operation.ts';
+import { COMMAND_EXPIRY_MS } from '../../facts/operation.ts';
 import type { Action, PlanContext } from '../../model/actions.ts';
 import { type InstanceRef, targetOf } from '../../model/observed/identity.ts';
-import { COMMAND_EXPIRY_MS, commandResult } from '../host-commands.ts';
+import { commandResult } from '../host-commands.ts';
 
 export const stopAction = ({ policy, observation }: PlanContext, member: InstanceRef, fence: number): Action => ({
   kind: 'stop',
@@ -17,9 +17,8 @@ export const stopAction = ({ policy, observation }: PlanContext, member: Instanc
 export const stopStatusOf = (
   tick: PlanContext,
   { commandId, phaseSinceMs }: { readonly commandId: string | null; readonly phaseSinceMs: number },
-  marginMs = STOP_MARGIN_MS,
 ): 'unsent' | 'pending' | 'failed' | 'overdue' => {
   if (commandResult(tick, commandId)?.status === 'failed') return 'failed';
-  if (tick.observation.nowMs >= phaseSinceMs + tick.policy.stopDeadlineMs + marginMs) return 'overdue';
+  if (tick.observation.nowMs >= phaseSinceMs + tick.policy.stopDeadlineMs + COMMAND_EXPIRY_MS) return 'overdue';
   return commandId === null ? 'unsent' : 'pending';
 };
