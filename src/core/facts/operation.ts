@@ -54,6 +54,9 @@ export const isBeingStopped = (
   ].some((sinceMs = -Infinity) => nowMs < sinceMs + stopDeadlineMs + COMMAND_EXPIRY_MS);
 };
 
+export const hasSpareJoined = (state: State, instanceId: InstanceId): boolean =>
+  ['hasSpare', 'stopping'].includes(replacementOf(state, instanceId));
+
 /** How far the member's graceful replacement has come. One that is being rolled back counts as none. */
 export const replacementOf = (
   { retirement }: State,

@@ -5,7 +5,7 @@
  */
 
 import { isStopUnclear } from '../diagnosis/host-reports.ts';
-import { isPossiblyKilled, killStateOf, replacementOf } from '../facts/operation.ts';
+import { hasSpareJoined, isPossiblyKilled, killStateOf } from '../facts/operation.ts';
 import { type Assessment, blockedUnlessEvicted, type SafetyBlock } from '../model/actions.ts';
 import type { MemberFacts } from '../model/derived-facts.ts';
 import { instanceIn } from '../model/observation.ts';
@@ -41,7 +41,7 @@ const MAY_BE_STOPPED =
  */
 const isRemovedByQuorate = ({ state, observation }: Assessment, node: MemberFacts): boolean => {
   const { changedAtMs = 0, sinceMs = Infinity } = hostOf(state, node.instanceId)?.outage ?? {};
-  if (['hasSpare', 'stopping'].includes(replacementOf(state, node.instanceId))) return true;
+  if (hasSpareJoined(state, node.instanceId)) return true;
   if ((instanceIn(observation, node.instanceId)?.launchedAtMs ?? 0) > sinceMs) return false;
   // A fence that is being lifted has shut out an earlier process. That of a member that is being restarted is about to be.
   const isFenced = state.fences.some(

@@ -31,6 +31,8 @@ const BUDGETS = {
   relapse: 8,
   /** 5 min: how long load is assumed after its last sign. */
   load: 20,
+  /** 10 min: a failure this soon after a replacement has the same cause. */
+  sameCause: 40,
   /** 1 h: how long the result of a step is remembered. */
   remembered: 240,
 } as const;

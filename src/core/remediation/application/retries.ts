@@ -7,11 +7,12 @@ import { activeGroupState } from '../../model/state.ts';
 import type { ApplicationRemedy } from '../../model/stored/application.ts';
 import { awaitsSpare, isHostFit } from '../operations/restart-begin.ts';
 import { doOthersFail, RETRIES_MAX, retryWaitMs } from './checks.ts';
-import { mayGuess } from './steps.ts';
+import { mayGuess, needsNewInstance } from './steps.ts';
 import { areMostBroken, isLoadedNow } from './urgency.ts';
 
 /** When the member is restarted again; `null`: no retry is planned now. */
-export const retryAtMs = (tick: Assessment, node: Member, { retries = 0 }: ApplicationRemedy): number | null => {
+export const retryAtMs = (tick: Assessment, node: Member, { step, retries = 0 }: ApplicationRemedy): number | null => {
+  if (step === 'spare' && needsNewInstance(tick, node)) return null;
   const { policy, state } = tick;
   const { instanceId, facts } = node;
   const { listedSinceMs = null } = activeGroupState(state).nodes[instanceId] ?? {};

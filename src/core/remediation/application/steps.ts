@@ -2,6 +2,7 @@
 
 import { areBackupsInSync, backupsOf } from '../../diagnosis/backups.ts';
 import { mayShortenWaits, SHORT_DRAIN_MS } from '../../diagnosis/short-waits.ts';
+import { hasSpareJoined } from '../../facts/operation.ts';
 import { answersLate, answersWithError } from '../../facts/serving.ts';
 import { isHealthyTarget, lacksTargetHealth } from '../../facts/targets.ts';
 import { type Assessment, blockedBy, type Member, type PlanContext, type SafetyBlock } from '../../model/actions.ts';
@@ -12,10 +13,12 @@ import { isSame } from '../../model/observed/identity.ts';
 import { withRestart } from '../../model/restarts.ts';
 import { activeGroupState, type State } from '../../model/state.ts';
 import type { ApplicationRemedy } from '../../model/stored/application.ts';
+import type { TriedRemedy } from '../../model/stored/degraded.ts';
 import { isConfirmedOut } from '../../model/stored/reversible-changes.ts';
 import { APPLICATION_FAILS, continuesOutage } from '../../model/symptoms.ts';
 import { blocksWithoutBackups } from '../../safety/last-copy.ts';
 import { blocksTooManyRemedies } from '../../safety/limits.ts';
+import { willPass } from '../../safety/names.ts';
 import { waitsFor } from '../../safety/one-at-a-time.ts';
 import { isDeploying } from '../../safety/operator-intent.ts';
 import { blocksFor } from '../../safety/permit.ts';
@@ -23,6 +26,8 @@ import { withTriedRemedy } from '../../safety/tried-remedies.ts';
 import { blocksGracefulReplacement, newReplacement } from '../operations/replacement.ts';
 import { isHostFit, newRestart, wasRestarted } from '../operations/restart-begin.ts';
 import {
+  brokenMembers,
+  brokenSinceMs,
   doMostFail,
   doOthersFail,
   failingMembers,
@@ -45,12 +50,45 @@ export const stepAfterDrain = (tick: Assessment, node: Member): Step | null => {
   const isShared = doOthersFail(tick, node);
   if (isShared && !mayGuess(tick)) return null;
   // Beside another check that fails or is late, a late answer shows load, which no step ends.
-  const { brokenSinceMs, sinceMs } = failureOf(tick, node) ?? {};
-  const isLate = sinceMs !== undefined && brokenSinceMs === undefined;
+  const isLate = failureOf(tick, node) !== undefined && brokenSinceMs(tick, node) === Infinity;
   if (isLate && (isShared || failingMembers(tick).length > 1)) return null;
+  const passes = (block: SafetyBlock): boolean => willPass(block, tick.observation.nowMs);
+  if (needsNewInstance(tick, node) && maySpareHelp(tick) && blocksStep(tick, node, 'spare').every(passes))
+    return 'spare';
   const mayHelp = isShared || areUsersHurt(tick) || !wasRestarted(state, node.instanceId);
   if (policy.restart === true && mayHelp && isHostFit(tick, node.instanceId)) return 'restart';
   return maySpareHelp(tick) ? 'spare' : null;
+};
+
+/** The steps for the applications of members that have since given way to a spare. */
+const triesOnReplaced = ({ state, facts }: Assessment): readonly TriedRemedy[] =>
+  triesOf(state).filter(({ instanceId }) => {
+    const member = facts.members.get(instanceId);
+    return member?.instance !== 'running' || member.isLeaving || hasSpareJoined(state, instanceId);
+  });
+
+const isOlderThan = ({ state }: Assessment, { instanceId }: Member, atMs: number): boolean =>
+  (activeGroupState(state).nodes[instanceId]?.firstSeenMs ?? 0) <= atMs;
+
+/** Whether a restart has lately failed another member, which a new instance then cured. */
+export const needsNewInstance = (tick: Assessment, node: Member): boolean =>
+  triesOnReplaced(tick).some(
+    ({ kind, atMs }) =>
+      kind === 'retry' && isOlderThan(tick, node, atMs) && brokenSinceMs(tick, node) < atMs + timeOf(tick, 'sameCause'),
+  );
+
+/** The remedy check (I14): a successor that soon fails like its predecessor shows that new instances do not help. */
+const blocksUselessSpare = (tick: Assessment, { instanceId }: Member): readonly SafetyBlock[] => {
+  const [tried] = triesOnReplaced(tick);
+  const successor = brokenMembers(tick).find((each) => {
+    const joinedAtMs = activeGroupState(tick.state).nodes[each.instanceId]?.listedSinceMs ?? 0;
+    return (
+      !isOlderThan(tick, each, tried?.atMs ?? Infinity) &&
+      brokenSinceMs(tick, each) < joinedAtMs + timeOf(tick, 'sameCause')
+    );
+  });
+  const reason = `after ${tried?.instanceId} was replaced, the application of the new ${successor?.instanceId} failed too`;
+  return successor === undefined ? [] : [blockedBy('I14', reason, instanceId)];
 };
 
 /** An error on every member while the load balancer finds them healthy is a wrong path or a release. A spare has it too. */
@@ -97,9 +135,10 @@ const mayWaitFor = (tick: Assessment, node: Member): boolean =>
 
 /** Before this time, the failure of most checks may still be that of a dependency that returns by itself. */
 export const sharedWaitEndMs = (tick: Assessment, node: Member): number => {
-  const { sinceMs = tick.observation.nowMs, brokenSinceMs } = failureOf(tick, node) ?? {};
-  const isOver = hasHelped(tick.state) && brokenSinceMs !== undefined;
-  return doMostFail(tick) && !isOver ? (brokenSinceMs ?? sinceMs) + timeOf(tick, 'hurt') : 0;
+  const failure = failureOf(tick, node);
+  const isOver = hasHelped(tick.state) && failure?.brokenSinceMs !== undefined;
+  const sinceMs = failure?.brokenSinceMs ?? failure?.sinceMs ?? tick.observation.nowMs;
+  return doMostFail(tick) && !isOver ? sinceMs + timeOf(tick, 'hurt') : 0;
 };
 
 /** Whether the check gets no answer at all, and nothing suggests load or a cause that others share. */
@@ -168,13 +207,18 @@ export const blocksStep = (tick: Assessment, node: Member, step: Step, isTried =
   const { instanceId } = node;
   if (policy.leavesDegraded === true) return [blockedBy('I5', 'policy.failureBudget is off', instanceId)];
   const againAtMs = step === 'restart' && !isTried ? relapseRetryAtMs(tick, node) : null;
-  const limits = blocksTooManyRemedies(tick, instanceId, isTried || againAtMs !== null || isFollowUp(state, node));
+  const limits = blocksTooManyRemedies(tick, instanceId, isTried || againAtMs !== null || isFollowUp(tick, node));
   if (againAtMs !== null && observation.nowMs < againAtMs)
     return [blockedBy('I16', `${instanceId} has failed again soon after its restart`, instanceId, againAtMs)];
   if (step === 'restart') return [...limits, ...blocksFor(tick, { kind: 'stop', purpose: 'degraded', instanceId })];
   return observation.nowMs < state.retireAfterMs
     ? [blockedBy('I16', 'the last replacement got no spare', instanceId, state.retireAfterMs)]
-    : [...limits, ...blocksGracefulReplacement(tick, instanceId), ...blocksWithoutBackups(tick, node.facts)];
+    : [
+        ...blocksUselessSpare(tick, node),
+        ...limits,
+        ...blocksGracefulReplacement(tick, instanceId),
+        ...blocksWithoutBackups(tick, node.facts),
+      ];
 };
 
 /**
@@ -182,7 +226,7 @@ export const blocksStep = (tick: Assessment, node: Member, step: Step, isTried =
  * in the same outage. `null`: the failure is no such relapse, or the retries are used up.
  */
 const relapseRetryAtMs = (tick: Assessment, node: Member): number | null => {
-  const tries = (tick.state.triedRemedies ?? []).filter((each) => each.symptom === 'application' && isSame(node)(each));
+  const tries = triesOf(tick.state).filter(isSame(node));
   const { atMs = -Infinity } = tries.at(-1) ?? {};
   const retries = tries.length - 1 - tries.findLastIndex(({ kind }) => kind !== 'retry');
   const isRelapse = (failureOf(tick, node)?.sinceMs ?? Infinity) - atMs < timeOf(tick, 'relapse');
@@ -191,10 +235,17 @@ const relapseRetryAtMs = (tick: Assessment, node: Member): number | null => {
 
 const hasHelped = ({ applicationRemedies }: State): boolean => applicationRemedies?.helped !== undefined;
 
-/** Whether the member's step follows one that has helped another. A member that was cured and fails again begins a new outage. */
-const isFollowUp = (state: State, node: Member): boolean => {
-  const tries = (state.triedRemedies ?? []).filter(({ symptom }) => symptom === 'application');
-  return hasHelped(state) && !tries.slice(tries.findLastIndex(({ kind }) => !continuesOutage(kind))).some(isSame(node));
+const triesOf = ({ triedRemedies = [] }: State): readonly TriedRemedy[] =>
+  triedRemedies.filter(({ symptom }) => symptom === 'application');
+
+/**
+ * Whether the member's step follows one that has helped another. A member that was cured and fails again begins a new
+ * outage, and so does an instance that was launched during this one.
+ */
+const isFollowUp = (tick: Assessment, node: Member): boolean => {
+  const all = triesOf(tick.state);
+  const tries = all.slice(all.findLastIndex(({ kind }) => !continuesOutage(kind)));
+  return hasHelped(tick.state) && !tries.some(isSame(node)) && isOlderThan(tick, node, tries[0]?.atMs ?? Infinity);
 };
 
 /** Records the operation that carries the step out. restart.ts and replacement.ts plan its actions. */
@@ -206,7 +257,7 @@ export const withStepBegun = (
 ): State => {
   const first = step === 'spare' ? 'replacement' : doOthersFail(tick, node) ? 'trial' : 'restart';
   const isRetry = last !== 'drain' || (step === 'restart' && relapseRetryAtMs(tick, node) !== null);
-  const kind = isRetry ? 'retry' : isFollowUp(tick.state, node) ? 'followUp' : first;
+  const kind = isRetry ? 'retry' : isFollowUp(tick, node) ? 'followUp' : first;
   const fence = tick.state.fence + 1;
   const state = { ...withTriedRemedy(tick, { instanceId: node.instanceId, symptom: 'application', kind }), fence };
   if (step === 'restart') {

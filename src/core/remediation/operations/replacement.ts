@@ -175,7 +175,7 @@ export const withSpareDismissed = (state: State, phaseSinceMs: number): State =>
 const waitForSpare = (tick: PlanContext, retirement: GracefulReplacement, instance: Instance): PlanAndState => {
   const { policy, state, observation } = tick;
   const isOut = isInOwnStandby(instance);
-  if (isOut && hasSpareJoined(tick, retirement)) return beginBackupSync(tick, retirement);
+  if (isOut && doesSpareServe(tick, retirement)) return beginBackupSync(tick, retirement);
   // The deadline allows for a grace period of up to the default, so it grows by as much as the spare's is longer.
   const graceMs = graceOf(policy, activeGroupState(state), 'planned');
   const deadlineMs = policy.spareDeadlineMs + graceMs - Math.min(policy.startupGraceMs, DEFAULT_POLICY.startupGraceMs);
@@ -186,7 +186,7 @@ const waitForSpare = (tick: PlanContext, retirement: GracefulReplacement, instan
 };
 
 /** Whether a new member has joined and gets traffic, and the cluster has quorum without the member that is being replaced. */
-const hasSpareJoined = (
+const doesSpareServe = (
   tick: PlanContext,
   { instanceId: leaving, veterans, awaitsCheck }: GracefulReplacement,
 ): boolean =>
@@ -279,7 +279,7 @@ const returnToService = (tick: PlanContext, retirement: GracefulReplacement, ins
   }
   // The spare has joined after all: it came late, or the call to exit Standby was rejected.
   const isWanted = instance.kept === undefined && !retirement.isAsked;
-  if (isWanted && hasSpareJoined(tick, retirement)) return beginBackupSync(tick, retirement);
+  if (isWanted && doesSpareServe(tick, retirement)) return beginBackupSync(tick, retirement);
   if (!isDrained(instance) || !observation.inventory.ok) return idlePlan(tick, state);
   const { desired } = retirement.isAsked ? retirement : observation.inventory.value;
   return planAction(tick, state, { ...retirement, desired, isAsked: true }, { kind: 'exitStandby', target });
