@@ -7,7 +7,7 @@ import { oppositeGroup } from '../model/observed/identity.ts';
 import { isPlannedRestart, restartsInProgress } from '../model/restarts.ts';
 import type { OperatorCommandRecord, State } from '../model/state.ts';
 import { type ActionEntry, isRequest, type Request } from '../model/stored/action-log.ts';
-import { causeOf } from '../model/stored/eviction.ts';
+import { causeOf, describeFailedStop } from '../model/stored/eviction.ts';
 import type { Failover } from '../model/stored/failover.ts';
 import { type Operation, operationsOf } from '../operations.ts';
 
@@ -115,7 +115,7 @@ const ofOperation = (
       // Such an eviction may complete an operator's command, but Quorate has decided on it.
       if (cause === 'failure') return { fence, orderId: null, because };
       if (cause === 'command' && condition === 'Healthy') return { fence, orderId, because: 'requested eviction' };
-      const afterStop = act.kind === 'kill' ? 'did not stop gracefully in time' : earlier?.because;
+      const afterStop = act.kind === 'kill' ? describeFailedStop(record) : earlier?.because;
       return { fence, orderId, because: because ?? (cause === 'stop' ? afterStop : undefined) };
     }
     case 'restart': {

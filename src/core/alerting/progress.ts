@@ -4,14 +4,14 @@ import { forecastOf } from '../failover/forecast.ts';
 import { unfinishedRestarts } from '../model/restarts.ts';
 import { activeGroupState, evictionsOf, type State } from '../model/state.ts';
 import type { Eviction } from '../model/stored/eviction.ts';
-import { causeOf } from '../model/stored/eviction.ts';
+import { causeOf, describeFailedStop } from '../model/stored/eviction.ts';
 import type { Progress } from '../model/stored/history.ts';
 import { followsGracefulStop } from '../remediation/operations/eviction.ts';
 
 const TRIAL_REASONS: Readonly<Record<string, string>> = {
   trial: ', as others do: one restart will show whether a new process serves',
   followUp: ', and the last restart has helped',
-  retry: ', and a dependency may have returned since its last restart',
+  retry: ', and a dependency may have returned since the last try',
 };
 
 /** @param isPlanned the state is what act mode would have stored, so no final check has confirmed its evictions */
@@ -27,7 +27,7 @@ export const progressOf = (state: State, isPlanned = false): Progress | null => 
   if (evictions.length > 0) {
     const because = evictions.slice(0, 2).flatMap((eviction) => {
       const { instanceId, because: why, orderId } = eviction;
-      if (causeOf(eviction) === 'stop') return `${instanceId} did not stop gracefully in time`;
+      if (causeOf(eviction) === 'stop') return `${instanceId} ${describeFailedStop(eviction)}`;
       const by = causeOf(eviction) === 'command' ? orders.find(({ id }) => id === orderId)?.by : undefined;
       return [why === undefined ? [] : `${instanceId} ${why}`, by === undefined ? [] : `${by} requested it`].flat();
     });

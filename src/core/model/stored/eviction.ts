@@ -128,6 +128,8 @@ export const Eviction = v.looseObject({
   isFinishing: OptionalTrue,
   /** Why the victim is killed, if its diagnosis does not say: its host did that first (witnessed-kill.ts), or its network fails. */
   because: v.exactOptional(v.string()),
+  /** Why the graceful stop before this eviction failed. Absent: there was none, or it succeeded or took too long. */
+  stopFailure: v.exactOptional(v.string()),
   /** The eviction is to end in a restart, and not in a replacement. */
   isRestart: OptionalTrue,
   /** Somebody else had already deregistered the victim. */
@@ -177,6 +179,10 @@ export const causeOf = ({ begunBy, because }: Pick<Eviction, 'begunBy' | 'becaus
   if (begunBy === 'retirement') return because === undefined ? 'stop' : 'network';
   return begunBy === 'order' ? 'command' : 'failure';
 };
+
+/** Why a member is killed after its graceful stop, as a clause that follows its name. */
+export const describeFailedStop = ({ stopFailure }: Eviction): string =>
+  stopFailure === undefined ? 'did not stop gracefully in time' : `could not be stopped: ${stopFailure}`;
 
 /** The eviction completes a replacement, or the remedy for a degraded member. */
 export const completesRemedy = ({ begunBy }: Eviction): boolean => begunBy === 'retirement';

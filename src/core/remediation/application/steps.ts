@@ -10,7 +10,7 @@ import { applicationRemediesOf } from '../../model/application-remedies.ts';
 import { currentCountsOf } from '../../model/copies.ts';
 import { instanceIn } from '../../model/observation.ts';
 import { isSame } from '../../model/observed/identity.ts';
-import { withRestart } from '../../model/restarts.ts';
+import { restartOf, withRestart } from '../../model/restarts.ts';
 import { activeGroupState, type State } from '../../model/state.ts';
 import type { ApplicationRemedy } from '../../model/stored/application.ts';
 import type { TriedRemedy } from '../../model/stored/degraded.ts';
@@ -275,7 +275,8 @@ export const withStepBegun = (
   const unhelped = node.facts.isListed
     ? 'its application still fails after a restart'
     : 'it has not started after a restart';
-  const because = last === 'restart' ? unhelped : `it ${APPLICATION_FAILS}`;
+  const { detail = unhelped } = restartOf(tick.state, node.instanceId) ?? {};
+  const because = last === 'restart' ? detail : `it ${APPLICATION_FAILS}`;
   const retirement = newReplacement(tick, node, { because, orderId: null });
   return { ...state, retirement: retirement && { ...retirement, awaitsCheck: true } };
 };

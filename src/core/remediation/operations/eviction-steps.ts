@@ -36,6 +36,7 @@ import {
   type Fence,
 } from '../../model/stored/eviction.ts';
 import { type Peers, refusalForFence } from '../../safety/fence-peers.ts';
+import { TOO_LATE } from '../host-commands.ts';
 import {
   beginFence,
   commandBatchesOf,
@@ -245,9 +246,6 @@ const isKillResultAwaited = (eviction: Eviction, { fence, endsInRestart, nowMs }
   if (endsInRestart) return nowMs < kill.deadlineMs + KILL_RESULT_MS;
   return kill.outcome !== 'done' && causeOf(eviction) !== 'command' && fence === null && nowMs < kill.deadlineMs;
 };
-
-/** The exit code of a host that received a command after its deadline (infra/host/command-guard.sh). */
-const TOO_LATE = 11;
 
 /**
  * Whether a kill that reached its host too late is sent once more. The first kill expires within seconds, because the

@@ -56,7 +56,7 @@ import { hasUnrecordedFence, isPartialMasterFence } from './fence.ts';
 import { killSignOf } from './kill-effect.ts';
 import { endsInRestart, isHostFit, newRestart } from './restart-begin.ts';
 
-type Origin = Pick<Eviction, 'begunBy' | 'orderId' | 'isRestart' | 'because'>;
+type Origin = Pick<Eviction, 'begunBy' | 'orderId' | 'isRestart' | 'because' | 'stopFailure'>;
 
 /**
  * Begins an eviction: creates its record with the next fence number (a fencing token that commands to hosts carry), and

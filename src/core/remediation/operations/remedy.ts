@@ -22,6 +22,7 @@ import { trackRestarts } from '../deregistered.ts';
 import { beginEviction, beginEvictionAfterStop } from './eviction.ts';
 import { evictionAfterStop } from './restart.ts';
 import { newRestart } from './restart-begin.ts';
+import { stopFailureOf } from './stop.ts';
 
 export const blocksRemedy = (
   tick: PlanContext,
@@ -97,5 +98,7 @@ export const planAfterStop = (given: PlanContext): PlanAndState | null => {
   const how = { begunBy: 'retirement', orderId: null, ...(isRestart && { isRestart }) } as const;
   if (evictionAfterStop(given, restart) === 'replace') return beginEvictionAfterStop(tick, node, how);
   const holds = blocksFor(given, { kind: 'kill', purpose: 'degraded', instanceId: node.instanceId });
-  return holds.length > 0 ? blockedPlan(given, given.state, holds) : beginEviction(tick, node, how);
+  return holds.length > 0
+    ? blockedPlan(given, given.state, holds)
+    : beginEviction(tick, node, { ...how, ...stopFailureOf(tick, restart.commandId) });
 };

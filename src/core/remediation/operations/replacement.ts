@@ -43,7 +43,7 @@ import { blocksQuorumLoss } from '../../safety/quorum.ts';
 import { commandResult } from '../host-commands.ts';
 import { beginEviction, beginEvictionAfterStop } from './eviction.ts';
 import { isFinishing } from './finishing.ts';
-import { stopAction, stopStatusOf } from './stop.ts';
+import { stopAction, stopFailureOf, stopStatusOf } from './stop.ts';
 
 export const beginReplacement = (
   tick: PlanContext,
@@ -245,7 +245,9 @@ const stop = (tick: PlanContext, retirement: GracefulReplacement): PlanAndState 
     return beginEvictionAfterStop(tick, node, how);
   if (node !== undefined && ['failed', 'overdue'].includes(stopStatusOf(tick, retirement))) {
     const holds = blocksFor(tick, { kind: 'kill', purpose: 'replacement', instanceId });
-    return holds.length > 0 ? blockedPlan(tick, state, holds) : beginEviction(tick, node, how);
+    return holds.length > 0
+      ? blockedPlan(tick, state, holds)
+      : beginEviction(tick, node, { ...how, ...stopFailureOf(tick, commandId) });
   }
   return isAsked ? idlePlan(tick, state) : planAction(tick, state, retirement, stopAction(tick, retirement, fence));
 };

@@ -24,9 +24,9 @@ import type { Restart } from '../../model/stored/restart.ts';
 import { stallsPeers } from '../../model/symptoms.ts';
 import { blocksKept } from '../../safety/operator-intent.ts';
 import { blocksFor } from '../../safety/permit.ts';
-import { commandResult } from '../host-commands.ts';
+import { commandResult, describeFailure } from '../host-commands.ts';
 import { awaitsSpare, isHostFit, mayFormOwnCluster } from './restart-begin.ts';
-import { stopAction, stopStatusOf } from './stop.ts';
+import { STILL_RUNNING, stopAction, stopStatusOf } from './stop.ts';
 
 /**
  * How long the record of a finished restart is kept. A member that fails again while the record exists has its instance
@@ -91,8 +91,6 @@ const isOvertaken = ({ evictions }: State, restart: Restart): boolean =>
  * a stop that does not hang (docs/adr/0031).
  */
 const STOP_MS = 12_000;
-/** The exit code of a host whose process still runs at the stop's deadline (infra/host/stop-member.sh). */
-const STILL_RUNNING = 20;
 
 /** The step with which an eviction must take over from a degraded member's stop (remedy.ts); `null`: none, or not yet. */
 export const evictionAfterStop = (tick: PlanContext, restart: Restart): 'kill' | 'replace' | null => {
@@ -139,7 +137,8 @@ const advance = (tick: PlanContext, restart: Restart): Progress => {
   if (!isReplaced && !awaitsSpare(state, instanceId) && !isHostFit(tick, instanceId))
     return fail(tick, restart, 'its instance is impaired or leaving');
   const result = commandResult(tick, restart.commandId);
-  if (result?.status === 'failed') return (member?.isListed === true ? fail : failStart)(tick, restart, result.detail);
+  if (result?.status === 'failed')
+    return (member?.isListed === true ? fail : failStart)(tick, restart, describeFailure(result));
   if (phase === 'join') return awaitJoin(tick, restart);
   if (phase === 'start' && result?.status === 'succeeded') return enter(tick, restart, 'join');
   // While all actions are blocked, as by `quorate pause`, the phase's timer is reset so that its deadline does not
