@@ -72,11 +72,15 @@ const canComeBack = ({ facts, observation }: Diagnosed, { instanceId }: Diagnosi
 const hasFailedSystemCheck = (instance: Instance | undefined): boolean =>
   instance?.impairments.some(({ kind }) => kind === 'systemStatus') === true;
 
-/** Whether the target was out before Quorate deregistered it, or is out although Quorate has not. */
+/**
+ * Whether the target was out before Quorate deregistered it, or is out although Quorate has not. During the member's
+ * graceful replacement that is Quorate's doing, and the end of Standby registers the target again.
+ */
 export const wasOutBefore = (
   { state, observation }: Pick<Diagnosed, 'state' | 'observation'>,
   instanceId: InstanceId,
 ): boolean => {
+  if (state.retirement?.instanceId === instanceId) return false;
   const called = state.aside.filter(({ deregistrations }) => deregistrations !== undefined);
   const own = [...called, ...state.evictions].find(isSame({ instanceId }));
   const instance = instanceIn(observation, instanceId);

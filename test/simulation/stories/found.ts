@@ -4,7 +4,7 @@
  */
 
 import { T0 } from '../../support/core/observations.ts';
-import { ordinaryStory, wideStory } from '../search/stories.ts';
+import { curableStory, ordinaryStory, wideStory } from '../search/stories.ts';
 import type { Trouble } from '../world/faults.ts';
 import { at } from '../world/faults.ts';
 import { DEFAULT_CHECK, FASTEST_CHECK, type Fleet, HEALTHY_FLEET } from '../world/fleet.ts';
@@ -576,6 +576,22 @@ export const FOUND: readonly Story[] = [
     { at: at(20), what: 'scaleIn', node: 3 },
     { at: at(340), what: 'targetsBlocked', lastsMs: 120_000 },
   ]),
+  curableStory(
+    'a member that is restarted as it returns from Standby is registered again',
+    { nodes: 2, hasElbChecks: true, drainMs: 30_000, policy: { restart: true } },
+    [
+      { at: at(0), what: 'load', level: 0.7, queueMs: 6_000, lastsMs: NEVER },
+      {
+        at: at(90),
+        what: 'application',
+        seenBy: 'everyone',
+        endsWithProcess: true,
+        lastsMs: NEVER,
+        awayMs: 600_000,
+        reconnects: true,
+      },
+    ],
+  ),
   ordinaryStory('a member responds wrongly while its instance waits to be terminated', {}, [
     FAULTS['in-hook'](2),
     processFault({ kind: 'zombie', goodIn10: 0 })(2, 5),

@@ -285,32 +285,29 @@ export const registerForFailback = (tick: PlanContext, { to, deregistered = [] }
 
 /** Applies the outcomes of the register and deregister calls to the records. */
 export const withRegistrationOutcomes = (state: State, outcomes: readonly ActionOutcome[]): State => {
-  const { failover, aside } = state;
+  const { failover } = state;
   const isOut = (member: InstanceRef): boolean => !outcomes.filter(isSame(member)).some(isRegisterSettled);
   return {
     ...state,
-    aside: recordsAfter(aside, outcomes, activeGroupState(state).lastTickMs),
+    aside: recordsAfter(state, outcomes),
     ...(failover?.deregistered && {
       failover: { ...failover, deregistered: failover.deregistered.filter(isOut) },
     }),
   };
 };
 
-const recordsAfter = (
-  asides: readonly DeregisteredMember[],
-  outcomes: readonly ActionOutcome[],
-  atMs: number,
-): readonly DeregisteredMember[] =>
-  asides.flatMap((aside) => {
+const recordsAfter = (state: State, outcomes: readonly ActionOutcome[]): readonly DeregisteredMember[] =>
+  state.aside.flatMap((aside) => {
     const own = outcomes.filter(isSame(aside));
     if (own.some(isRegisterSettled)) return [];
     const answers = own.filter((each) => each.kind === 'deregister' && isCertain(each));
     const isOut = aside.isOut || answers.length > 0;
     // `wasOut` means that someone else had already deregistered the member. Only Quorate's first call can show that: a
-    // retry may see the effect of an earlier call whose response was lost.
+    // retry may see the effect of an earlier call whose response was lost. Standby is Quorate's own doing.
     const isFirst = !aside.isOut && aside.deregistrations === 1;
-    const wasOut = isFirst && own.some(({ wasUnregistered }) => wasUnregistered);
-    const out = isOut && !aside.isOut && !wasOut && { outAtMs: atMs };
+    const isReplaced = state.retirement?.instanceId === aside.instanceId;
+    const wasOut = isFirst && !isReplaced && own.some(({ wasUnregistered }) => wasUnregistered);
+    const out = isOut && !aside.isOut && !wasOut && { outAtMs: activeGroupState(state).lastTickMs };
     const isRefused = !aside.isOut && answers.some(({ outcome }) => outcome !== 'done');
     return [{ ...aside, isOut, ...out, ...(wasOut && { wasOut }), ...(isRefused && { isRefused }) }];
   });
