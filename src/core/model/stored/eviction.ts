@@ -88,11 +88,6 @@ const EvictionStep = v.looseObject({
   isGraceful: OptionalTrue,
   /** When SSM accepted the kill. Absent until then, and in rows of earlier versions. */
   sentAtMs: v.exactOptional(Ms),
-  /**
-   * The strongest sign so far that the kill has worked (`sign`), and the time by which the process must have ended
-   * (`atMs`). See remediation/operations/kill-effect.ts.
-   */
-  effect: v.exactOptional(v.looseObject({ sign: v.string(), atMs: Ms })),
 });
 export type EvictionStep = DataOf<typeof EvictionStep>;
 export type EvictionStepName = EvictionStep['rung'];

@@ -48,7 +48,6 @@ import {
   rollBackFence,
   stateOfFence,
 } from './fence.ts';
-import { DIES_WITHIN_MS, killEffectAfter, predatesKillEffect } from './kill-effect.ts';
 
 /** Starts an eviction step, and replaces the record of an earlier attempt. */
 const beginStep = (eviction: Eviction, rung: EvictionStepName, startedAtMs: number, deadlineMs: number): Eviction => ({
@@ -135,13 +134,6 @@ export interface EvictionContext extends Pick<Assessment, 'policy'> {
   readonly losesPackets: boolean;
   /** The victim is to be started again on its host, once the host has confirmed the kill (restart-begin.ts). */
   readonly endsInRestart: boolean;
-  /**
-   * This tick's evidence that the kill has taken effect, such as a refused connection; `null` if there is none
-   * (kill-effect.ts).
-   */
-  readonly killSign: string | null;
-  /** When this tick's probes began, and the peers' member lists were read. */
-  readonly probedAtMs: number;
   readonly peers: Peers;
   /** The fence (firewall rules on the peers that block the victim's address); `null` if none was started. */
   readonly fence: Fence | null;
@@ -208,7 +200,7 @@ const firstActs = (
 
 /** Advances an eviction that has passed its final check. */
 export const nextEvictionStep = (before: Eviction, context: EvictionContext): EvictionProgress => {
-  const known = withEvictedAt(withCommand(withKillEffect(before, context), context), context);
+  const known = withEvictedAt(withCommand(before, context), context);
   if (context.isGone) return fenceTerminatedMember(withTerminationDone(known), context);
   if (context.instance === null) return wait(known, context);
   const terminate = evictionStepOf(known, 'terminate');
@@ -221,7 +213,6 @@ export const nextEvictionStep = (before: Eviction, context: EvictionContext): Ev
   if (isLateKillRepeated(known, context)) return repeatLateKill(known, context);
   if (known.evictedAtMs !== null)
     return isKillResultAwaited(known, context) ? wait(known, context) : startTermination(known, 'replace', context);
-  if (areNewerListsAwaited(known, context)) return wait(known, context);
   const { eviction, step } = advanceFence(known, context);
   if (step !== null) return step;
   const kill = evictionStepOf(eviction, 'kill');
@@ -232,8 +223,8 @@ export const nextEvictionStep = (before: Eviction, context: EvictionContext): Ev
     : startTermination(eviction, 'replace', context);
 };
 
-/** How long after the kill's deadline its result can still arrive: the process must die, and SSM must report that. */
-const KILL_RESULT_MS = DIES_WITHIN_MS + 5_000;
+/** How long after the kill's deadline its result can still arrive: 5 s to die (infra/host/kill-member.sh), and as long for SSM. */
+const KILL_RESULT_MS = 10_000;
 
 /**
  * Whether to wait for the result of the kill, although no member lists the victim any more. Waiting harms nobody then.
@@ -273,16 +264,6 @@ const withCommand = (eviction: Eviction, { command }: EvictionContext): Eviction
   const outcome = command.status === 'succeeded' ? 'done' : 'failed';
   return withStepOutcome(eviction, 'kill', outcome, command.detail);
 };
-
-const withKillEffect = (eviction: Eviction, { killSign, nowMs }: EvictionContext): Eviction =>
-  withStep(eviction, 'kill', killEffectAfter(evictionStepOf(eviction, 'kill'), killSign, nowMs));
-
-/**
- * Whether to wait for newer member lists before a fence or a replacement begins. The current lists still name the
- * victim, but they were read too early to show the effect of the kill.
- */
-const areNewerListsAwaited = (eviction: Eviction, { fence, listedLast, probedAtMs }: EvictionContext): boolean =>
-  fence === null && listedLast && predatesKillEffect(evictionStepOf(eviction, 'kill'), probedAtMs);
 
 /**
  * Whether a restart waits for the peers to confirm that the victim has left. No list of this round names it, but the

@@ -53,7 +53,6 @@ import {
   withTerminationDone,
 } from './eviction-steps.ts';
 import { hasUnrecordedFence, isPartialMasterFence } from './fence.ts';
-import { killSignOf } from './kill-effect.ts';
 import { endsInRestart, isHostFit, newRestart } from './restart-begin.ts';
 
 type Origin = Pick<Eviction, 'begunBy' | 'orderId' | 'isRestart' | 'because' | 'stopFailure'>;
@@ -460,8 +459,6 @@ const contextOf = (tick: PlanContext, eviction: Eviction): EvictionContext => {
     hostSilent: node?.hostSilent ?? false,
     losesPackets: losesPackets(known ?? {}),
     endsInRestart: isRestart,
-    killSign: killSignOf(node?.facts.probes, command),
-    probedAtMs: observation.startedAtMs,
     peers: peersOf(tick, eviction, (other) => mayBeEvicted(tick, other)),
     fence,
     seats: activeGroupState(state).seats.length,

@@ -70,8 +70,6 @@ const next = (given: Case) => {
     hostSilent: false,
     losesPackets: false,
     endsInRestart: false,
-    killSign: null,
-    probedAtMs: nowMs,
     peers: PEERS,
     fence: null,
     seats: 3,
@@ -83,7 +81,6 @@ const actionsOf = (given: Case): string[] => next(given).acts.map(({ kind }) => 
 const fenceStepAfter = (given: Case) => evictionStepOf(next(given).eviction, 'fence');
 
 describe('while the victim is listed', () => {
-  const effect = { sign: 'refusal', atMs: T0 + 4_900 };
   const retried = step('kill', 'unknown', { deadlineMs: T0 + 11_000 });
   const skipped = [FAILED_KILL, step('fence', 'skipped')];
   const unanswered = [FAILED_KILL, step('fence', 'unknown')];
@@ -91,9 +88,6 @@ describe('while the victim is listed', () => {
   it.each<[string, string[], Case]>([
     ['the kill is on its way', [], {}],
     ['the kill has had no effect for 5 s', ['fence'], { atS: 5 }],
-    ['the member lists were read too early to show the kill', [], { atS: 5, steps: [{ ...KILL, effect }] }],
-    ['later member lists still name the killed member', ['fence'], { atS: 6, steps: [{ ...KILL, effect }] }],
-    ['the kill failed after it seemed to work', ['fence'], { atS: 5, steps: [{ ...FAILED_KILL, effect }] }],
     ['its host becomes unreachable', ['fence'], { hostSilent: true }],
     ['the kill failed', ['fence'], { steps: [FAILED_KILL] }],
     ['the kill failed in a cluster too small to fence', ['replace'], { steps: [FAILED_KILL], seats: 2 }],
@@ -121,17 +115,8 @@ describe('while the victim is listed', () => {
       },
     ],
     ['the latest round no longer shows it', [], { atS: 5, listedLast: false }],
-    [
-      'the latest round no longer shows it at the deadline of the kill',
-      ['replace'],
-      { atS: 6, listedLast: false, killSign: 'refusal' },
-    ],
-    ['its port has just closed', [], { atS: 5, killSign: 'refusal' }],
-    [
-      'its port is closed after a kill that was confirmed earlier',
-      ['fence'],
-      { atS: 5, killSign: 'refusal', steps: [step('kill', 'done')] },
-    ],
+    ['the latest round no longer shows it at the deadline of the kill', ['replace'], { atS: 6, listedLast: false }],
+    ['its kill was confirmed', ['fence'], { atS: 5, steps: [step('kill', 'done')] }],
     ['its instance is gone', ['fence', 'fence'], { isGone: true }],
     ['its instance is gone, but no quorum confirms the member lists', [], { isGone: true, listed: null }],
   ])('and %s, the actions are %j', (_, actions, given) => {
@@ -277,7 +262,7 @@ describe.each([
   ['only one round shows that the victim has left', { listed: true }],
   ['a peer misses the probe that would confirm that the victim has left', { listed: null, mayHaveQuorum: true }],
 ])('when %s', (_evidence, lists) => {
-  const unconfirmed = { ...lists, listedLast: false, endsInRestart: true, killSign: 'refusal' };
+  const unconfirmed = { ...lists, listedLast: false, endsInRestart: true };
   const command = { status: 'succeeded', detail: 'killed pid 20' } as const;
   const fenceFailed = [KILL, step('fence', 'failed')];
 
