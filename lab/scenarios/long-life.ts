@@ -75,7 +75,7 @@ export const longLife: Scenario = {
     'A fleet with the recommended set-up is struck by one fault after another, and recovers fully between them. No session may be ' +
     'lost, and no fence, mask, suspension or deregistration may be left.',
   isRecommended: true,
-  fleetFields: { policy: { fleetKillsMax: KILLS_MAX, seatKillsMax: KILLS_MAX } },
+  fleetFields: { policy: { fleetKillsMax: KILLS_MAX } },
   deck: DECK,
   offCapS: 1_200,
   // Each step is judged by its own fault's tolerance and remedy, so the run as a whole has neither.

@@ -50,10 +50,9 @@ export const init = async (context: SandboxContext): Promise<void> => {
   const fleets = parseDocument(await readFile(file, 'utf8'));
   const set = (path: string, value: unknown): void =>
     fleets.setIn(['fleets', sandbox.stage, ...path.split('.')], value);
-  // The first two settings complete the recommended set-up. The third allows both hangs on one member.
+  // These settings complete the recommended set-up.
   set('profile', 'fast');
   set('policy.restartMajority', true);
-  set('policy.seatKillsMax', 2);
   fleets.setIn(['deploy', 'watcherMemory'], CONTROLLER_MB);
   await writeFile(file, fleets.toString());
 };

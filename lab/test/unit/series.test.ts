@@ -79,6 +79,6 @@ it('the fleets file differs from the recommended one only in its rate limits', a
   const fleetsOf = async (name: string) =>
     parse(await fleetsFor({ profile: 'fast', recommended: true, ...packageOf(name) }));
   const expected = await fleetsOf('hung-member');
-  Object.assign(expected.fleets.api.policy, { fleetKillsMax: 1_000, seatKillsMax: 1_000 });
+  Object.assign(expected.fleets.api.policy, { fleetKillsMax: 1_000 });
   expect(await fleetsOf('long-life')).toEqual(expected);
 });

@@ -73,7 +73,7 @@ const fleetLines = (fleet: Fleet, terminal: Terminal): readonly string[] => {
     `  quorum loss  ${recovery}, ${how} (failover: ${policy.failover})`,
     ...(routing === null ? [] : [`  routing      ${describeRouting(routing)}`]),
     ...sessionAndWebhookLines(fleet),
-    `  kill limit   ${policy.seatKillsMax} per member slot in ${seconds(policy.seatBudgetWindowMs)}, in up to ${policy.fleetKillsMax} incidents per ${seconds(policy.fleetBudgetWindowMs)}`,
+    `  kill limit   up to ${policy.fleetKillsMax} incidents per ${seconds(policy.fleetBudgetWindowMs)}`,
   ];
 };
 
@@ -110,10 +110,9 @@ const deployLines = (deploy: DeployConfig, fleets: readonly Fleet[], terminal: T
   ];
 };
 
-const describeMode = ({ mode, fleetKillsMax, seatKillsMax }: Policy): string => {
+const describeMode = ({ mode, fleetKillsMax }: Policy): string => {
   if (mode === 'shadow') return 'shadow: decides and notifies, takes no action';
-  const none = fleetKillsMax === 0 ? 'fleetKillsMax' : seatKillsMax === 0 ? 'seatKillsMax' : null;
-  return none === null ? 'acts' : `never evicts a member: mode is act, but policy.${none} is 0`;
+  return fleetKillsMax === 0 ? 'never evicts a member: mode is act, but policy.fleetKillsMax is 0' : 'acts';
 };
 
 /** The fleets file does not say whether members require TLS or credentials. Its only sign is a canary that is off. */

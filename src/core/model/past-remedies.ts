@@ -1,39 +1,39 @@
 /** One view of the kills and remedies that the state remembers. It is never stored. */
 
+import type { Policy } from '../policy.ts';
 import { type InstanceId, isSame } from './observed/identity.ts';
 import type { State } from './state.ts';
 import type { TriedRemedy } from './stored/degraded.ts';
 import { completesRemedy, type Eviction } from './stored/eviction.ts';
 import { continuesOutage, stallsPeers } from './symptoms.ts';
 
-export interface PastRemedy {
-  readonly instanceId: InstanceId;
-  readonly slot: number | null;
+export interface PastIncident {
   readonly atMs: number;
-  /** The kill of a failed member, and not the remedy for a degraded one. */
+  /** The incident had the kill of a failed member, and not the remedy for a degraded one. */
   readonly isKill: boolean;
-  /** The remedy stands for its incident, which may have had others. */
-  readonly isIncident: boolean;
 }
 
 /**
  * A member that was already failing at the last kill belongs to the same incident. So do all remedies for one degraded
  * member, and all those for one outage of the application. Failed launches are left out.
  */
-export const pastRemediesOf = ({ kills, triedRemedies = [] }: State): readonly PastRemedy[] => [
-  ...kills
-    .filter(({ isFailedLaunch }) => isFailedLaunch !== true)
-    .toSorted((a, b) => a.atMs - b.atMs)
-    .map(({ instanceId, seat, atMs }, at, all) => {
-      const isIncident = (all[at + 1]?.failingSinceMs ?? Infinity) > atMs;
-      return { instanceId, slot: seat, atMs, isKill: true, isIncident };
-    }),
-  ...triedRemedies.map(({ instanceId, seat = null, atMs, symptom, kind }, at) => {
-    const last = triedRemedies.findLastIndex((each) => each.instanceId === instanceId && stallsPeers(each.symptom));
-    const isIncident = stallsPeers(symptom) ? at === last : !continuesOutage(kind);
-    return { instanceId, slot: seat, atMs, isKill: false, isIncident };
-  }),
-];
+export const pastIncidentsOf = ({ kills, triedRemedies = [] }: State): readonly PastIncident[] => {
+  const isLastOfMember = (tried: TriedRemedy): boolean =>
+    tried === triedRemedies.findLast((each) => isSame(tried)(each) && stallsPeers(each.symptom));
+  return [
+    ...kills
+      .filter(({ isFailedLaunch }) => isFailedLaunch !== true)
+      .toSorted((a, b) => a.atMs - b.atMs)
+      .filter(({ atMs }, at, all) => (all[at + 1]?.failingSinceMs ?? Infinity) > atMs)
+      .map(({ atMs }) => ({ atMs, isKill: true })),
+    ...triedRemedies
+      .filter((each) => (stallsPeers(each.symptom) ? isLastOfMember(each) : !continuesOutage(each.kind)))
+      .map(({ atMs }) => ({ atMs, isKill: false })),
+  ];
+};
+
+/** How long kills and remedies are remembered. Crash loops and failovers look back 10 minutes, whatever the rate limit. */
+export const historyMsOf = ({ fleetBudgetWindowMs }: Policy): number => Math.max(fleetBudgetWindowMs, 600_000);
 
 export const lastRemedyOn = ({ triedRemedies }: State, instanceId: InstanceId): TriedRemedy | undefined =>
   triedRemedies?.findLast(isSame({ instanceId }));

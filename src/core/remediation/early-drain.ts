@@ -72,7 +72,7 @@ export const isDegradedAlone = (tick: PlanContext, node: Member): boolean => {
 };
 
 const isSoleSuspect = (tick: PlanContext, node: Member, deregisterAfterMs: number): boolean => {
-  const { policy, state, observation } = tick;
+  const { state, observation } = tick;
   const { startedAtMs } = observation;
   const { instanceId, suspicion, facts } = node;
   if (suspicion === null || isLeftToBalancer(tick, node)) return false;
@@ -87,15 +87,13 @@ const isSoleSuspect = (tick: PlanContext, node: Member, deregisterAfterMs: numbe
     ({ sinceMs, quietSinceMs }) => quietSinceMs === null && startedAtMs - sinceMs >= deregisterAfterMs,
   );
   // Once the member is deregistered, the load balancer no longer checks its health. So drain it only if a later
-  // eviction will not need that health check, either to confirm the failure or to skip the cooldown after an earlier
-  // kill.
-  const isCoolingDown = state.kills.some(({ atMs }) => startedAtMs - atMs < policy.cooldownMs);
+  // eviction will not need that health check to confirm the failure.
   // Peers cannot be asked about a member that they have dropped, but the drop confirms the failure.
   const isDropped = !facts.isListed && tick.facts.cluster.canServe;
   const isConfirmed =
     facts.isCutOff ||
     isDropped ||
-    (failing.every(({ reached }) => reached) && !isCoolingDown && (isKillNear || facts.probes.peers !== 'reached'));
+    (failing.every(({ reached }) => reached) && (isKillNear || facts.probes.peers !== 'reached'));
   return hasWorked && failing.length >= PROBERS && isConfirmed && areOthersHealthy(tick, node);
 };
 

@@ -2,12 +2,7 @@
  * The rate limit (I9). When one member after another fails, the cause is the software that all of them run, and more
  * kills fix nothing. Every block expires, unless the limit is 0.
  *
- * - The fleet's limit and the cooldown count incidents, not kills. A member that was already failing at the last kill
- * belongs to the same incident.
- * - The cooldown applies to members that only Quorate's probers find unhealthy: while backups re-replicate, a member
- * may be slow for the probers alone.
- * - The limit per member slot (`seat`) stops one replacement after another from being killed. Resuming the eviction of
- * the same instance does not count.
+ * - The limit counts incidents, not kills (model/past-remedies.ts).
  * - Only kills of members that had joined count. Failed launches have an exponential back-off, which ends when any
  * member joins.
  * - Remedies for degraded members count together with the kills, but never use up the limit for evicting a hung member.
@@ -18,71 +13,44 @@ import { hasJoined } from '../facts/membership.ts';
 import { type Assessment, blockedBy, blockedUnlessEvicted, type SafetyBlock, withOverride } from '../model/actions.ts';
 import type { MemberFacts } from '../model/derived-facts.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
-import type { PastRemedy } from '../model/past-remedies.ts';
-import { lastRemedyOn, pastRemediesOf, remedyBehind } from '../model/past-remedies.ts';
+import type { PastIncident } from '../model/past-remedies.ts';
+import { historyMsOf, lastRemedyOn, pastIncidentsOf, remedyBehind } from '../model/past-remedies.ts';
 import { activeGroupState, hostOf, type State } from '../model/state.ts';
 import { type Eviction, evictionStepOf } from '../model/stored/eviction.ts';
 import type { Policy } from '../policy.ts';
 import { seconds } from '../seconds.ts';
 import type { Removal } from './quorum.ts';
 
-interface Limit {
-  readonly max: number;
-  readonly windowMs: number;
-  readonly describe: (count: number) => string;
-}
-
-const blocksAt = (
-  { observation: { nowMs } }: Assessment,
+const blocksAtLimit = (
+  { policy, observation }: Assessment,
   instanceId: InstanceId,
-  counted: readonly PastRemedy[],
-  { max, windowMs, describe }: Limit,
+  incidents: readonly PastIncident[],
 ): readonly SafetyBlock[] => {
-  const endsMs = counted.map(({ atMs }) => atMs + windowMs).filter((endMs) => endMs > nowMs);
-  if (endsMs.length < max) return [];
-  return [blockedBy('I9', describe(endsMs.length), instanceId, endsMs.toSorted((a, b) => b - a)[max - 1])];
+  const { fleetKillsMax: max, fleetBudgetWindowMs: windowMs } = policy;
+  const endsMs = incidents.map(({ atMs }) => atMs + windowMs).filter((endMs) => endMs > observation.nowMs);
+  const reason = `the limit for the fleet is reached (${max} in ${seconds(windowMs)})`;
+  return endsMs.length < max ? [] : [blockedBy('I9', reason, instanceId, endsMs.toSorted((a, b) => b - a)[max - 1])];
 };
-
-const ofSlot = (past: readonly PastRemedy[], slot: number | null, instanceId: InstanceId): readonly PastRemedy[] =>
-  past.filter((each) => slot !== null && each.slot === slot && each.instanceId !== instanceId);
 
 export const blocksOverRateLimit = (
   situation: Assessment,
   member: MemberFacts,
-  { isOrdered = false }: Removal,
+  { isOrdered }: Removal,
 ): readonly SafetyBlock[] => {
-  const { policy, state } = situation;
-  const { instanceId, slot, suspicion } = member;
-  // The limit does not apply to a `Ghost`: its instance is already gone, so evicting it kills no process.
-  if (member.condition === 'Ghost') return [];
-  const kills = pastRemediesOf(state).filter(({ isKill }) => isKill);
-  const incidents = kills.filter(({ isIncident }) => isIncident);
-  const goesOn = (suspicion?.sinceMs ?? Infinity) <= (kills.at(-1)?.atMs ?? 0);
-  const blocks = (
-    counted: readonly PastRemedy[],
-    max: number,
-    windowMs: number,
-    why: string,
-  ): readonly SafetyBlock[] => {
-    const describe = (count: number): string =>
-      `${count === 1 ? '1 kill' : `${count} kills`} in the last ${seconds(windowMs)}: ${why}`;
-    return blocksAt(situation, instanceId, counted, { max, windowMs, describe });
-  };
+  const { instanceId, suspicion } = member;
   // A limit of 0 forbids all kills, including those that an operator commands.
-  const mayOrder = policy.fleetKillsMax > 0;
-  const ofFleet = blocks(
-    goesOn ? incidents.slice(0, -1) : incidents,
-    policy.fleetKillsMax,
-    policy.fleetBudgetWindowMs,
-    'the limit for the fleet is reached',
-  ).map((block) => (mayOrder ? withOverride(block, suspicion === null ? 'replace' : 'evict') : block));
-  const why = `the limit for member slot ${slot} is reached`;
-  return [
-    ...blocks(ofSlot(kills, slot, instanceId), policy.seatKillsMax, policy.seatBudgetWindowMs, why),
-    ...(isOrdered && mayOrder ? [] : ofFleet),
-    ...blocks(goesOn || member.isConfirmed ? [] : incidents, 1, policy.cooldownMs, 'the cooldown is running'),
-    ...(isOrdered ? [] : blocksFailedLaunch(situation, member)),
-  ];
+  const mayOrder = situation.policy.fleetKillsMax > 0;
+  // The instance of a `Ghost` is already gone, so evicting it kills no process.
+  if (member.condition === 'Ghost' || (isOrdered === true && mayOrder)) return [];
+  const kills = pastIncidentsOf(situation.state).filter(({ isKill }) => isKill);
+  const goesOn = (suspicion?.sinceMs ?? Infinity) <= (kills.at(-1)?.atMs ?? 0);
+  const blocks = blocksAtLimit(situation, instanceId, goesOn ? kills.slice(0, -1) : kills);
+  return mayOrder
+    ? [
+        ...blocks.map((block) => withOverride(block, suspicion === null ? 'replace' : 'evict')),
+        ...blocksFailedLaunch(situation, member),
+      ]
+    : blocks;
 };
 
 /** @param isCounted given for the remedy of an application: whether it belongs to an outage that is already counted */
@@ -91,26 +59,10 @@ export const blocksTooManyRemedies = (
   instanceId: InstanceId,
   isCounted?: boolean,
 ): readonly SafetyBlock[] => {
-  const { policy, state, facts, observation } = situation;
-  const past = pastRemediesOf(state);
-  const blocks = (
-    counted: readonly PastRemedy[],
-    max: number,
-    windowMs: number,
-    of: string,
-  ): readonly SafetyBlock[] => {
-    const describe = (): string => `the limit for ${of} is reached (${max} in ${seconds(windowMs)})`;
-    return blocksAt(situation, instanceId, counted, { max, windowMs, describe });
-  };
-  const slot = facts.members.get(instanceId)?.slot ?? null;
-  const onePerMember = [...new Map(ofSlot(past, slot, instanceId).map((each) => [each.instanceId, each])).values()];
+  const { policy, state, observation } = situation;
   const lastAtMs = lastRemedyOn(state, instanceId)?.atMs ?? -Infinity;
   const goesOn = isCounted ?? observation.nowMs - lastAtMs < policy.fleetBudgetWindowMs;
-  const incidents = goesOn ? [] : past.filter(({ isIncident }) => isIncident);
-  return [
-    ...blocks(onePerMember, policy.seatKillsMax, policy.seatBudgetWindowMs, `member slot ${slot}`),
-    ...blocks(incidents, policy.fleetKillsMax, policy.fleetBudgetWindowMs, 'the fleet'),
-  ];
+  return blocksAtLimit(situation, instanceId, goesOn ? [] : pastIncidentsOf(state));
 };
 
 /**
@@ -151,9 +103,6 @@ export const withKill = (policy: Policy, state: State, eviction: Eviction, nowMs
   if (recorded.some((each) => each.instanceId === instanceId && each.atMs >= startedAtMs)) return state;
   return withKillOf(policy, state, eviction, nowMs);
 };
-
-const historyMsOf = (policy: Policy): number =>
-  Math.max(policy.seatBudgetWindowMs, policy.fleetBudgetWindowMs, policy.cooldownMs);
 
 /** Adds the kill of a member to the history for the rate limit. */
 export const withKillOf = (

@@ -4,6 +4,7 @@ import { spentShareOf } from '../diagnosis/degradation.ts';
 import { operationOn } from '../facts/operation.ts';
 import { type Assessment, blockedBy, type Diagnosed, type SafetyBlock } from '../model/actions.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
+import { historyMsOf } from '../model/past-remedies.ts';
 import { activeGroupState, type State } from '../model/state.ts';
 import type { TriedRemedy } from '../model/stored/degraded.ts';
 import { type RemedyKind, type Symptom, stallsPeers } from '../model/symptoms.ts';
@@ -19,20 +20,19 @@ const openRemedyFor = ({ state, observation }: Assessment, symptom: Symptom): Tr
   state.triedRemedies?.findLast((each) => each.symptom === symptom && isOpen(each, observation.nowMs));
 
 export const withTriedRemedy = (
-  { state, facts, observation: { nowMs } }: Assessment,
+  { state, observation: { nowMs } }: Assessment,
   remedy: { readonly instanceId: InstanceId; readonly symptom: Symptom; readonly kind: RemedyKind },
-): State => {
-  const seat = facts.members.get(remedy.instanceId)?.slot ?? null;
-  const tried = { ...remedy, atMs: nowMs, seenAtMs: nowMs, ...(seat !== null && { seat }) };
-  return { ...state, triedRemedies: [...(state.triedRemedies ?? []), tried] };
-};
+): State => ({
+  ...state,
+  triedRemedies: [...(state.triedRemedies ?? []), { ...remedy, atMs: nowMs, seenAtMs: nowMs }],
+});
 
 /** Records what has become of each remedy's symptom, and forgets the remedies that no longer count. */
 export const withRemedyResults = (diagnosed: Diagnosed): Diagnosed => {
   const { policy, observation } = diagnosed;
   const { triedRemedies: known, ...state } = diagnosed.state;
   if (known === undefined || !observation.inventory.ok) return diagnosed;
-  const keptMs = Math.max(policy.fleetBudgetWindowMs, policy.seatBudgetWindowMs);
+  const keptMs = historyMsOf(policy);
   const triedRemedies = known
     .map((each) => (stallsPeers(each.symptom) ? withResult(diagnosed, each) : each))
     .filter((each) => isOpen(each, observation.nowMs) || observation.nowMs - each.atMs < keptMs);

@@ -163,7 +163,7 @@ const FIXES: Readonly<Partial<Record<SafetyBlock['rail'], string>>> = {
   I2: 'fix what detect reports, or see npx --no-install quorate explain',
   I3: `run at least ${MIN_MEMBERS_FOR_QUORUM} members that join one cluster; a fleet of two needs member.canary`,
   I4: BACKUPS_FIX,
-  I9: `set policy.fleetKillsMax and policy.seatKillsMax to 1 or more, ${REDEPLOY}`,
+  I9: `set policy.fleetKillsMax to 1 or more, ${REDEPLOY}`,
   I13: BACKUPS_FIX,
 };
 

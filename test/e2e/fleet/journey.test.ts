@@ -133,7 +133,7 @@ describe.skipIf(missingTools().length > 0)('a fleet of real members', () => {
   it('is watched by the previous release', async () => {
     await install(`quorate-${PREVIOUS.version}.tgz`, folder);
     await runCommand('quorate init --staging --email ops@example.com --yes');
-    // Allow two kills per member slot, because both rehearsals may pick the same slot.
+    // The previous release limits the kills per member slot, and both rehearsals may pick the same slot.
     const file = join(folder, 'fleets.yml');
     const fleets = parseDocument(readFileSync(file, 'utf8'));
     const [name] = Object.keys(fleets.toJS().fleets);
@@ -147,6 +147,10 @@ describe.skipIf(missingTools().length > 0)('a fleet of real members', () => {
 
   it('evicts a hung member after the upgrade', { timeout: 2 * STEP_MS }, async () => {
     await runCommand(`cp ../${TARBALL} vendor/ && npm install --save-dev ./vendor/${TARBALL}`);
+    const file = join(folder, 'fleets.yml');
+    const fleets = parseDocument(readFileSync(file, 'utf8'));
+    fleets.deleteIn(['fleets', Object.keys(fleets.toJS().fleets)[0], 'policy', 'seatKillsMax']);
+    writeFileSync(file, fleets.toString());
     await commit('upgrade');
     await behindProxy(async () => await expectEvictionWith(manifest.version, OVERLAP_MS));
   });

@@ -429,9 +429,14 @@ describe('checks that fail on most members', () => {
 
 describe('the rate limits', () => {
   it.each<[string, NonNullable<Script['policy']>, readonly Trouble[], string]>([
-    ['seatKillsMax: 0 keeps a slow member', { seatKillsMax: 0 }, [FAULTS.slow(2)], ''],
-    ['seatKillsMax: 0 keeps a failing application', { seatKillsMax: 0, restart: true }, [poolFills(2)], ''],
-    ["a slot's kill keeps its slow successor", {}, [FAULTS.hang(2), FAULTS.slow(4, 180)], 'replace i-2'],
+    ['fleetKillsMax: 0 keeps a slow member', { fleetKillsMax: 0 }, [FAULTS.slow(2)], ''],
+    ['fleetKillsMax: 0 keeps a failing application', { fleetKillsMax: 0, restart: true }, [poolFills(2)], ''],
+    [
+      'a slow successor is replaced too',
+      {},
+      [FAULTS.hang(2), FAULTS.slow(4, 180)],
+      'replace i-2, stop i-4, replace i-4',
+    ],
     ['fleetKillsMax counts kills too', { fleetKillsMax: 1 }, [FAULTS.hang(2), FAULTS.slow(3, 180)], 'replace i-2'],
     [
       'a remedy never keeps a hung member',

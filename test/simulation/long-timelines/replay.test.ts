@@ -69,7 +69,7 @@ describe('replay', () => {
 
   it('gives defaults to policy and state fields that an older version did not record', async () => {
     const older = linesIn(eviction.bytes).map((line) => {
-      if (line.type === 'header') return { ...line, policy: { ...line.policy, cooldownMs: undefined } };
+      if (line.type === 'header') return { ...line, policy: { ...line.policy, fleetBudgetWindowMs: undefined } };
       return line.type === 'tick' ? { ...line, state: { ...line.state, orders: undefined } } : line;
     });
     const result = await replay(readRecording([packed(older)]));

@@ -65,7 +65,7 @@ const ACTIONS: readonly Story[] = [
     failingAction('fence', 'failed'),
   ]),
   story('the fence removes nobody (terminate)', 7, PRODUCTION, [hostGone(2), failingAction('fence', 'useless')]),
-  story('a second hang within the rate limit', 4, {}, [hang(2), hang(4, 90)]),
+  story('the successor of a hung member hangs too', 4, {}, [hang(2), hang(4, 90)]),
   story('shadow mode, hang', 2, { policy: { mode: 'shadow' } }, [hang(2)]),
   story('shadow mode, quorum lost', 2, { policy: { mode: 'shadow' } }, [hang(1), hang(2)]),
 ];

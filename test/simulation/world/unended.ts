@@ -85,7 +85,7 @@ const retriesIn = (acts: readonly Done[]): number => {
 };
 
 const isOverRateLimit = ({ truth: { policy }, earlierOutages, last }: Situation): boolean =>
-  (earlierOutages > 0 || policy.fleetKillsMax * policy.seatKillsMax === 0) &&
+  (earlierOutages > 0 || policy.fleetKillsMax === 0) &&
   last !== undefined &&
   blocksOf(last.plan).some(({ rail }) => rail === 'I9');
 

@@ -69,7 +69,6 @@ export const POLICY: Fleet['policy'] = {
   killDeadlineMs: 2_000,
   captureMs: 0,
   replaceUnprovenDeadlineMs: 3_000,
-  cooldownMs: 0,
 };
 
 const DOCUMENTS = 'quorate';

@@ -58,8 +58,6 @@ fleets:
       fenceAfter: 60s
       replaceUnprovenDeadline: 10m
       safetyDeadline: 1s
-      cooldown: 0s
-      seatKillsMax: 100
       fleetKillsMax: 100
 `;
 

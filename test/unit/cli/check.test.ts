@@ -94,7 +94,8 @@ describe('quorate check', () => {
     expect(await quorate('check', file)).toMatchObject({ exit: 0, out: expect.stringMatching(/warning .*TLS/) });
   });
 
-  it.each(['fleetKillsMax', 'seatKillsMax'])('explains that %s: 0 means never', async (name) => {
+  it('explains that fleetKillsMax: 0 means never', async () => {
+    const name = 'fleetKillsMax';
     const file = newFile(
       `fleets:\n  api: { mode: act, group: a, networks: [10.77.0.0/16], member: { service: a.service }, policy: { ${name}: 0 } }\n`,
     );

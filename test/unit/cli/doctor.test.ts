@@ -153,7 +153,7 @@ it('checks every fleet of the file, also when one is not deployed', async () => 
 const CHANGED = newFile(`
 deploy: { watcherMemory: 320 }
 fleets:
-  api: { mode: act, group: api, networks: [10.77.0.0/16], member: { service: api.service }, policy: { cooldown: 1m } }
+  api: { mode: act, group: api, networks: [10.77.0.0/16], member: { service: api.service }, policy: { drain: 1m } }
   web: { group: web, networks: [10.77.0.0/16], member: { service: web.service } }
 `);
 const PINNED = ['--stage', 'prod', '--region', 'eu-central-1'];
@@ -168,7 +168,7 @@ it('names each difference between the fleets file and the deployment', async () 
     'deploy.watcherMemory is 320 in the file, but not set as deployed',
     'fleets is api, web in the file, but api as deployed',
     'mode is act in the file, but shadow as deployed',
-    'policy.cooldown is 1m in the file, but 30s as deployed',
+    'policy.drain is 1m in the file, but 15s as deployed',
   ]);
 });
 

@@ -178,8 +178,8 @@ describe('one invalid line is reported with file, line and field', () => {
       'fleets.yml:3: fleets.api.application: found "yes"; allowed: a block with the fields port, path, https',
     'policy: { startupGrace: 5 }':
       'fleets.yml:3: fleets.api.policy.startupGrace: found 5; allowed: a duration such as 500ms, 10s, 5m or 2h, from 1ms to 24h',
-    'policy: { cooldown: 10 seconds }':
-      'fleets.yml:3: fleets.api.policy.cooldown: found "10 seconds"; allowed: a duration such as 500ms, 10s, 5m or 2h, from 0ms to 24h',
+    'policy: { confirm: 10 seconds }':
+      'fleets.yml:3: fleets.api.policy.confirm: found "10 seconds"; allowed: a duration such as 500ms, 10s, 5m or 2h, from 0ms to 24h',
     'policy: { tickEvery: 1ms }': 'fleets.yml:3: fleets.api.policy.tickEvery: found 1ms; allowed: 250ms to 1m',
     'policy: { capture: 1m }': 'fleets.yml:3: fleets.api.policy.capture: found 1m; allowed: 0ms to 5s',
     'policy: { fleetKillsMax: 1.5 }':

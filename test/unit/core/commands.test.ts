@@ -107,7 +107,7 @@ describe("an operator's command", () => {
     ],
     [
       'where Quorate is to kill nothing',
-      /^rate limit \(I9\): 0 kills in the last 60 min: the limit for the fleet is reached$/,
+      /^rate limit \(I9\): the limit for the fleet is reached \(0 in 60 min\)$/,
       () => ({ scene: withOrders(order()), policy: { ...POLICY, fleetKillsMax: 0 } }),
     ],
   ])('%s is refused, with the safety rule', (_, detail, given) => {

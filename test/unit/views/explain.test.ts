@@ -171,7 +171,7 @@ describe('explain', () => {
   });
 
   it('shows which safety rules block the eviction, and for how long', async () => {
-    const kills = [{ atMs: T0, seat: null, instanceId: 'i-9' }];
+    const kills = [7, 8, 9].map((n) => ({ atMs: T0 - 3_570_000, seat: null, instanceId: `i-${n}` }));
     const state = { ...hungFor(10_000), kills };
     const evaluation = evaluateScene(withVictim(hung), { state, nowMs: T0 + 11_000 });
 

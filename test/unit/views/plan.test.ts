@@ -101,7 +101,7 @@ describe('the plan', () => {
 
   it('shows every blocking safety rule, not only the first', () => {
     const state = hungFor(10_000);
-    const kills = [{ atMs: T0, seat: null, instanceId: 'i-9' }];
+    const kills = [7, 8, 9].map((n) => ({ atMs: T0, seat: null, instanceId: `i-${n}` }));
     const evaluation = evaluateScene(
       { ...withVictim(hung), inventory: { groupTagged: false } },
       { state: { ...state, kills }, nowMs: T0 + 11_000 },
@@ -110,7 +110,7 @@ describe('the plan', () => {
     const { next, troubles } = planOf(evaluation);
 
     expect(next.holds.map(({ rail }) => rail)).toEqual(['I9', 'I11']);
-    expect(next.holds[0]).toMatchObject({ untilMs: T0 + POLICY.cooldownMs });
+    expect(next.holds[0]).toMatchObject({ untilMs: T0 + POLICY.fleetBudgetWindowMs });
     expect(troubles[0]?.holds).toEqual(next.holds);
   });
 

@@ -27,8 +27,6 @@ export const TriedRemedy = v.looseObject({
   seenAtMs: Ms,
   /** Another member on which the symptom has appeared since. */
   movedTo: v.exactOptional(InstanceId),
-  /** The member's slot. Absent: it had none, or an earlier version wrote the record. */
-  seat: v.exactOptional(v.number()),
 });
 export type TriedRemedy = DataOf<typeof TriedRemedy>;
 

@@ -51,12 +51,12 @@ describe('a member that fails just after another one was killed', () => {
     expect(secondOf(played, 'kill i-4')! - secondOf(played, 'kill i-2')!).toBeLessThan(3 + PROMPT_S);
   });
 
-  it('waits for the cooldown when only the probers find it unhealthy (I9)', async () => {
+  it('is evicted after its tolerance, even if only the probers find it unhealthy', async () => {
     const played = await play(0.9, { ...NO_LAST_COPY_WAIT, nodes: 5, ...UNCONFIRMED }, [
       hang(2),
       afterAction('kill', hang(4, 3)),
     ]);
-    expect(secondOf(played, 'kill i-4')! - secondOf(played, 'kill i-2')!).toBeGreaterThan(29);
+    expect(secondOf(played, 'kill i-4')! - secondOf(played, 'kill i-2')!).toBeLessThan(20);
   });
 
   it('is left alone when it is the fourth in a row: kills do not fix that (I9)', async () => {

@@ -1,7 +1,4 @@
-/**
- * Tests delayed kills: SSM accepts the command only after several attempts, or the kill takes effect just as the fence
- * becomes due.
- */
+/** Tests delayed kills: SSM accepts the command only after several attempts, or late. */
 import { describe, expect, it } from 'vitest';
 import type { State } from '../../../../src/core/model/state.ts';
 import * as w from '../../../support/core/observations.ts';
@@ -81,22 +78,5 @@ describe('the fence after a kill that was planned at 11 s', () => {
     };
     const { plan } = w.stepAt(sentAt(11), T0 + 71_000, { ...withVictim(w.killed), more: { commands } }, policy);
     expect(w.actionKindsOf(plan)).toEqual(['fence']);
-  });
-
-  describe.each([
-    ['a hung victim closes its connections', hangs, withVictim(w.zombie)],
-    ['a hung victim refuses connections', hangs, withVictim(w.killed)],
-    ['a victim that closed its connections refuses them', withVictim(w.zombie), withVictim(w.killed)],
-    ['the host confirms the kill', hangs, { ...hangs, more: { commands } }],
-  ])('when %s in the round in which it is due', (_, before, effect) => {
-    it('is not sent if later lists are without the victim', () => {
-      const dropped = { ...withVictim(w.killed, [1, 2]), more: { commands } };
-      const sceneAt = (s: number) => (s < 15 ? before : s === 15 ? effect : dropped);
-      expect(firstActs(sentAt(11), sceneAt)).toBe('17 replace');
-    });
-
-    it('is sent once later lists still name the victim', () => {
-      expect(firstActs(sentAt(11), (s) => (s < 15 ? before : effect))).toBe('17 fence');
-    });
   });
 });

@@ -67,13 +67,7 @@ it.each<[string, boolean, Change]>([
   ['it is only stalled', false, node(3, { suspicion: { ...HUNG.nodes[2]!.suspicion!, evidence: 'stuck' } })],
   ['it has never been healthy', false, memory(3, { hasWorked: false })],
   ['no prober connects to it, and its peers have not been asked', false, all(unreached, peerChecks())],
-  ['its peers confirm the failure during a cooldown', true, afterKill],
-  ['only the probers see the failure during a cooldown', false, all(afterKill, peerChecks())],
-  [
-    'its peers have dropped it during a cooldown',
-    true,
-    all(afterKill, peerChecks(), memory(3, { listedSinceMs: null })),
-  ],
+  ['only the probers see the failure, just after a kill', true, all(afterKill, peerChecks())],
 ])('a silent member is deregistered within its tolerance when %s: %s', (_, isEarly, change) => {
   expect(isDrained(change(HUNG))).toBe(isEarly);
 });

@@ -139,8 +139,8 @@ describe('while the victim is listed', () => {
     expect(fenceStepAfter({ steps: skipped, isGone: true })?.outcome).toBe('skipped');
   });
 
-  it('a fence is recorded as done without waiting for newer member lists', () => {
-    const steps = [{ ...KILL, effect }, step('fence', 'pending')];
+  it('a fence that a peer has applied is recorded as done', () => {
+    const steps = [KILL, step('fence', 'pending')];
     expect(fenceStepAfter({ atS: 5, steps, fence: fenceOn(host(1, 'done')) })?.outcome).toBe('done');
   });
 });

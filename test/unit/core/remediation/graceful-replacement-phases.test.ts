@@ -156,7 +156,7 @@ it.each<Row>([
 describe('after the graceful stop was sent', () => {
   const stopping = { ...REPLACEMENT, phase: 'stop', isAsked: true, commandId: 'stop' } as const;
   const reported = (status: CommandStatus): Change => observed({ commands: [w.result(3, 'stop', status)] });
-  const overdue = state({ retirement: { ...stopping, phaseSinceMs: NOW_MS - w.POLICY.stopDeadlineMs - 10_000 } });
+  const overdue = state({ retirement: { ...stopping, phaseSinceMs: NOW_MS - w.POLICY.stopDeadlineMs - 15_000 } });
 
   it.each<[string, string, Change]>([
     ['is pending', 'waits', reported({ status: 'pending' })],

@@ -116,18 +116,14 @@ describe('the history of kills', () => {
 });
 
 describe('the rate limit blocks a removal', () => {
-  const killed = (atMs: number, seat: number | null = null): Change =>
-    state({ kills: [{ atMs, seat, instanceId: 'i-9' }] });
-  const inSlot = (instanceId: string): Change =>
-    all(withGroup({ seats: [{ seat: 1, instanceId }] }), withPolicy({ seatKillsMax: 1, cooldownMs: 0 }));
+  const killed = (atMs: number): Change =>
+    all(withPolicy({ fleetKillsMax: 1 }), state({ kills: [{ atMs, seat: null, instanceId: 'i-9' }] }));
   const failing = node(3, { suspicion: SUSPICION });
   const launchFailed = state({ failedLaunches: { count: 1, lastAtMs: T0 } });
 
   it.each<[string, boolean, Change]>([
     ['the member began to fail just after the last kill', true, all(failing, killed(T0 - 1))],
     ['the member was already failing at the last kill', false, all(failing, killed(T0 + 1))],
-    ['the previous holder of its slot was killed', true, all(inSlot('i-3'), killed(T0, 1))],
-    ['neither it nor the last victim had a slot', false, all(inSlot('i-1'), killed(T0))],
     ['it never joined, and a launch has just failed', true, all(launchFailed, memory(3, NEVER_JOINED))],
     ['it has joined, and a launch has just failed', false, launchFailed],
   ])('when %s: %s', (_, isBlocked, change) => {

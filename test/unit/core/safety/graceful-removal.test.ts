@@ -150,21 +150,6 @@ it.each([
   expect(blocksEvictionUnderWay(situation, 'i-3').map(({ rail }) => rail)).toEqual(rules);
 });
 
-it.each([
-  ['i-2', ['I9']],
-  ['i-3', []],
-])(
-  'after %s was killed in a member slot with a limit of one, removing i-3 from it is blocked by %j',
-  (instanceId, rules) => {
-    const seat = healthy.facts.members.get('i-3')!.slot;
-    const situation = state({ kills: [{ atMs: T0, seat, instanceId }] })({
-      ...healthy,
-      policy: { ...healthy.policy, seatKillsMax: 1, cooldownMs: 0 },
-    });
-    expect(blocksRemoval(situation, 'i-3').map(({ rail }) => rail)).toEqual(rules);
-  },
-);
-
 it('a kill limit of 0 blocks even a commanded removal', () => {
   const situation = { ...healthy, policy: { ...healthy.policy, fleetKillsMax: 0 } };
   expect(blocksRemoval(situation, 'i-3', { isOrdered: true })).toMatchObject([{ rail: 'I9' }]);

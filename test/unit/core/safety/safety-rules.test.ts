@@ -148,13 +148,8 @@ describe('safety rules', () => {
     expect(firstActionStep(scene)?.nowMs).toBe(T0 + 20_000);
   });
 
-  it('I9: a slot gets no second kill within its window', () => {
+  it('I9: the successor of a killed member is evicted too', () => {
     const state = { ...w.quorate(), kills: [{ atMs: T0 - 300_000, seat: 3, instanceId: 'i-old' }] };
-    expect(holdsOf(withVictim(w.hung), POLICY, state)).toEqual(['I9']);
-  });
-
-  it('I9: resuming the eviction of the same instance is not a second kill in its slot', () => {
-    const state = { ...w.quorate(), kills: [{ atMs: T0 - 300_000, seat: 3, instanceId: 'i-3' }] };
     expect(holdsOf(withVictim(w.hung), POLICY, state)).toEqual(['act']);
   });
 
