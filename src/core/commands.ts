@@ -20,19 +20,17 @@ import {
   type SafetyBlock,
 } from './model/actions.ts';
 import type { Diagnosis } from './model/diagnosis.ts';
-import { inFlightOf } from './model/evictions.ts';
+import { inFlightOf, withEviction } from './model/evictions.ts';
 import { instanceIn } from './model/observation.ts';
 import type { OperatorCommand } from './model/observed/commands.ts';
 import { type InstanceId, isSame } from './model/observed/identity.ts';
 import { isDetached } from './model/observed/inventory.ts';
-import { withRestart } from './model/restarts.ts';
 import { describeOversize, OVERSIZE_REMEDY } from './model/size-limits.ts';
-import { activeGroupState, evictionsOf, type OperatorCommandRecord, type State } from './model/state.ts';
-import type { Eviction } from './model/stored/eviction.ts';
+import { activeGroupState, type OperatorCommandRecord, type State } from './model/state.ts';
 import type { Summary } from './model/stored/history.ts';
 import { beginEviction } from './remediation/operations/eviction.ts';
 import { beginGracefulReplacement, blocksGracefulReplacement } from './remediation/operations/replacement.ts';
-import { isHostFit, newRestart } from './remediation/operations/restart-begin.ts';
+import { beginPlannedRestart, isHostFit } from './remediation/operations/restart-begin.ts';
 import { blocksDestruction } from './safety/gate.ts';
 import { describeBlock, ruleName, ruleOf, willPass } from './safety/names.ts';
 import { blocksWhileBusy } from './safety/one-at-a-time.ts';
@@ -63,20 +61,25 @@ export const decideOperatorCommand = (tick: PlanContext): PlanAndState | null =>
   if (order.kind === 'retire') return decideRetire(tick, order);
   const { instanceId } = order;
   if (instanceId === null) return decideFleetCommand(tick, order);
-  const isRestart = order.kind === 'restart';
   const node = nodes.find(isSame({ instanceId }));
-  const holds = isRestart
-    ? blocksRestartCommand(tick, { ...order, instanceId }, node)
-    : blocksMemberCommand(tick, { ...order, instanceId }, node);
+  const holds = blocksMemberCommand(tick, order, instanceId);
   if (awaitsBlocks(tick, order, holds)) return null;
   if (node === undefined || holds.length > 0) return refusedBy(tick, order, holds);
   const orderId = order.id;
-  if (isRestart) return beginRestart(accepted(tick, order, 'restart'), node, orderId);
   const next = accepted(tick, order, order.kind);
-  if (evictionsOf(state).some(isSame(node))) return idlePlan(next, asOrdered(next.state, node, orderId));
-  return order.kind === 'replace' && canStopGracefully(node)
-    ? beginGracefulReplacement(next, node, { because: reasonOf(order), orderId })
-    : beginEviction(next, node, { begunBy: 'order', orderId });
+  const eviction = state.evictions.find(isSame(node));
+  // An eviction that the gate (safety/gate.ts) has blocked continues, because a command overrides the gate.
+  if (eviction !== undefined)
+    return idlePlan(next, withEviction(next.state, { ...eviction, begunBy: 'order', orderId }));
+  if (order.kind === 'evict' || !canStopGracefully(node))
+    return beginEviction(next, node, {
+      begunBy: 'order',
+      orderId,
+      ...(order.kind === 'restart' && { isRestart: true }),
+    });
+  return order.kind === 'restart'
+    ? beginPlannedRestart(next, node, orderId)
+    : beginGracefulReplacement(next, node, { because: reasonOf(order), orderId });
 };
 
 /** Whether the command waits, because its blocks may clear before its caller gives up. */
@@ -96,48 +99,6 @@ const decideRetire = (tick: PlanContext, order: OperatorCommand): PlanAndState |
   return beginRetiringGroup(accepted(tick, order, 'retire'), order.id);
 };
 
-const blocksRestartCommand = (
-  tick: PlanContext,
-  { instanceId, onlyIfHealthy }: MemberCommand & Pick<OperatorCommand, 'onlyIfHealthy'>,
-  node: Diagnosis | undefined,
-): readonly SafetyBlock[] => {
-  const busy = blocksWhileBusy(tick.state, 'restart', instanceId);
-  if (busy.length > 0) return busy;
-  if (onlyIfHealthy && node !== undefined && !canStopGracefully(node))
-    return [
-      blockedBy('I5', `${instanceId} is not healthy, and the command restarts only a healthy member`, instanceId),
-    ];
-  if (node !== undefined && (node.condition === 'Island' || !isHostFit(tick, instanceId)))
-    return [
-      blockedUnlessEvicted(
-        'I5',
-        'an island, or an instance that is impaired or leaving, can only be replaced',
-        instanceId,
-      ),
-    ];
-  return node !== undefined && canStopGracefully(node)
-    ? blocksFor(tick, { kind: 'stop', purpose: 'restart', instanceId })
-    : blocksFor(tick, { kind: 'kill', purpose: 'eviction', instanceId, isCommanded: true });
-};
-
-/** A member that serves is drained and stopped gracefully. Any other one is killed. */
-const beginRestart = (tick: PlanContext, node: Diagnosis, orderId: string): PlanAndState => {
-  if (!canStopGracefully(node)) return beginEviction(tick, node, { begunBy: 'order', orderId, isRestart: true });
-  const fence = tick.state.fence + 1;
-  const restart = newRestart(tick, node, { fence, cause: 'commanded', phase: 'drain', orderId });
-  return idlePlan(tick, withRestart({ ...tick.state, fence }, { ...restart, isPlanned: true }));
-};
-
-/**
- * Marks the member's existing eviction as commanded by an operator. An eviction that the gate (safety/gate.ts) has
- * blocked can then continue, because a command overrides the gate.
- */
-const asOrdered = (state: State, node: Diagnosis, orderId: string): State => {
-  const ordered = (eviction: Eviction): Eviction =>
-    isSame(node)(eviction) ? { ...eviction, begunBy: 'order', orderId } : eviction;
-  return { ...state, evictions: state.evictions.map(ordered) };
-};
-
 /** Lists the commands that would be accepted now, so that an alert never recommends a command that would be refused. */
 export const acceptedCommands = (tick: PlanContext): NonNullable<Summary['accepted']> => {
   const troubled = tick.nodes.filter(
@@ -145,7 +106,7 @@ export const acceptedCommands = (tick: PlanContext): NonNullable<Summary['accept
   );
   const acceptedFor = (kind: OperatorCommand['kind']): readonly InstanceId[] =>
     troubled
-      .filter((node) => blocksMemberCommand(tick, { kind, instanceId: node.instanceId }, node).length === 0)
+      .filter((node) => blocksMemberCommand(tick, { kind }, node.instanceId).length === 0)
       .map(({ instanceId }) => instanceId);
   const failover = blocksFleetCommand(tick, 'failover', chooseRecoveryPath(tick, 'order')).length === 0;
   return { evict: acceptedFor('evict'), replace: acceptedFor('replace'), failover };
@@ -213,32 +174,37 @@ const decideAbort = (tick: PlanContext, order: OperatorCommand): PlanAndState =>
 const canStopGracefully = ({ condition, suspicion }: Diagnosis): boolean =>
   suspicion === null && ['Healthy', 'Impaired', 'Severed'].includes(condition);
 
-type MemberCommand = Pick<OperatorCommand, 'kind'> & { readonly instanceId: string };
-
 const blocksMemberCommand = (
   tick: PlanContext,
-  order: MemberCommand,
-  node: Diagnosis | undefined,
+  { kind, onlyIfHealthy }: Pick<OperatorCommand, 'kind' | 'onlyIfHealthy'>,
+  instanceId: InstanceId,
 ): readonly SafetyBlock[] => {
-  const { state } = tick;
-  const { instanceId } = order;
-  const kill = { kind: 'kill', instanceId, isCommanded: true } as const;
-  if (order.kind === 'evict' && state.failover === null && node !== undefined && awaitsOperator(tick, node)) {
-    const isBegun = evictionsOf(state).find(isSame(node))?.confirmedAtMs != null;
-    return blocksFor(tick, { ...kill, purpose: isBegun ? 'nextStep' : 'eviction' });
-  }
-  const busy = blocksWhileBusy(state, order.kind === 'replace' ? 'replace' : 'evict', instanceId);
+  const { state, nodes } = tick;
+  const node = nodes.find(isSame({ instanceId }));
+  const blocksKill = (purpose: 'eviction' | 'nextStep'): readonly SafetyBlock[] =>
+    blocksFor(tick, { kind: 'kill', purpose, instanceId, isCommanded: true });
+  if (kind === 'evict' && state.failover === null && node !== undefined && awaitsOperator(tick, node))
+    return blocksKill(state.evictions.find(isSame(node))?.confirmedAtMs != null ? 'nextStep' : 'eviction');
+  const busy = blocksWhileBusy(state, kind === 'replace' || kind === 'restart' ? kind : 'evict', instanceId);
   if (busy.length > 0) return busy;
-  if (order.kind === 'replace' && node !== undefined && canStopGracefully(node)) {
-    return blocksGracefulReplacement(tick, instanceId, true);
-  }
-  return blocksFor(tick, { ...kill, purpose: 'eviction' });
+  if (node === undefined || kind === 'evict') return blocksKill('eviction');
+  if (kind === 'restart' && onlyIfHealthy && !canStopGracefully(node))
+    return [blockedBy('I5', `${instanceId} ${NOT_HEALTHY}`, instanceId)];
+  if (kind === 'restart' && (node.condition === 'Island' || !isHostFit(tick, instanceId)))
+    return [blockedUnlessEvicted('I5', NOT_RESTARTABLE, instanceId)];
+  if (!canStopGracefully(node)) return blocksKill('eviction');
+  return kind === 'restart'
+    ? blocksFor(tick, { kind: 'stop', purpose: 'restart', instanceId })
+    : blocksGracefulReplacement(tick, instanceId, true);
 };
+
+const NOT_HEALTHY = 'is not healthy, and the command restarts only a healthy member';
+const NOT_RESTARTABLE = 'an island, or an instance that is impaired or leaving, can only be replaced';
 
 /** Only an operator can take this member's removal further. */
 const awaitsOperator = (tick: PlanContext, node: Diagnosis): boolean => {
   const instance = instanceIn(tick.observation, node.instanceId);
-  const isDetachedVictim = instance !== undefined && isDetached(instance) && evictionsOf(tick.state).some(isSame(node));
+  const isDetachedVictim = instance !== undefined && isDetached(instance) && tick.state.evictions.some(isSame(node));
   return isDetachedVictim || isStoppedAtGate(tick, node);
 };
 
@@ -247,10 +213,9 @@ const awaitsOperator = (tick: PlanContext, node: Diagnosis): boolean => {
  * operator's `evict` is not refused as "busy", even if a graceful replacement is waiting for the member.
  */
 const isStoppedAtGate = (tick: PlanContext, node: Diagnosis): boolean => {
-  const isDue =
-    node.suspicion !== null || replacementOf(tick.state, tick.state.retirement?.instanceId ?? '') === 'stopping';
+  const isDue = node.suspicion !== null || replacementOf(tick.state, node.instanceId) === 'stopping';
   return (
-    (evictionsOf(tick.state).some(isSame(node)) || (isDue && inFlightOf(tick.state) === null)) &&
+    (tick.state.evictions.some(isSame(node)) || (isDue && inFlightOf(tick.state) === null)) &&
     blocksDestruction(tick, node.instanceId).length > 0
   );
 };
@@ -280,13 +245,6 @@ const withRecord = (
   { id, kind, instanceId, by }: OperatorCommand,
   decided: Pick<OperatorCommandRecord, 'status' | 'detail' | 'willPass'>,
 ): State => {
-  const record: OperatorCommandRecord = {
-    id,
-    kind,
-    instanceId,
-    by,
-    ...decided,
-    atMs: observation.nowMs,
-  };
+  const record = { id, kind, instanceId, by, ...decided, atMs: observation.nowMs };
   return { ...state, orders: [...state.orders, record].slice(-RESULTS_MAX) };
 };

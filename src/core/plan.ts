@@ -13,22 +13,21 @@ import { planRebuild } from './failover/rebuild.ts';
 import { maintainRetainedGroup } from './failover/retained.ts';
 import { planSessionSnapshot, withSnapshotReport } from './failover/sessions.ts';
 import { hasTrafficLeft } from './group-by-tag.ts';
-import type { StageResult } from './model/actions.ts';
+import type { Upkeep } from './model/actions.ts';
 import {
   type Assessment,
+  actionPlan,
   blockedBy,
   blockedUnlessEvicted,
   blocksOf,
   idlePlan,
-  type MaintenanceActions,
-  type Plan,
   type PlanAndState,
   type PlanContext,
+  type StageResult,
   withBlocks,
 } from './model/actions.ts';
 import { inFlightOf } from './model/evictions.ts';
 import type { RemedyIntent } from './model/intent.ts';
-import { evictionsOf } from './model/state.ts';
 import { type Failover, PHASES_ALLOWING_EVICTION } from './model/stored/failover.ts';
 import { advanceApplicationRemedies } from './remediation/application/sequence.ts';
 import { trackRestarts } from './remediation/deregistered.ts';
@@ -38,7 +37,7 @@ import { advanceFinishingEvictions, releaseInFlightSlot } from './remediation/op
 import { planHandover, withoutHandover } from './remediation/operations/handover.ts';
 import { beginEvictions } from './remediation/operations/joint-eviction.ts';
 import { beginRemedy, planAfterStop, reviewDrain } from './remediation/operations/remedy.ts';
-import { beginReplacement, continueReplacement, delayReplacement } from './remediation/operations/replacement.ts';
+import { beginReplacement, continueReplacement } from './remediation/operations/replacement.ts';
 import { planRestarts } from './remediation/operations/restart.ts';
 import { withCrashRestarts } from './remediation/operations/restart-begin.ts';
 import {
@@ -64,10 +63,7 @@ import { blocksAnyAction } from './safety/rules.ts';
 /** Plans this tick's actions, and checks every destructive one against the safety rules (safety/permit.ts). */
 export const planNext = (situation: Assessment): PlanAndState => {
   const { nowMs } = situation.observation;
-  const tick = tickOf({
-    ...situation,
-    state: withJoins(withoutOldAttempts(situation.state, nowMs)),
-  });
+  const tick = tickOf({ ...situation, state: withJoins(withoutOldAttempts(situation.state, nowMs)) });
   const { plan, state } = withPermit(tick, withBackOff(tick, planAll(tick)));
   return { plan: withBlocks(plan, blocksOfBackOff(state, nowMs)), state };
 };
@@ -123,7 +119,6 @@ const planMember = (given: PlanContext): PlanAndState =>
     planAfterStop,
     unlessLeftToPeople([
       when(remedyWanted, beginRemedy),
-      delayReplacement,
       continueReplacement,
       when(crashLoopingMember, beginReplacement),
       when(impairedMember, beginReplacement),
@@ -141,10 +136,9 @@ const planAll = (seen: PlanContext): PlanAndState => {
   const stages = [withBackOff, withRetained, planSessionSnapshot, withReversibleChanges];
   const planned = stages.reduce((each, stage) => stage(tick, each), planFleet(tick));
   // An eviction that ends in this tick no longer needs its fence.
-  const evictions = evictionsOf(planned.state);
+  const { evictions } = planned.state;
   const acts = kept.filter((each) => each.kind !== 'fence' || evictions.some(({ fence }) => fence === each.fence));
-  const fencing = { acts, reason: "update the peers' firewall rules" };
-  return { ...planned, plan: withUpkeep(planned.plan, { ...fencing, holds: blocks }) };
+  return withUpkeep(planned, { state: planned.state, acts, reason: "update the peers' firewall rules", holds: blocks });
 };
 
 /**
@@ -152,29 +146,23 @@ const planAll = (seen: PlanContext): PlanAndState => {
  * without other actions. That work is never urgent, and if it were refused, it must not cancel an action on the active
  * group.
  */
-const withRetained = (tick: PlanContext, planned: PlanAndState): PlanAndState => {
-  if (planned.plan.kind === 'act') return planned;
-  const kept = maintainRetainedGroup(tick, planned.state);
-  return { state: kept.state, plan: withUpkeep(planned.plan, kept) };
-};
+const withRetained = (tick: PlanContext, planned: PlanAndState): PlanAndState =>
+  planned.plan.kind === 'act' ? planned : withUpkeep(planned, maintainRetainedGroup(tick, planned.state));
 
 const withReversibleChanges = (tick: PlanContext, given: PlanAndState): PlanAndState =>
   // Nothing is added in two cases. A plan with a final check concerns only its victims, and that check can cancel
   // all of its actions. In the tick of a traffic switch, the observation still describes the old group as the active one.
   (given.plan.kind === 'act' && given.plan.lastLook) || given.state.active !== tick.state.active
     ? given
-    : [planRestarts, planRegistrations, planSuspensions, planTakeover].reduce((planned, planOf) => {
-        const due = planOf(tick, planned);
-        return { state: due.state, plan: withUpkeep(planned.plan, due) };
-      }, given);
+    : UPKEEP.reduce((planned, planOf) => withUpkeep(planned, planOf(tick, planned)), given);
+
+const UPKEEP = [planRestarts, planRegistrations, planSuspensions, planTakeover];
 
 /** Adds maintenance actions to any plan, so that a host that does not respond cannot delay the next eviction step. */
-const withUpkeep = (plan: Plan, { acts, reason, holds = [] }: MaintenanceActions): Plan => {
-  if (acts.length === 0) return withBlocks(plan, holds);
-  if (plan.kind === 'act') return withBlocks({ ...plan, acts: [...plan.acts, ...acts] }, holds);
-  const { nextCheckAtMs } = plan;
-  const upkeep: Plan = { kind: 'act', acts, lastLook: false, reason, nextCheckAtMs };
-  return withBlocks(upkeep, [...blocksOf(plan), ...holds]);
+const withUpkeep = ({ plan }: PlanAndState, { state, acts, reason, holds = [] }: Upkeep): PlanAndState => {
+  if (acts.length === 0) return { state, plan: withBlocks(plan, holds) };
+  if (plan.kind === 'act') return { state, plan: withBlocks({ ...plan, acts: [...plan.acts, ...acts] }, holds) };
+  return { state, plan: withBlocks(actionPlan(plan, state, acts, reason).plan, [...blocksOf(plan), ...holds]) };
 };
 
 /** A blocked failover does not prevent an eviction that the safety rules allow. */
@@ -193,9 +181,7 @@ const planReplacedGroup: Stage = (given) => {
   if (!hasTrafficLeft(given.observation.inventory)) return null;
   const tick = { ...given, state: withoutHandover(given.state) };
   const planned = firstOf(tick, [continueEviction, continueReplacement]);
-  if (planned.plan.kind === 'act') return planned;
-  const finished = advanceFinishingEvictions(tick, planned.state);
-  return { plan: withUpkeep(planned.plan, finished), state: finished.state };
+  return planned.plan.kind === 'act' ? planned : withUpkeep(planned, advanceFinishingEvictions(tick, planned.state));
 };
 
 /** A new failover takes its first actions in the same tick. Its record is committed before any of them runs. */
@@ -216,15 +202,11 @@ const planFailover = (given: PlanContext, known: Failover): PlanAndState => {
   // If the failover has just swapped the groups, no member action is planned, because this tick's diagnosis describes
   // the previously active group.
   const hasSwapped = planned.state.active !== tick.state.active;
-  if (next === null || hasSwapped) return planned;
-  if (!PHASES_ALLOWING_EVICTION.includes(next.phase)) return planned;
+  if (next === null || hasSwapped || !PHASES_ALLOWING_EVICTION.includes(next.phase)) return planned;
   const node = planMembers({ ...tick, state: planned.state });
   if (planned.plan.kind === 'watch') return node;
   if (node.plan.kind !== 'act')
-    return {
-      state: withAttemptsOf(node.state, planned.state),
-      plan: withBlocks(planned.plan, blocksOf(node.plan)),
-    };
+    return { state: withAttemptsOf(node.state, planned.state), plan: withBlocks(planned.plan, blocksOf(node.plan)) };
   // The failover's actions for this tick are dropped, so the state must not record a newly started replication job.
   const { courier } = failover;
   return { ...node, state: { ...node.state, failover: { ...next, courier } } };
@@ -235,13 +217,9 @@ const planMembers = (given: PlanContext): PlanAndState => {
   const planned = planMember(tick);
   // A final check can cancel all actions of its plan, so nothing is added to that plan.
   if (planned.plan.kind === 'act' && planned.plan.lastLook) return planned;
-  const finished = advanceFinishingEvictions(tick, planned.state);
   // Actions that are waiting in back-off are removed here already. Otherwise they would take priority over a failover's
   // steps in this tick, and then not run.
-  return withBackOff(tick, {
-    plan: withUpkeep(planned.plan, finished),
-    state: finished.state,
-  });
+  return withBackOff(tick, withUpkeep(planned, advanceFinishingEvictions(tick, planned.state)));
 };
 
 /** A handover that only waits holds nothing else up. */

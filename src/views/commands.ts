@@ -4,7 +4,7 @@ import * as v from 'valibot';
 import type { Row } from '../controller/ports.ts';
 import { expectedLossOf } from '../core/failover/forecast.ts';
 import { restartsInProgress } from '../core/model/restarts.ts';
-import { activeGroupState, evictionsOf } from '../core/model/state.ts';
+import { activeGroupState } from '../core/model/state.ts';
 import type { Eviction } from '../core/model/stored/eviction.ts';
 import { type Failover, reasonToUndo } from '../core/model/stored/failover.ts';
 import { describeOperation, FAILOVER_PHASES, REPLACEMENT_PHASES } from '../text/operations.ts';
@@ -68,7 +68,7 @@ export type CommandsReport = v.InferOutput<typeof CommandsReport>;
 export const commandsReportOf = (fleet: string, { state, orders }: Row): CommandsReport => {
   const decided = state?.orders ?? [];
   const waiting = orders.filter(({ id }) => decided.every((record) => record.id !== id));
-  const evictions = (state === null ? [] : evictionsOf(state)).map(evictionViewOf);
+  const evictions = (state === null ? [] : state.evictions).map(evictionViewOf);
   const retirement = state?.retirement ?? null;
   return {
     fleet,

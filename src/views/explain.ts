@@ -13,7 +13,7 @@ import type { Diagnosis } from '../core/model/diagnosis.ts';
 import { instanceIn } from '../core/model/observation.ts';
 import { type InstanceId, isSame } from '../core/model/observed/identity.ts';
 import type { Instance } from '../core/model/observed/inventory.ts';
-import { activeGroupState, evictionsOf } from '../core/model/state.ts';
+import { activeGroupState } from '../core/model/state.ts';
 import { type MemberState, NODE_CONDITIONS } from '../core/model/stored/group.ts';
 import type { Policy } from '../core/policy.ts';
 import { withWitnessedTolerance } from '../core/remediation/triggers/silent-member.ts';
@@ -125,9 +125,7 @@ const memberReport = (evaluation: FleetEvaluation, member: Diagnosis): MemberRep
   const holds = blocksAgainstMember(evaluation, instanceId);
   const suspected = describeSuspicion(member, nowMs);
   const degrading = decision.state.summary?.degrading?.find(isSame(member));
-  const isOut = evictionsOf(evaluation.before).some(
-    (each) => each.instanceId === instanceId && each.evictedAtMs !== null,
-  );
+  const isOut = evaluation.before.evictions.some((each) => each.instanceId === instanceId && each.evictedAtMs !== null);
   return {
     instanceId,
     address,

@@ -6,7 +6,6 @@ import type { FleetEvaluation } from '../controller/evaluate-once.ts';
 import { blocksOf, type Plan, type SafetyBlock } from '../core/model/actions.ts';
 import { type Diagnosis, EVICTABLE } from '../core/model/diagnosis.ts';
 import { type InstanceId, isSame } from '../core/model/observed/identity.ts';
-import { evictionsOf } from '../core/model/state.ts';
 import { operationsOf } from '../core/operations.ts';
 import { ruleOf } from '../core/safety/names.ts';
 import { seconds } from '../core/seconds.ts';
@@ -19,7 +18,7 @@ export const whatIsNext = (evaluation: FleetEvaluation, member: Diagnosis, block
   const { instanceId } = member;
   // While a host is deciding whether to kill its member (`witnessedKill`), the eviction is looked up in the new state.
   // If the host has killed it, an eviction begins without any action in the plan.
-  const eviction = evictionsOf(before.witnessedKill ? decision.state : before).find(isSame(member));
+  const eviction = (before.witnessedKill ? decision.state : before).evictions.find(isSame(member));
   // Follow-up actions on a member that has left the cluster, such as keeping its peers from readmitting it, are not
   // reported.
   const plannedActions = eviction?.evictedAtMs == null ? describeActionsOn(decision.plan, instanceId) : null;

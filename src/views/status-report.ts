@@ -6,7 +6,7 @@ import { backupSyncOf } from '../core/diagnosis/backup-sync.ts';
 import { knownBackupCountOf } from '../core/model/backup-count.ts';
 import { clusterHasQuorum } from '../core/model/diagnosis.ts';
 import { oppositeGroup } from '../core/model/observed/identity.ts';
-import { activeGroupState, evictionsOf, type State } from '../core/model/state.ts';
+import { activeGroupState, type State } from '../core/model/state.ts';
 import type { ClusterCondition } from '../core/model/stored/group.ts';
 import { isConfirmedOut } from '../core/model/stored/reversible-changes.ts';
 import { awaitsTermination, remediationsOf } from '../core/operations.ts';
@@ -48,7 +48,7 @@ export const hasImpact = ({ summary }: State, nowMs: number): boolean => {
 /** Every expected member is healthy, and every other instance was evicted and only waits for its termination. */
 const isOnlyDraining = (state: State): boolean => {
   const { cluster, seats, nodes } = activeGroupState(state);
-  const evictions = evictionsOf(state);
+  const evictions = state.evictions;
   const isHealthy = (id: string | null): boolean => nodes[id ?? '']?.condition === 'Healthy';
   return (
     clusterHasQuorum({ condition: cluster }) &&
@@ -83,7 +83,7 @@ const failoverOf = (state: State | null) => {
 export const statusReport = (status: FleetStatus) => {
   const { fleet, nowMs, state, pause, lease, orders } = status;
   const group = state === null ? null : activeGroupState(state);
-  const evictions = state === null ? [] : evictionsOf(state);
+  const evictions = state === null ? [] : state.evictions;
   const verdict = statusVerdict(status);
   return {
     fleet,

@@ -6,7 +6,7 @@ import type { ElasticLoadBalancingV2Client } from '@aws-sdk/client-elastic-load-
 import { readTargetHealth } from '../../aws/inventory/target-health.ts';
 import { readingOf } from '../../aws/sdk/call.ts';
 import { type InstanceId, isSame } from '../../core/model/observed/identity.ts';
-import { activeGroupState, evictionsOf, type State } from '../../core/model/state.ts';
+import { activeGroupState, type State } from '../../core/model/state.ts';
 import { type EvictionStepName, evictionStepOf } from '../../core/model/stored/eviction.ts';
 import { seconds } from '../../core/seconds.ts';
 
@@ -82,7 +82,7 @@ export const createStopwatch = (options: StopwatchOptions): Stopwatch => {
       );
       if (isDrainedEarly && !startedAtMs.has('deregister'))
         startedAtMs.set('deregister', activeGroupState(state).lastTickMs);
-      const eviction = evictionsOf(state).find(isSame({ instanceId: victim }));
+      const eviction = state.evictions.find(isSame({ instanceId: victim }));
       for (const name of ['deregister', 'kill'] as const) {
         const step = eviction && evictionStepOf(eviction, name);
         if (step !== undefined && !startedAtMs.has(name)) startedAtMs.set(name, step.startedAtMs);

@@ -2,7 +2,7 @@
 
 import { isSame } from '../model/observed/identity.ts';
 import { isUnfinished, unfinishedRestarts } from '../model/restarts.ts';
-import { evictionsOf, type State } from '../model/state.ts';
+import type { State } from '../model/state.ts';
 import type { Degrading } from '../model/stored/degraded.ts';
 import { completesRemedy } from '../model/stored/eviction.ts';
 import { stallsPeers } from '../model/symptoms.ts';
@@ -33,7 +33,7 @@ export const culpritOf = (situation: Situation): Culprit | undefined => {
 /** The members that a remedy is restarting or taking out of the cluster. */
 export const remediedMembersOf = (state: State): readonly Pick<Culprit, 'instanceId'>[] => [
   ...unfinishedRestarts(state).filter(({ remedy }) => remedy !== undefined && stallsPeers(remedy.symptom)),
-  ...evictionsOf(state).filter(
+  ...state.evictions.filter(
     (each) =>
       completesRemedy(each) && each.evictedAtMs === null && state.summary?.degrading?.some(isSame(each)) === true,
   ),

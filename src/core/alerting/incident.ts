@@ -10,7 +10,7 @@ import { clusterHasQuorum, isEvictable, NO_QUORUM_CONDITIONS } from '../model/di
 import { instanceIn } from '../model/observation.ts';
 import { type InstanceId, isSame } from '../model/observed/identity.ts';
 import { isPlannedRestart, isUnfinished, restartOf, restartsInProgress } from '../model/restarts.ts';
-import { activeGroupState, evictionsOf, type State } from '../model/state.ts';
+import { activeGroupState, type State } from '../model/state.ts';
 import { type Failover, reasonToUndo } from '../model/stored/failover.ts';
 import type { Affected, Episode, Incident, Summary, Suspect } from '../model/stored/history.ts';
 import { isConfirmedOut } from '../model/stored/reversible-changes.ts';
@@ -192,7 +192,7 @@ const isKeptOut = ({ aside }: State, node: Pick<Affected, 'instanceId'>): boolea
  * that may have served users. The final check confirms an eviction between two ticks.
  */
 const evictsServingIsland = ({ state, before }: IncidentContext): boolean =>
-  evictionsOf(state).some(
+  state.evictions.some(
     (each) =>
       each.condition === 'Island' &&
       (each.confirmedAtMs ?? 0) > activeGroupState(before).lastTickMs &&
@@ -267,7 +267,7 @@ const affectedIn = (tick: IncidentContext, known: readonly Affected[]): readonly
     .filter((node) => !known.some(isSame(node)))
     .map(({ instanceId, condition, because, suspicion, degraded }): Affected => {
       const sinceMs = Math.min(suspicion?.sinceMs ?? nowMs, degraded?.sinceMs ?? nowMs);
-      const killed = evictionsOf(state).find(isSame({ instanceId }));
+      const killed = state.evictions.find(isSame({ instanceId }));
       const restart = troubled.find(isSame({ instanceId }));
       const { detail = because } = restart ?? {};
       // A member that is down because Quorate has stopped it has not failed: its restart has.
@@ -312,7 +312,7 @@ const withFirstRemedy = (tick: IncidentContext, member: Affected): Affected => {
       : restart.startedAtMs >= member.sinceMs && !isUnfinished(restart) && restart.servingDueAtMs === undefined);
   return {
     ...asked,
-    ...(hasEnded && { restart: evictionsOf(state).some(isSame(member)) ? 'failed' : restart.phase }),
+    ...(hasEnded && { restart: state.evictions.some(isSame(member)) ? 'failed' : restart.phase }),
   };
 };
 
@@ -321,7 +321,7 @@ const withMemberOutcome = (tick: IncidentContext, member: Affected): Affected =>
   const { nowMs, inventory } = observation;
   if (member.fate === 'evicted' || member.fate === 'taken' || !inventory.ok) return member;
   const turned = (fate: string): Affected => (fate === member.fate ? member : { ...member, fate, fateAtMs: nowMs });
-  const eviction = evictionsOf(state).find(isSame(member));
+  const eviction = state.evictions.find(isSame(member));
   if (eviction !== undefined && eviction.confirmedAtMs !== null) {
     // The final check confirms an eviction between two ticks, just before the kill.
     return { ...member, fate: 'evicted', fateAtMs: Math.max(member.sinceMs, eviction.confirmedAtMs) };

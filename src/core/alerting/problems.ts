@@ -7,7 +7,7 @@ import { isForecast } from '../failover/forecast.ts';
 import { applicationRemediesOf } from '../model/application-remedies.ts';
 import { NO_QUORUM_CONDITIONS, UNCERTAIN_CONDITIONS } from '../model/diagnosis.ts';
 import { unfinishedRestarts } from '../model/restarts.ts';
-import { evictionsOf, hostOf } from '../model/state.ts';
+import { hostOf } from '../model/state.ts';
 import { isHolding } from '../model/stored/departures.ts';
 import type { NodeCondition } from '../model/stored/group.ts';
 import type { Impact, StoredBlock } from '../model/stored/history.ts';
@@ -94,7 +94,7 @@ const quorumSectionOf = ({ state, group, summary }: Situation): Section => {
   // A failover would not help members that serve, and only lack successors.
   if (summary.isRepairable !== true || state.failover !== null || isOffered) return 'quorum-lost';
   if (unfinishedRestarts(state).some(({ isOfMajority }) => isOfMajority)) return 'majority-is-restarted';
-  const isWaiting = evictionsOf(state).length === 0 && group.seats.every(({ instanceId }) => instanceId !== null);
+  const isWaiting = state.evictions.length === 0 && group.seats.every(({ instanceId }) => instanceId !== null);
   return isWaiting ? 'dropped-members' : 'missing-members';
 };
 
@@ -163,7 +163,7 @@ const pageDelayOf = (situation: Situation): number => {
   const { state, summary, nowMs } = situation;
   const mayWait = summary.outage !== undefined && !isPageOverdue(summary.outage, nowMs);
   if (mayWait && isBeingRemedied(situation) && lastingBlocksOf(situation).length === 0) return ALERT_TIMES.remedyWaitMs;
-  return evictionsOf(state).some(({ startedAtMs }) => nowMs - startedAtMs < ALERT_TIMES.killWaitMs)
+  return state.evictions.some(({ startedAtMs }) => nowMs - startedAtMs < ALERT_TIMES.killWaitMs)
     ? ALERT_TIMES.killWaitMs
     : 0;
 };

@@ -2,9 +2,8 @@
 
 import { forecastOf } from '../failover/forecast.ts';
 import { unfinishedRestarts } from '../model/restarts.ts';
-import { activeGroupState, evictionsOf, type State } from '../model/state.ts';
-import type { Eviction } from '../model/stored/eviction.ts';
-import { causeOf, describeFailedStop } from '../model/stored/eviction.ts';
+import { activeGroupState, type State } from '../model/state.ts';
+import { causeOf, describeFailedStop, type Eviction } from '../model/stored/eviction.ts';
 import type { Progress } from '../model/stored/history.ts';
 import { followsGracefulStop } from '../remediation/operations/eviction.ts';
 
@@ -21,7 +20,7 @@ export const progressOf = (state: State, isPlanned = false): Progress | null => 
     const { path, because } = failover;
     return { topic: 'failover', instanceIds: [], because: [because], path, ...forecastOf(failover) };
   }
-  const evictions = evictionsOf(state).filter(
+  const evictions = state.evictions.filter(
     (each) => each.evictedAtMs === null && (isPlanned || each.confirmedAtMs !== null) && !isRoutine(state, each),
   );
   if (evictions.length > 0) {

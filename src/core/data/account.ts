@@ -13,7 +13,7 @@ import { type BackupCount, backupCountOf } from '../model/backup-count.ts';
 import { clusterHasQuorum } from '../model/diagnosis.ts';
 import { isScaledToZero } from '../model/observation.ts';
 import { isSame } from '../model/observed/identity.ts';
-import { activeGroupState, evictionsOf, type State } from '../model/state.ts';
+import { activeGroupState, type State } from '../model/state.ts';
 import type { GroupState } from '../model/stored/group.ts';
 import type { Holder, Summary } from '../model/stored/history.ts';
 
@@ -216,7 +216,7 @@ const withDeparture = (
 
 /** Whether the holder was silent or being removed by Quorate when it left. */
 const wasInTrouble = ({ before, observation: { nowMs } }: AccountContext, holder: Holder): boolean =>
-  evictionsOf(before).some(isSame(holder)) ||
+  before.evictions.some(isSame(holder)) ||
   before.failover !== null ||
   Object.values(activeGroupState(before).nodes[holder.instanceId]?.streaks ?? {}).some(
     ({ sinceMs, faultSinceMs }) => (faultSinceMs ?? nowMs) - sinceMs >= SILENT_MS,

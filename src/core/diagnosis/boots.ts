@@ -3,10 +3,9 @@
 import { learnedGraceOf } from '../facts/grace.ts';
 import { isLeaving } from '../facts/instance.ts';
 import type { Observation } from '../model/observation.ts';
-import type { InstanceId } from '../model/observed/identity.ts';
-import { isSame } from '../model/observed/identity.ts';
+import { type InstanceId, isSame } from '../model/observed/identity.ts';
 import type { Instance } from '../model/observed/inventory.ts';
-import { evictionsOf, type State } from '../model/state.ts';
+import type { State } from '../model/state.ts';
 import { causeOf } from '../model/stored/eviction.ts';
 import type { GroupState, MemberState } from '../model/stored/group.ts';
 import type { Policy } from '../policy.ts';
@@ -73,6 +72,6 @@ const wasBootObserved = (
 
 /** The instance is being replaced because it did not become healthy in time. */
 const wasEvictedWhileBooting = (instance: Instance, state: Pick<State, 'evictions'>, nodes: Nodes): boolean =>
-  evictionsOf(state).some((each) => isSame(instance)(each) && causeOf(each) === 'failure') &&
+  state.evictions.some((each) => isSame(instance)(each) && causeOf(each) === 'failure') &&
   isLeaving(instance) &&
   nodes[instance.instanceId]?.hasWorked === false;

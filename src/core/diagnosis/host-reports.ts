@@ -12,7 +12,7 @@ import type { Diagnosis } from '../model/diagnosis.ts';
 import { isPaused } from '../model/observation.ts';
 import type { CommandResult } from '../model/observed/commands.ts';
 import { isSame, targetOf } from '../model/observed/identity.ts';
-import { activeGroupState, evictionsOf, hostOf, type State } from '../model/state.ts';
+import { activeGroupState, hostOf, type State } from '../model/state.ts';
 import { isHolding } from '../model/stored/departures.ts';
 import { commandInFlight } from '../model/stored/eviction.ts';
 import type { MemberState } from '../model/stored/group.ts';
@@ -134,7 +134,7 @@ export const latestStartOf = (failingSinceMs: number, member: Pick<MemberState, 
  */
 const withKillRefusal = ({ state, observation }: Diagnosed, known: HostRecord): HostRecord => {
   const { commands, nowMs } = observation;
-  const eviction = evictionsOf(state).find(isSame(known));
+  const eviction = state.evictions.find(isSame(known));
   const result = eviction && commands.find((each) => each.commandId === commandInFlight(eviction));
   if (result?.status !== 'failed' || result.exitCode !== NEWER_PROCESS) return known;
   const { killDeadlineMs: _refused, ...host } = known;
@@ -175,7 +175,7 @@ const newOutage = (situation: Diagnosed, node: Diagnosis): HostOutage => {
     wasUnreachable: false,
     wasKilled:
       sinceMs < (hostOf(state, node.instanceId)?.killDeadlineMs ?? 0) + DETECTION_DELAY_MS ||
-      killStateOf(evictionsOf(state).find(isSame(node)), observation) !== 'none',
+      killStateOf(state.evictions.find(isSame(node)), observation) !== 'none',
     changedAtMs: sinceMs,
     // However old the failure is, the grace period lasts at least `HOST_ANSWER_MS` from now, so that the host can
     // answer one query.

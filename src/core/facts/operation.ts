@@ -4,8 +4,7 @@
  */
 
 import type { Observation } from '../model/observation.ts';
-import type { InstanceId } from '../model/observed/identity.ts';
-import { isSame } from '../model/observed/identity.ts';
+import { type InstanceId, isSame } from '../model/observed/identity.ts';
 import { restartOf } from '../model/restarts.ts';
 import type { State } from '../model/state.ts';
 import { type Eviction, evictionStepOf } from '../model/stored/eviction.ts';

@@ -25,14 +25,7 @@ import { isSame, oppositeGroup } from '../model/observed/identity.ts';
 import { type Instance, isInOwnStandby } from '../model/observed/inventory.ts';
 import { isRestarting, isUnfinished } from '../model/restarts.ts';
 import { describeUnreplicated } from '../model/size-limits.ts';
-import {
-  activeGroupState,
-  evictionsOf,
-  hostOf,
-  type State,
-  withCommandResult,
-  withGroupState,
-} from '../model/state.ts';
+import { activeGroupState, hostOf, type State, withCommandResult, withGroupState } from '../model/state.ts';
 import type { Failover, FailoverChange } from '../model/stored/failover.ts';
 import type { Loss } from '../model/stored/group.ts';
 import { mayFormOwnCluster } from '../remediation/operations/restart-begin.ts';
@@ -176,7 +169,7 @@ const isConfirmedByAws = ({ nodes, state, cluster: { core }, observation }: Plan
   );
   const deregistered = [
     ...state.aside.filter(({ deregistrations }) => deregistrations),
-    ...evictionsOf(state),
+    ...state.evictions,
     ...(state.retirement === null ? [] : [state.retirement]),
   ];
   return seats.some(({ seat, instanceId: id }) => {

@@ -3,12 +3,13 @@
  * (holdings.ts). It keeps running, with Auto Scaling's health checks suspended, until an operator retires it or scales it
  * to zero.
  */
+
 import { isRunning, isTerminated } from '../facts/instance.ts';
+import type { Upkeep } from '../model/actions.ts';
 import {
   blockedBy,
   type GroupAction,
   idlePlan,
-  type MaintenanceActions,
   type PlanAndState,
   type PlanContext,
   type SafetyBlock,
@@ -16,12 +17,10 @@ import {
 import { inventoryOf } from '../model/observation.ts';
 import { isSame } from '../model/observed/identity.ts';
 import { type Inventory, isDetached, isInForeignStandby } from '../model/observed/inventory.ts';
-import { type OperatorCommandRecord, type State, withCommandResult } from '../model/state.ts';
+import { type State, withCommandResult } from '../model/state.ts';
 import type { Retained } from '../model/stored/failover.ts';
 import { blocksFor } from '../safety/permit.ts';
 import { SCALE_IN_WAIT_MS, terminateLeftoverInstances } from './old-group.ts';
-
-type RetainedUpkeep = MaintenanceActions & Pick<PlanAndState, 'state'>;
 
 /** Why the `retire` command cannot run now. */
 export const blocksRetiringGroup = (tick: PlanContext): readonly SafetyBlock[] => {
@@ -45,17 +44,12 @@ export const beginRetiringGroup = (tick: PlanContext, orderId: string): PlanAndS
  *
  * @param state includes what this tick has planned so far
  */
-export const maintainRetainedGroup = (tick: PlanContext, state: State): RetainedUpkeep => {
+export const maintainRetainedGroup = (tick: PlanContext, state: State): Upkeep => {
   const { retained } = state;
   const idle = { state, acts: [], reason: '' };
   // Retiring the active group would end the service, so a record that names it is dropped, whatever wrote it.
-  if (retained?.side === state.active) {
-    const end = {
-      status: 'refused',
-      detail: `the ${retained.side} group is the active one`,
-    } as const;
-    return { ...idle, state: withoutRetainedGroup(tick, state, end) };
-  }
+  if (retained?.side === state.active)
+    return { ...idle, state: withoutRetainedGroup(tick, state, `the ${retained.side} group is the active one`) };
   if (retained === undefined || tick.policy.mode === 'shadow') return idle;
   const group = inventoryOf(tick, retained.side);
   if (!group.ok) return group.isGone === true ? { ...idle, state: withoutRetainedGroup(tick, state) } : idle;
@@ -100,16 +94,9 @@ const scaleInActions = (
   ];
 };
 
-const RETIRED = { status: 'done', detail: 'the group is retired' } as const;
-
-const withoutRetainedGroup = (
-  { observation: { nowMs } }: PlanContext,
-  { retained, ...state }: State,
-  result: Pick<OperatorCommandRecord, 'status' | 'detail'> = RETIRED,
-): State => {
-  const end = { ...result, atMs: nowMs };
-  return {
-    ...state,
-    orders: withCommandResult(state.orders, retained?.retiring?.orderId ?? null, end),
-  };
+/** @param refusal why the group is not retired */
+const withoutRetainedGroup = ({ observation }: PlanContext, { retained, ...state }: State, refusal?: string): State => {
+  const status = refusal === undefined ? 'done' : 'refused';
+  const end = { status, detail: refusal ?? 'the group is retired', atMs: observation.nowMs } as const;
+  return { ...state, orders: withCommandResult(state.orders, retained?.retiring?.orderId ?? null, end) };
 };

@@ -9,7 +9,7 @@ import type { GroupAction, PlanContext } from '../model/actions.ts';
 import { inventoryOf, type Observation } from '../model/observation.ts';
 import type { GroupColor } from '../model/observed/identity.ts';
 import { type Inventory, isDetached, isInForeignStandby } from '../model/observed/inventory.ts';
-import { activeGroupState, listedOn, type State, withGroupState } from '../model/state.ts';
+import { activeGroupState, listedOn, type State, withResync } from '../model/state.ts';
 import type { Failover, FailoverChange } from '../model/stored/failover.ts';
 import { membersAtRiskOnResume } from '../remediation/reversible/resuming.ts';
 import { destructionOf } from '../safety/destruction.ts';
@@ -259,6 +259,5 @@ export const shrinkOneByOne = (
   const smaller: readonly GroupAction[] = acts.flatMap((act) =>
     act.kind === 'scale' && act.side === to ? [{ ...act, desired: Math.max(act.desired, desired - 1) }] : [],
   );
-  const waiting = { resync: { sinceMs: observation.nowMs, safeRounds: 0 } };
-  return { acts: [...smaller, ...others], state: withGroupState(state, state.active, waiting) };
+  return { acts: [...smaller, ...others], state: withResync(state, observation.nowMs) };
 };

@@ -226,12 +226,7 @@ export const beginFailback = (
     // The new replication job supersedes the old one.
     changed: failover.changed.filter(({ what }) => what !== 'courier'),
   };
-  const { nowMs } = tick.observation;
-  const end = {
-    status: 'refused',
-    detail: `traffic is switched back: ${why}`,
-    atMs: nowMs,
-  } as const;
+  const end = { ...overtakenAt(tick.observation.nowMs), detail: `traffic is switched back: ${why}` };
   const orders = withCommandResult(state.orders, failover.orderId, end);
   // Sessions are copied back even if none was copied forward, because users have logged in since.
   const phase = tick.policy.sessions || isReplicationRequested(failover) ? 'copy' : 'verify';

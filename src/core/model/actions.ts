@@ -28,26 +28,34 @@ export interface HostQuery {
   readonly port?: number;
 }
 
-/**
- * An action on one member. The field `fence` is a fencing token: a host refuses a command with a lower number than it
- * has already seen for the same victim.
- */
+/** An SSM command about one member. */
+interface HostCommand {
+  readonly target: InstanceRef;
+  /** A fencing token: a host refuses a command with a lower number than it has already seen for the same victim. */
+  readonly fence: number;
+  /** The host refuses the command after this time. */
+  readonly notAfterMs: number;
+}
+
+/** A command to the member's own host. */
+interface OwnHostCommand extends HostCommand, Pick<HostQuery, 'port'> {}
+
+interface PeerCommand extends HostCommand {
+  readonly hosts: readonly InstanceId[];
+  /** The number of expected members. A host refuses to fence more than a minority of them. */
+  readonly seats: number;
+}
+
 export type MemberAction =
   /** Removes the member from the load balancer. Skipped if it is the last healthy target. */
   | { readonly kind: 'deregister'; readonly target: InstanceRef }
   /** Reverts `deregister` when the member has recovered. `side` names its group if that is not the active one. */
   | { readonly kind: 'register'; readonly target: InstanceRef; readonly side?: GroupColor }
   /** Asks the victim's host to kill the member's process. */
-  | {
+  | (OwnHostCommand & {
       readonly kind: 'kill';
-      readonly target: InstanceRef;
-      readonly fence: number;
-      /** The host refuses the SSM command after this time. */
-      readonly notAfterMs: number;
       /** The host refuses to kill a process that started after this time, because it is not the one that failed. */
       readonly startedBeforeMs: number;
-      /** The port at which the probers reached the member's current process; 0 means the configured `member.port`. */
-      readonly port?: number;
       /**
        * Makes the kill conditional. The host waits until this time, and kills the process only if it is still
        * unresponsive and no garbage collection or dump is running.
@@ -57,50 +65,18 @@ export type MemberAction =
       readonly sentAtMs?: number;
       /** With `ifSilentAtMs`: the member has had its whole tolerance by then, so only a dump spares it. */
       readonly evenIfBusy?: true;
-    }
+    })
   /**
    * Asks the host to start the member's service. The service must have failed, or have been taken down by the kill or
    * stop that had the same fencing token.
    */
-  | {
-      readonly kind: 'start';
-      readonly target: InstanceRef;
-      readonly fence: number;
-      readonly notAfterMs: number;
-      /** The port at which the probers reached the member's current process; 0 means the configured `member.port`. */
-      readonly port?: number;
-    }
+  | (OwnHostCommand & { readonly kind: 'start' })
   /** Asks the peers' hosts to block the victim's address until `untilMs`, or until the fence is lifted. */
-  | {
-      readonly kind: 'fence';
-      readonly target: InstanceRef;
-      readonly otherAddresses?: readonly Address[];
-      readonly hosts: readonly InstanceId[];
-      readonly fence: number;
-      readonly notAfterMs: number;
-      readonly untilMs: number;
-      /** The number of expected members. A host refuses to fence more than a minority of them. */
-      readonly seats: number;
-    }
+  | (PeerCommand & { readonly kind: 'fence'; readonly otherAddresses?: readonly Address[]; readonly untilMs: number })
   /** Reverts `fence`. */
-  | {
-      readonly kind: 'lift';
-      readonly target: InstanceRef;
-      readonly hosts: readonly InstanceId[];
-      readonly fence: number;
-      readonly notAfterMs: number;
-      readonly seats: number;
-    }
+  | (PeerCommand & { readonly kind: 'lift' })
   /** Asks the host to stop the member gracefully within `stopMs`. */
-  | {
-      readonly kind: 'stop';
-      readonly target: InstanceRef;
-      readonly fence: number;
-      readonly notAfterMs: number;
-      readonly stopMs: number;
-      /** The port at which the probers reached the member's current process; 0 means the configured `member.port`. */
-      readonly port?: number;
-    }
+  | (OwnHostCommand & { readonly kind: 'stop'; readonly stopMs: number })
   /**
    * Puts the instance in Auto Scaling's Standby state, so that Auto Scaling drains its connections and launches a
    * spare. The member stays in the Hazelcast cluster.
@@ -297,8 +273,9 @@ export type Plan =
 /** Everything that a plan reports as blocked, whether or not it has actions as well. */
 export const blocksOf = (plan: Plan): readonly SafetyBlock[] => (plan.kind === 'watch' ? [] : (plan.holds ?? []));
 
-/** Maintenance actions that are due in addition to any plan. */
-export interface MaintenanceActions {
+/** Maintenance actions that are due in addition to any plan, and the state that records them. */
+export interface Upkeep {
+  readonly state: State;
   readonly acts: readonly Action[];
   readonly reason: string;
   readonly holds?: readonly SafetyBlock[];

@@ -121,8 +121,6 @@ export interface State extends DataOf<typeof StoredFleetState> {
   readonly evictions: readonly Eviction[];
 }
 
-export const evictionsOf = ({ evictions }: Pick<State, 'evictions'>): readonly Eviction[] => evictions;
-
 export const INITIAL_STATE: State = {
   active: 'blue',
   sides: { blue: EMPTY_GROUP_STATE, green: EMPTY_GROUP_STATE },
@@ -182,6 +180,10 @@ export const withGroupState = (state: State, side: GroupColor, change: Partial<G
   ...state,
   sides: { ...state.sides, [side]: { ...state.sides[side], ...change } },
 });
+
+/** Makes the probers ask the members whether their backups are in sync. Earlier answers are ignored. */
+export const withResync = (state: State, sinceMs: number): State =>
+  withGroupState(state, state.active, { resync: { sinceMs, safeRounds: 0 } });
 
 /** The output of the host query for this member, if it succeeded in this tick; otherwise empty. */
 export const answerOf = (

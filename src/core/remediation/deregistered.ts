@@ -12,7 +12,7 @@ import { isDrainedForApplication } from '../model/application-remedies.ts';
 import { clusterHasQuorum, isEvictable } from '../model/diagnosis.ts';
 import { isSame, targetOf } from '../model/observed/identity.ts';
 import { isRestarting, restartOf } from '../model/restarts.ts';
-import { activeGroupState, evictionsOf, hostOf } from '../model/state.ts';
+import { activeGroupState, hostOf } from '../model/state.ts';
 import type { DeregisteredMember } from '../model/stored/reversible-changes.ts';
 import { blocksDestruction } from '../safety/gate.ts';
 import { ruleOf } from '../safety/names.ts';
@@ -24,7 +24,7 @@ import { mayDrainEarly } from './early-drain.ts';
 export const trackRestarts = (tick: PlanContext): PlanContext => {
   const { state, nodes } = tick;
   const added = nodes
-    .filter((node) => ![...evictionsOf(state), ...state.aside].some(isSame(node)))
+    .filter((node) => ![...state.evictions, ...state.aside].some(isSame(node)))
     .filter(({ instanceId }) => state.retirement?.instanceId !== instanceId)
     .flatMap((node) => {
       const isOutside = isOutsideCluster(tick, node) || isOutForRestart(tick, node);

@@ -21,7 +21,7 @@ import type { Diagnosis } from '../model/diagnosis.ts';
 import { instanceIn, type Observation } from '../model/observation.ts';
 import { type InstanceId, isSame, targetOf } from '../model/observed/identity.ts';
 import { isRestarting } from '../model/restarts.ts';
-import { activeGroupState, evictionsOf, hostOf, type State, withNode } from '../model/state.ts';
+import { activeGroupState, hostOf, type State, withNode } from '../model/state.ts';
 import type { HostRecord } from '../model/stored/host-record.ts';
 import { ownershipProblems } from '../safety/ownership.ts';
 import { blocksDuringRestart } from '../safety/restart-grace.ts';
@@ -164,9 +164,7 @@ const needsHostReport = (tick: Assessment, node: Member): boolean => {
   const isGone =
     hostOf(state, node.instanceId)?.outage?.port === 'closed' && instance !== undefined && isLeaving(instance);
   return (
-    activeGroupState(state).nodes[node.instanceId]?.hasWorked === true &&
-    !isGone &&
-    !evictionsOf(state).some(isSame(node))
+    activeGroupState(state).nodes[node.instanceId]?.hasWorked === true && !isGone && !state.evictions.some(isSame(node))
   );
 };
 
@@ -179,7 +177,7 @@ const SAMPLES_PER_TICK_MAX = 5;
 
 /** Healthy members are not queried during an incident. */
 const isCalm = ({ nodes }: Assessment, state: State): boolean =>
-  nodes.every(({ suspicion }) => suspicion === null) && evictionsOf(state).length === 0 && state.failover === null;
+  nodes.every(({ suspicion }) => suspicion === null) && state.evictions.length === 0 && state.failover === null;
 
 /** The members whose backup configuration is to be read: a new process at once, and again after a while. */
 const dueForBackupConfig = ({ state, observation, nodes }: Assessment): readonly Diagnosis[] => {

@@ -4,7 +4,7 @@
  */
 
 import { isUnnoticed } from '../facts/instance.ts';
-import type { MaintenanceActions, PlanAndState, PlanContext } from '../model/actions.ts';
+import type { PlanAndState, PlanContext, Upkeep } from '../model/actions.ts';
 import { targetOf } from '../model/observed/identity.ts';
 import { HEALTH_CHECK_PROCESSES } from './reversible/protection.ts';
 import { suspensionsOf } from './reversible/suspension-records.ts';
@@ -12,7 +12,7 @@ import { suspensionsOf } from './reversible/suspension-records.ts';
 export const planTakeover = (
   { holds, observation: { inventory } }: PlanContext,
   { state }: Pick<PlanAndState, 'state'>,
-): MaintenanceActions & Pick<PlanAndState, 'state'> => {
+): Upkeep => {
   const isSuspended = suspensionsOf(state).some(
     ({ side, processes }) => side === state.active && processes.some((each) => HEALTH_CHECK_PROCESSES.includes(each)),
   );

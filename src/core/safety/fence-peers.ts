@@ -5,7 +5,7 @@ import { killStateOf } from '../facts/operation.ts';
 import type { Assessment } from '../model/actions.ts';
 import { isEvictable } from '../model/diagnosis.ts';
 import type { Address, InstanceId, InstanceRef } from '../model/observed/identity.ts';
-import { activeGroupState, evictionsOf } from '../model/state.ts';
+import { activeGroupState } from '../model/state.ts';
 
 /** The members that could fence the victim, and which of them is the master. */
 export interface Peers {
@@ -81,7 +81,7 @@ const lostWithMaster = (
 ): readonly InstanceRef[] => {
   const due = nodes.filter((node) => node.facts.hasVanished && isEvictable(node, observation.nowMs));
   if (!due.some(({ address }) => address === master)) return [];
-  const killed = evictionsOf(state).filter((each) => killStateOf(each, observation) === 'done');
+  const killed = state.evictions.filter((each) => killStateOf(each, observation) === 'done');
   const lost = [...due, ...killed];
   return lost.some(({ instanceId }) => instanceId === victim) ? lost : [];
 };

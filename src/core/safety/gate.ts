@@ -13,7 +13,7 @@
 import { type Assessment, blockedUnlessEvicted, type SafetyBlock } from '../model/actions.ts';
 import type { MemberFacts } from '../model/derived-facts.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
-import { evictionsOf, type State } from '../model/state.ts';
+import type { State } from '../model/state.ts';
 import { causeOf } from '../model/stored/eviction.ts';
 import { isSyncing, lastCopyRisk } from './last-copy.ts';
 import { failedRemedy } from './remedy.ts';
@@ -54,7 +54,7 @@ const lastCopyBlock = (situation: Assessment, member: MemberFacts, risk: string)
 /** An operator's command overrides the gate for this member. */
 export const isOverridden = (state: State, instanceId: InstanceId): boolean =>
   isForcedFailover(state) ||
-  evictionsOf(state).some((each) => each.instanceId === instanceId && causeOf(each) === 'command');
+  state.evictions.some((each) => each.instanceId === instanceId && causeOf(each) === 'command');
 
 /**
  * Whether a failover that an operator commanded overrides the gate. It does so only in the group that traffic is

@@ -8,7 +8,7 @@ import type { Assessment, Diagnosed } from '../model/actions.ts';
 import type { MemberFacts } from '../model/derived-facts.ts';
 import { type Diagnosis, isEvictable } from '../model/diagnosis.ts';
 import { type InstanceId, isSame } from '../model/observed/identity.ts';
-import { evictionsOf, type State } from '../model/state.ts';
+import type { State } from '../model/state.ts';
 
 /** A symptom has gone when no member has had it for this long. It equals the quiet time that ends an incident. */
 export const SYMPTOM_GONE_AFTER_MS = 300_000;
@@ -42,7 +42,7 @@ export const withRemedy = (situation: Diagnosed): Diagnosed => {
   const { remedy: last, earlierRemedy: _, ...state } = situation.state;
   // If the controller crashed after a kill but before recording it, the only sign of the kill is that the victim no
   // longer responds.
-  const [killed] = evictionsOf(state).flatMap(({ fence, instanceId, symptom, confirmedAtMs }) => {
+  const [killed] = state.evictions.flatMap(({ fence, instanceId, symptom, confirmedAtMs }) => {
     const isKilled = confirmedAtMs !== null || nodes.find(isSame({ instanceId }))?.isResponsive !== true;
     return symptom !== undefined && fence > (last?.fence ?? 0) && isKilled
       ? [{ fence, instanceId, symptom, seenAtMs: observation.nowMs }]
@@ -74,6 +74,6 @@ const unlessGone = (
     nowMs - seenAtMs >= SYMPTOM_GONE_AFTER_MS &&
     affected.length === 0 &&
     cluster.core.length > 0 &&
-    !evictionsOf(state).some(isSame(remedy));
+    !state.evictions.some(isSame(remedy));
   return isGone ? [] : [{ ...remedy, seenAtMs }];
 };

@@ -11,7 +11,7 @@ import type { MemberFacts } from '../model/derived-facts.ts';
 import { instanceIn } from '../model/observation.ts';
 import { isSame } from '../model/observed/identity.ts';
 import { isRestarting } from '../model/restarts.ts';
-import { evictionsOf, hostOf } from '../model/state.ts';
+import { hostOf } from '../model/state.ts';
 import { completesRemedy, evictionStepOf } from '../model/stored/eviction.ts';
 import { blocksReplacement } from './operator-intent.ts';
 
@@ -48,7 +48,7 @@ const isRemovedByQuorate = ({ state, observation }: Assessment, node: MemberFact
     (each) => isSame(node)(each) && each.hosts.every(({ wanted }) => wanted === 'fence'),
   );
   if (isFenced && !isRestarting(state, node.instanceId)) return true;
-  const eviction = evictionsOf(state).find(isSame(node));
+  const eviction = state.evictions.find(isSame(node));
   if (eviction !== undefined && completesRemedy(eviction)) return true;
   const deadlineMs = (eviction && evictionStepOf(eviction, 'kill')?.deadlineMs) ?? 0;
   return deadlineMs >= changedAtMs && isPossiblyKilled(killStateOf(eviction, observation));

@@ -3,7 +3,7 @@ import { isResyncAssumed } from '../diagnosis/backups.ts';
 import { type Assessment, blockedBy, blockedUnlessEvicted, type SafetyBlock, withOverride } from '../model/actions.ts';
 import type { MemberFacts } from '../model/derived-facts.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
-import { activeGroupState, evictionsOf, type State } from '../model/state.ts';
+import { activeGroupState, type State } from '../model/state.ts';
 import { lastCopyRisk } from './last-copy.ts';
 import { remainingCopy } from './remaining-copy.ts';
 
@@ -35,7 +35,7 @@ export const withRechecksDue = (situation: Assessment, planned: State): State =>
   const { rechecksDue: _, ...state } = planned;
   const { failover, sides } = state;
   const isKilled = (instanceId: InstanceId): boolean =>
-    evictionsOf(state).some((each) => each.instanceId === instanceId && each.confirmedAtMs !== null);
+    state.evictions.some((each) => each.instanceId === instanceId && each.confirmedAtMs !== null);
   const active = situation.nodes
     .filter(({ facts }) => needsRecheck(situation, facts) && !isKilled(facts.instanceId))
     .map(({ instanceId }) => instanceId);

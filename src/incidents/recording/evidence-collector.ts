@@ -5,7 +5,7 @@
  */
 
 import type { Clock, TickRecord } from '../../controller/ports.ts';
-import { evictionsOf, type State } from '../../core/model/state.ts';
+import type { State } from '../../core/model/state.ts';
 import { evictionStepOf } from '../../core/model/stored/eviction.ts';
 import { parseEvidence } from './evidence.ts';
 import type { EvidenceLine } from './format.ts';
@@ -106,7 +106,7 @@ export const createEvidenceCollector = (
  */
 const commandsIn = ({ before, report }: TickRecord): readonly Omit<PendingCommand, 'waiting'>[] => {
   const outcomes = report.outcome?.kind === 'acted' ? report.outcome.outcomes : [];
-  const kills = evictionsOf(before).flatMap((eviction) => {
+  const kills = before.evictions.flatMap((eviction) => {
     const kill = evictionStepOf(eviction, 'kill');
     return kill === undefined ? [] : [{ ...kill, kind: 'kill' as const, instanceId: eviction.instanceId }];
   });

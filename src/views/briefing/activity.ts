@@ -9,7 +9,6 @@ import { awaitedIdleMembers, type IdleMember, idleMembers } from '../../core/dia
 import { forecastOf, isForecast } from '../../core/failover/forecast.ts';
 import { isSame } from '../../core/model/observed/identity.ts';
 import { unfinishedRestarts } from '../../core/model/restarts.ts';
-import { evictionsOf } from '../../core/model/state.ts';
 import type { Progress } from '../../core/model/stored/history.ts';
 import { stallsPeers } from '../../core/model/symptoms.ts';
 import { awaitsTermination, operationsOf } from '../../core/operations.ts';
@@ -95,7 +94,7 @@ const failingOver = (situation: Situation): Activity | null => {
 /** An eviction or restart that makes progress. Requests wait for a member that is still in the cluster, so that comes first. */
 const removing = ({ state, summary, nowMs }: Situation): Activity | null => {
   const { holds = [], kept = [], restarting } = summary;
-  const evictions = evictionsOf(state).filter((each) => each.evictedAtMs === null && !kept.some(isSame(each)));
+  const evictions = state.evictions.filter((each) => each.evictedAtMs === null && !kept.some(isSame(each)));
   const last = evictions.at(-1);
   const isHeld = holds.some(
     (block) =>

@@ -15,7 +15,6 @@ import { overrideCommand } from '../../core/model/actions.ts';
 import { applicationRemediesOf } from '../../core/model/application-remedies.ts';
 import { isSame } from '../../core/model/observed/identity.ts';
 import { restartsInProgress } from '../../core/model/restarts.ts';
-import { evictionsOf } from '../../core/model/state.ts';
 import type { Eviction } from '../../core/model/stored/eviction.ts';
 import type { Symptom } from '../../core/model/symptoms.ts';
 import { ruleOf } from '../../core/safety/names.ts';
@@ -169,7 +168,7 @@ const blockStepOf = (situation: Situation): Step => {
 
 const memberStepOf = (situation: Situation, instanceId: string): Step => {
   if (lastingBlocksOf(situation).length > 0 && situation.summary.mode === 'act') return blockStepOf(situation);
-  const eviction = evictionsOf(situation.state).find(isSame({ instanceId }));
+  const eviction = situation.state.evictions.find(isSame({ instanceId }));
   if (eviction === undefined)
     return {
       text: 'check the member. If it stays unhealthy and is not evicted, preview its eviction',

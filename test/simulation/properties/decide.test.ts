@@ -7,7 +7,7 @@ import type { Plan } from '../../../src/core/model/actions.ts';
 import { inFlightOf } from '../../../src/core/model/evictions.ts';
 import type { Instance } from '../../../src/core/model/observed/inventory.ts';
 import { unfinishedRestarts } from '../../../src/core/model/restarts.ts';
-import { activeGroupState, evictionsOf, INITIAL_STATE, type State } from '../../../src/core/model/state.ts';
+import { activeGroupState, INITIAL_STATE, type State } from '../../../src/core/model/state.ts';
 import { recordOutcome } from '../../../src/core/record-outcome.ts';
 import type { StepResult } from '../../../src/core/step.ts';
 import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
@@ -243,7 +243,7 @@ describe('every decision', () => {
       const targets = acts
         .filter((act) => act.kind !== 'deregister' || !drained.includes(act.target.instanceId))
         .map(w.instanceOf);
-      const victims = [...evictionsOf(state), ...unfinishedRestarts(state)];
+      const victims = [...state.evictions, ...unfinishedRestarts(state)];
       expect(victims.map(({ instanceId }) => instanceId)).toEqual(expect.arrayContaining(targets));
       const begun = victims.filter(({ fence }) => fence > before.fence);
       expect(begun.length).toBeLessThanOrEqual(1);

@@ -3,7 +3,7 @@
 import type { Action } from '../../../src/core/model/actions.ts';
 import { MIN_MEMBERS_FOR_QUORUM, quorumOf } from '../../../src/core/model/diagnosis.ts';
 import { isUnfinished } from '../../../src/core/model/restarts.ts';
-import { activeGroupState, evictionsOf, type State } from '../../../src/core/model/state.ts';
+import { activeGroupState, type State } from '../../../src/core/model/state.ts';
 import { witnessedKillsOf } from '../../../src/core/model/witnessed-kills.ts';
 import { instanceOf, POLICY } from '../../support/core/observations.ts';
 import type { Strain } from './faults.ts';
@@ -51,7 +51,7 @@ export const harmOf = (truth: Truth, act: Action, record: State | null, remedies
   // A fence that was applied before the detach may be renewed, because a fenced member must never rejoin.
   const isRenewal =
     act.kind === 'fence' &&
-    evictionsOf(record ?? { evictions: [] }).some(
+    (record?.evictions ?? []).some(
       ({ fence, startedAtMs }) => fence === act.fence && truth.began('detach', startedAtMs),
     );
   if (target.lifecycle === 'Detached' && !isJustOut && !isRenewal)
@@ -69,9 +69,7 @@ export const harmOf = (truth: Truth, act: Action, record: State | null, remedies
 
 const hasRecord = (record: State | null, { instanceId }: Node): boolean =>
   record !== null &&
-  [...evictionsOf(record), ...(record.restarts ?? []), record.retirement].some(
-    (each) => each?.instanceId === instanceId,
-  );
+  [...record.evictions, ...(record.restarts ?? []), record.retirement].some((each) => each?.instanceId === instanceId);
 
 /** A degraded member may be drained if another target serves, or if the applications have failed for long enough to restart it. */
 const mayDrain = (truth: Truth, node: Node): boolean =>
@@ -121,7 +119,7 @@ const harmToMember = (truth: Truth, act: Action, target: Node, record: State | n
     return Math.min(target.reclaimedAtMs, target.terminatedAtMs) === NEVER
       ? violation('healthy-member', 'is not leaving')
       : null;
-  const eviction = record && evictionsOf(record).find(({ instanceId }) => instanceId === target.instanceId);
+  const eviction = record?.evictions.find(({ instanceId }) => instanceId === target.instanceId);
   if (!record || !(eviction || record.failover || record.retirement))
     return isAside === true && act.kind === 'deregister'
       ? violation('healthy-member', `has served for ${servesFor(truth, target)} ms`)
@@ -166,7 +164,7 @@ const harmToMember = (truth: Truth, act: Action, target: Node, record: State | n
 const crossing = (truth: Truth, target: Node, record: State): Violation | null => {
   // The eviction of a member that has already left takes nothing more from the cluster.
   if (!truth.isListed(target) && target.process === 'dead') return null;
-  const others = evictionsOf(record).filter(({ instanceId }) => instanceId !== target.instanceId);
+  const others = record.evictions.filter(({ instanceId }) => instanceId !== target.instanceId);
   const saved = truth.nodes.find(
     (node) =>
       servesFor(truth, node) > FINAL_CHECK_GAP_MS &&

@@ -125,14 +125,9 @@ const hasHelped = ({ tick, node, record, nowMs }: Case): boolean =>
   nowMs - (record.passesSinceMs ?? nowMs) >= timeOf(tick, 'steady') &&
   subjectsOf(tick, node, record).some((each) => succeeds(tick, each));
 
-/** The other checks failed too, and have recovered without a remedy. */
-const haveOthersRecovered = ({ tick, node, record }: Case): boolean =>
-  record.sharedAtMs !== undefined && !doOthersFail(tick, node);
-
-const both =
-  (...conditions: readonly ((it: Case) => boolean)[]) =>
-  (it: Case): boolean =>
-    conditions.every((holds) => holds(it));
+/** The member may relapse, unless other checks failed too and have recovered without a remedy. */
+const passedOnlyWithoutTraffic = (it: Case): boolean =>
+  passesAgain(it) && passesWithoutTraffic(it) && (it.record.sharedAtMs === undefined || doOthersFail(it.tick, it.node));
 
 /** A member whose port is still closed is starting, so it has its startup grace. That begins when the others have recovered. */
 const wasRestartInVain = ({ tick, node, record, nowMs }: Case): boolean => {
@@ -295,8 +290,7 @@ const TRANSITIONS: Readonly<Record<RemedyStep, readonly (readonly [(it: Case) =>
     [isOnlyBusy, calledOff],
     [isNotNext, calledOff],
     [showsLoad, overloaded],
-    [both(passesAgain, haveOthersRecovered), calledOff],
-    [both(passesAgain, passesWithoutTraffic), mayRelapse],
+    [passedOnlyWithoutTraffic, mayRelapse],
     [passesAgain, calledOff],
     [always, drains],
   ],

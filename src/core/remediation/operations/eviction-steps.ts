@@ -21,8 +21,7 @@
  */
 
 import { isTerminating } from '../../facts/instance.ts';
-import type { KillState } from '../../facts/operation.ts';
-import { COMMAND_EXPIRY_MS } from '../../facts/operation.ts';
+import { COMMAND_EXPIRY_MS, type KillState } from '../../facts/operation.ts';
 import type { Action, ActionOutcome, Assessment } from '../../model/actions.ts';
 import type { CommandStatus } from '../../model/observed/commands.ts';
 import { targetOf } from '../../model/observed/identity.ts';

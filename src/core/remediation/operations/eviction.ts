@@ -24,6 +24,7 @@ import { isDetached, isInOwnStandby, isReused } from '../../model/observed/inven
 import { remedyBehind } from '../../model/past-remedies.ts';
 import { withRestart } from '../../model/restarts.ts';
 import { activeGroupState, type State, withCommandResult, withNode } from '../../model/state.ts';
+import type { EvictionStep } from '../../model/stored/eviction.ts';
 import {
   asUnconfirmed,
   causeOf,
@@ -76,18 +77,25 @@ export const followsGracefulStop = ({ rungs }: Eviction): boolean =>
  * and to replace its instance.
  */
 export const beginEvictionAfterStop = (tick: PlanContext, node: Diagnosis, how: Origin): PlanAndState => {
-  const { policy, state, observation } = tick;
-  const startedAtMs = observation.nowMs;
-  const deadlineMs = startedAtMs + policy.killDeadlineMs;
-  const rung = { startedAtMs, deadlineMs, outcome: 'done', commandId: null } as const;
-  const eviction: Eviction = {
+  const eviction = {
     ...recordOf(tick, node, how),
-    rungs: [
-      { ...rung, rung: 'deregister', detail: 'drained' },
-      { ...rung, rung: 'kill', detail: 'stopped gracefully', isGraceful: true },
-    ],
+    rungs: stepsTaken(tick, { detail: 'drained' }, { detail: 'stopped gracefully', isGraceful: true }),
   };
-  return idlePlan(tick, { ...withEviction(state, eviction), fence: eviction.fence });
+  return idlePlan(tick, { ...withEviction(tick.state, eviction), fence: eviction.fence });
+};
+
+/** The first two steps of an eviction whose member has already been ended. */
+const stepsTaken = (
+  { policy, observation: { nowMs } }: PlanContext,
+  deregister: Partial<EvictionStep>,
+  kill: Partial<EvictionStep>,
+): readonly EvictionStep[] => {
+  const times = { startedAtMs: nowMs, deadlineMs: nowMs + policy.killDeadlineMs };
+  const done = { ...times, outcome: 'done', detail: '', commandId: null } as const;
+  return [
+    { ...done, rung: 'deregister', ...deregister },
+    { ...done, rung: 'kill', ...kill },
+  ];
 };
 
 /** Begins the eviction of a member that its host has already killed (witnessed-kill.ts). */
@@ -96,26 +104,15 @@ export const beginEvictionAfterKill = (
   node: Diagnosis,
   { fence, failingSinceMs, commandId, isSecondPause, detail }: WitnessedKill & { readonly detail: string },
 ): PlanAndState => {
-  const { nowMs } = tick.observation;
   const isOut = tick.state.aside.filter(isSame(node)).some(isConfirmedOut);
-  const rung = { startedAtMs: nowMs, deadlineMs: nowMs + tick.policy.killDeadlineMs };
   const eviction: Eviction = {
     ...recordOf(tick, node, { begunBy: 'tolerance', orderId: null }),
     fence,
     failingSinceMs,
     condition: 'Zombie',
     because: `${isSecondPause ? 'paused twice within a minute' : 'did not answer'}, and its host confirmed that and killed it`,
-    confirmedAtMs: nowMs,
-    rungs: [
-      {
-        ...rung,
-        rung: 'deregister',
-        outcome: isOut ? 'done' : 'unknown',
-        detail: '',
-        commandId: null,
-      },
-      { ...rung, rung: 'kill', outcome: 'done', detail, commandId },
-    ],
+    confirmedAtMs: tick.observation.nowMs,
+    rungs: stepsTaken(tick, { outcome: isOut ? 'done' : 'unknown' }, { detail, commandId }),
   };
   return idlePlan(tick, withEviction(tick.state, eviction));
 };

@@ -23,7 +23,7 @@ import type { Action, ActionOutcome, Assessment, PlanContext } from '../../model
 import type { CommandResult, CommandStatus } from '../../model/observed/commands.ts';
 import { type Address, type InstanceId, targetOf } from '../../model/observed/identity.ts';
 import type { Instance, Inventory } from '../../model/observed/inventory.ts';
-import { activeGroupState, evictionsOf } from '../../model/state.ts';
+import { activeGroupState } from '../../model/state.ts';
 import { type Eviction, evictionStepOf, type Fence, type FencedHost } from '../../model/stored/eviction.ts';
 import { type Peers, peerIds, requiredPeers } from '../../safety/fence-peers.ts';
 
@@ -238,7 +238,7 @@ const maintainFence = (tick: PlanContext, asked: Fence, inventory: Inventory): F
     isHealthy: tick.facts.members.get(asked.instanceId)?.isHealthy === true,
   };
   const before = withResults(asked, commands);
-  const isNeeded = evictionsOf(state).some(
+  const isNeeded = state.evictions.some(
     (each) => isNeededFor(each, before, victim) || (each.fence === asked.fence && hasUnrecordedFence(tick, each)),
   );
   const isLifting = !isNeeded || before.hosts.some((host) => host.wanted === 'lift');
@@ -281,7 +281,7 @@ const maintainFence = (tick: PlanContext, asked: Fence, inventory: Inventory): F
 const isInDoubt = ({ state, facts }: PlanContext, fence: Fence): boolean =>
   !isApplied(fence) &&
   facts.members.get(fence.instanceId)?.suspicion == null &&
-  evictionsOf(state).some((each) => each.fence === fence.fence && evictionStepOf(each, 'fence')?.outcome === 'failed');
+  state.evictions.some((each) => each.fence === fence.fence && evictionStepOf(each, 'fence')?.outcome === 'failed');
 
 /**
  * SSM rejects a whole command if one of its hosts is gone. So hosts share a lift command only if there are many, and

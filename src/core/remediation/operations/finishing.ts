@@ -8,15 +8,8 @@
  */
 
 import { killStateOf } from '../../facts/operation.ts';
-import {
-  type Action,
-  blocksOf,
-  type MaintenanceActions,
-  type Plan,
-  type PlanAndState,
-  type PlanContext,
-  type SafetyBlock,
-} from '../../model/actions.ts';
+import type { Upkeep } from '../../model/actions.ts';
+import { type Action, blocksOf, type Plan, type PlanContext, type SafetyBlock } from '../../model/actions.ts';
 import { type Diagnosis, isEvictable } from '../../model/diagnosis.ts';
 import {
   asFinishing,
@@ -112,10 +105,7 @@ export const isFinishing = ({ state }: PlanContext, { instanceId }: Pick<Diagnos
  * Advances the finishing evictions, with the same steps and safety rules as the eviction in flight. An eviction that
  * needs another final check becomes the one in flight as soon as there is no other.
  */
-export const advanceFinishingEvictions = (
-  tick: PlanContext,
-  planned: State,
-): MaintenanceActions & Pick<PlanAndState, 'state'> => {
+export const advanceFinishingEvictions = (tick: PlanContext, planned: State): Upkeep => {
   const acts: Action[] = [];
   const holds: SafetyBlock[] = [];
   let reason = '';

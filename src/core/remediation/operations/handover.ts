@@ -26,7 +26,7 @@ import {
 import { DEFAULT_BACKUPS } from '../../model/backup-count.ts';
 import { instanceIn } from '../../model/observation.ts';
 import { isSame, targetOf } from '../../model/observed/identity.ts';
-import { activeGroupState, type State, withGroupState } from '../../model/state.ts';
+import { activeGroupState, type State, withResync } from '../../model/state.ts';
 import type { Handover } from '../../model/stored/departures.ts';
 import { ruleOf } from '../../safety/names.ts';
 import { blocksFor } from '../../safety/permit.ts';
@@ -82,10 +82,7 @@ export const planHandover = (tick: PlanContext): PlanAndState | null => {
   };
   const problem = earlier === 'stopFailed' ? earlier : isHooked ? 'hook' : problemOf(tick, record, leavers);
   const handover = { ...record, ...(problem !== null && { problem }) };
-  // A new handover sets `resync`, which makes the probers ask the members whether their backups are in sync. Answers
-  // from before this moment are ignored.
-  const resync = { sinceMs: nowMs, safeRounds: 0 };
-  const asking = known === undefined ? withGroupState(state, state.active, { resync }) : state;
+  const asking = known === undefined ? withResync(state, nowMs) : state;
   const next = { ...tick, state: { ...asking, handover } };
   // The handover proceeds even if there is too little time for all members (`late`), because stopping one of them first
   // loses no additional data.

@@ -9,8 +9,14 @@
  * A member whose host can be reached is never evicted jointly (docs/adr/0027).
  */
 
-import type { Action, Member, PlanAndState, PlanContext } from '../../model/actions.ts';
-import { idlePlan, withBlocks } from '../../model/actions.ts';
+import {
+  type Action,
+  idlePlan,
+  type Member,
+  type PlanAndState,
+  type PlanContext,
+  withBlocks,
+} from '../../model/actions.ts';
 import { asFinishing, inFlightOf, withEviction } from '../../model/evictions.ts';
 import type { EvictionIntent } from '../../model/intent.ts';
 import { isSame } from '../../model/observed/identity.ts';

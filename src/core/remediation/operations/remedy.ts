@@ -8,8 +8,15 @@
  */
 
 import { SHORT_DRAIN_MS } from '../../diagnosis/short-waits.ts';
-import type { SafetyBlock, StageResult } from '../../model/actions.ts';
-import { blockedBy, blockedPlan, idlePlan, type PlanAndState, type PlanContext } from '../../model/actions.ts';
+import {
+  blockedBy,
+  blockedPlan,
+  idlePlan,
+  type PlanAndState,
+  type PlanContext,
+  type SafetyBlock,
+  type StageResult,
+} from '../../model/actions.ts';
 import type { RemedyIntent } from '../../model/intent.ts';
 import { isSame } from '../../model/observed/identity.ts';
 import { unfinishedRestarts, withoutRestart, withRestart } from '../../model/restarts.ts';

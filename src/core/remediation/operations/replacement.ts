@@ -15,10 +15,10 @@ import { isBackupWaitOver } from '../../diagnosis/backups.ts';
 import { graceOf } from '../../facts/grace.ts';
 import { isInstanceGone, isLeaving, isRunning } from '../../facts/instance.ts';
 import { certainlyServes } from '../../facts/serving.ts';
-import type { Assessment } from '../../model/actions.ts';
 import {
   type Action,
   type ActionOutcome,
+  type Assessment,
   actionPlan,
   blockedPlan,
   idlePlan,
@@ -32,7 +32,7 @@ import type { ReplacementIntent } from '../../model/intent.ts';
 import { instanceIn } from '../../model/observation.ts';
 import { type InstanceId, isSame, targetOf } from '../../model/observed/identity.ts';
 import { type Instance, type Inventory, isDrained, isInOwnStandby } from '../../model/observed/inventory.ts';
-import { activeGroupState, type State, withCommandResult, withGroupState, withNode } from '../../model/state.ts';
+import { activeGroupState, type State, withCommandResult, withNode, withResync } from '../../model/state.ts';
 import type { GracefulReplacement } from '../../model/stored/eviction.ts';
 import { DEFAULT_POLICY } from '../../policy.ts';
 import { blocksLastTarget } from '../../safety/last-target.ts';
@@ -105,20 +105,13 @@ export const newReplacement = (
       }
     : null;
 
-/**
- * The replacement waits during a handover or a restart, unless it is already stopping its member or rolling back. In a
- * handover its spare would arrive too late, and two members must not be stopped at once.
- */
-export const delayReplacement = (tick: PlanContext): PlanAndState | null =>
-  ['spare', 'safe', 'drain'].includes(tick.state.retirement?.phase ?? '') &&
-  waitsFor(tick.state, 'replacementStep') !== undefined
-    ? idlePlan(tick, tick.state)
-    : null;
-
 export const continueReplacement = (tick: PlanContext): PlanAndState | null => {
   const { state, nodes, observation } = tick;
   const { retirement } = state;
   if (retirement === null) return null;
+  // In a handover the spare would arrive too late, and two members must not be stopped at once.
+  const isCommitted = retirement.phase === 'stop' || retirement.phase === 'undo';
+  if (!isCommitted && waitsFor(state, 'replacementStep') !== undefined) return idlePlan(tick, state);
   // The member has left the cluster. Its eviction waits for the instance to terminate, and then ends this replacement
   // too.
   if (isFinishing(tick, retirement) || !observation.inventory.ok) return idlePlan(tick, state);
@@ -201,11 +194,8 @@ const doesSpareServe = (
   tick.nodes.some(({ instanceId, facts }) => instanceId === leaving && blocksQuorumLoss(tick, facts).length === 0);
 
 /** Enters the `safe` phase. The spare's backups must be in sync before the member is stopped. */
-const beginBackupSync = (tick: PlanContext, retirement: GracefulReplacement): PlanAndState => {
-  const { state, observation } = tick;
-  const resync = { sinceMs: observation.nowMs, safeRounds: 0 };
-  return enterPhase({ ...tick, state: withGroupState(state, state.active, { resync }) }, retirement, 'safe');
-};
+const beginBackupSync = (tick: PlanContext, retirement: GracefulReplacement): PlanAndState =>
+  enterPhase({ ...tick, state: withResync(tick.state, tick.observation.nowMs) }, retirement, 'safe');
 
 const waitForBackups = (tick: PlanContext, retirement: GracefulReplacement): PlanAndState => {
   const { policy, state, observation } = tick;

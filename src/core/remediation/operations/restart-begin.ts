@@ -4,7 +4,8 @@ import { awaitsSnapshot } from '../../data/snapshot.ts';
 import { losesPackets } from '../../diagnosis/packet-loss.ts';
 import { standingOf } from '../../facts/instance.ts';
 import { hasProcessJoined } from '../../facts/membership.ts';
-import type { Assessment, Member, PlanContext } from '../../model/actions.ts';
+import type { Assessment, Member, PlanAndState, PlanContext } from '../../model/actions.ts';
+import { idlePlan } from '../../model/actions.ts';
 import { instanceIn } from '../../model/observation.ts';
 import { type InstanceId, type InstanceRef, isSame, targetOf } from '../../model/observed/identity.ts';
 import { isRestarting, isUnfinished, restartOf, restartsAwaitingTarget, withRestart } from '../../model/restarts.ts';
@@ -27,6 +28,12 @@ export const newRestart = (
   phaseSinceMs: nowMs,
   commandId: null,
 });
+
+export const beginPlannedRestart = (tick: PlanContext, node: InstanceRef, orderId: string): PlanAndState => {
+  const fence = tick.state.fence + 1;
+  const restart = newRestart(tick, node, { fence, cause: 'commanded', phase: 'drain', orderId });
+  return idlePlan(tick, withRestart({ ...tick.state, fence }, { ...restart, isPlanned: true }));
+};
 
 /**
  * Whether the host is fit to have its member restarted on it: the instance stays in service, and AWS reports no problem

@@ -14,7 +14,7 @@ import { memberGraceOf } from '../../facts/grace.ts';
 import { COMMAND_EXPIRY_MS } from '../../facts/operation.ts';
 import { hasStoppedServing } from '../../facts/serving.ts';
 import { isAwaitedTarget } from '../../facts/targets.ts';
-import type { Action, MaintenanceActions, PlanAndState, PlanContext } from '../../model/actions.ts';
+import type { Action, PlanAndState, PlanContext, Upkeep } from '../../model/actions.ts';
 import { isRestartedForApplication } from '../../model/application-remedies.ts';
 import { instanceIn } from '../../model/observation.ts';
 import { isSame, targetOf } from '../../model/observed/identity.ts';
@@ -48,10 +48,7 @@ interface Progress {
   readonly act?: Action;
 }
 
-export const planRestarts = (
-  given: PlanContext,
-  { state }: Pick<PlanAndState, 'state'>,
-): MaintenanceActions & Pick<PlanAndState, 'state'> => {
+export const planRestarts = (given: PlanContext, { state }: Pick<PlanAndState, 'state'>): Upkeep => {
   const tick = { ...given, state };
   const { nowMs } = tick.observation;
   const steps = (state.restarts ?? [])

@@ -19,7 +19,7 @@ import type { PlanContext } from '../../model/actions.ts';
 import type { Diagnosis } from '../../model/diagnosis.ts';
 import { isSame } from '../../model/observed/identity.ts';
 import type { Instance, Inventory } from '../../model/observed/inventory.ts';
-import { activeGroupState, evictionsOf, type State } from '../../model/state.ts';
+import { activeGroupState, type State } from '../../model/state.ts';
 import type { HealthCheckSuspension } from '../../model/stored/reversible-changes.ts';
 import { blocksDestruction } from '../../safety/gate.ts';
 import { isAwaitedLastCopy } from '../../safety/silent-member.ts';
@@ -166,7 +166,7 @@ const mayBeRestarting = ({ policy, state, nodes, observation }: PlanContext, { i
 
 /** A member is being evicted, or is within its tolerance and may be evicted soon. */
 const isEvicting = ({ state, nodes, observation: { nowMs } }: PlanContext): boolean =>
-  evictionsOf(state).some(({ evictedAtMs }) => evictedAtMs === null) ||
+  state.evictions.some(({ evictedAtMs }) => evictedAtMs === null) ||
   nodes.some(({ suspicion }) => suspicion !== null && nowMs < suspicion.ripeAtMs);
 
 /** Members that were healthy once and now fail Quorate's application check or the load balancer's health check. */

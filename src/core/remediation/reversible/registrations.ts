@@ -14,19 +14,12 @@ import { isLeaving, isRunning } from '../../facts/instance.ts';
 import { passesForAnyProber } from '../../facts/probes.ts';
 import { certainlyServes } from '../../facts/serving.ts';
 import { isHealthyTarget, isUnhealthyTarget } from '../../facts/targets.ts';
-import type {
-  Action,
-  ActionOutcome,
-  MaintenanceActions,
-  Member,
-  PlanAndState,
-  PlanContext,
-} from '../../model/actions.ts';
+import type { Action, ActionOutcome, Member, PlanAndState, PlanContext, Upkeep } from '../../model/actions.ts';
 import { clusterHasQuorum } from '../../model/diagnosis.ts';
 import { instanceIn, inventoryOf } from '../../model/observation.ts';
 import { type InstanceRef, isSame, targetOf } from '../../model/observed/identity.ts';
 import { unfinishedRestarts } from '../../model/restarts.ts';
-import { activeGroupState, evictionsOf, type State } from '../../model/state.ts';
+import { activeGroupState, type State } from '../../model/state.ts';
 import { type Failover, PREPARING_PHASES } from '../../model/stored/failover.ts';
 import type { DeregisteredMember } from '../../model/stored/reversible-changes.ts';
 import { ownershipProblems } from '../../safety/ownership.ts';
@@ -121,10 +114,7 @@ const isUnlisted = ({ policy, state, cluster, observation }: PlanContext, { inst
  *
  * @param given the tick's context, with the state as it was before planning
  */
-export const planRegistrations = (
-  given: PlanContext,
-  { plan, state }: PlanAndState,
-): MaintenanceActions & Pick<PlanAndState, 'state'> => {
+export const planRegistrations = (given: PlanContext, { plan, state }: PlanAndState): Upkeep => {
   const tick = { ...given, state };
   const { failover } = state;
   // Register and deregister calls wait while a failover has actions in this tick. If such a call were refused, that
@@ -151,7 +141,7 @@ interface Update {
 const reconcile = (tick: PlanContext, record: DeregisteredMember, isBusy: boolean): Update => {
   const target = targetOf(record);
   const node = tick.nodes.find(isSame(record));
-  const isEvicted = evictionsOf(tick.state).some(isSame(record));
+  const isEvicted = tick.state.evictions.some(isSame(record));
   if (node === undefined || tick.holds.length > 0 || (isEvicted && record.isKilled !== true)) return { record };
   const isBeingStopped = [...unfinishedRestarts(tick.state), tick.state.handover?.turn, tick.state.retirement].some(
     (each) => each?.instanceId === node.instanceId,
@@ -220,7 +210,7 @@ const isRecordObsolete = ({ state, observation }: PlanContext, aside: Deregister
   const { inventory, nowMs } = observation;
   const instance = instanceIn(observation, aside.instanceId);
   return (
-    (evictionsOf(state).find(isSame(aside))?.confirmedAtMs ?? null) !== null ||
+    (state.evictions.find(isSame(aside))?.confirmedAtMs ?? null) !== null ||
     (instance !== undefined && isLeaving(instance)) ||
     (inventory.ok && instance === undefined && nowMs - aside.untilMs > EC2_RETENTION_MS)
   );

@@ -6,13 +6,8 @@
  * schedule that resumes them if Quorate stops running; Quorate keeps postponing it (a renewal) for as long as it runs.
  * While Quorate cannot observe the fleet or an operator has paused it, it only renews existing suspensions.
  */
-import {
-  type GroupAction,
-  groupOfAction,
-  type MaintenanceActions,
-  type PlanAndState,
-  type PlanContext,
-} from '../../model/actions.ts';
+import type { Upkeep } from '../../model/actions.ts';
+import { type GroupAction, groupOfAction, type PlanAndState, type PlanContext } from '../../model/actions.ts';
 import { inventoryOf } from '../../model/observation.ts';
 import type { GroupColor } from '../../model/observed/identity.ts';
 import type { State } from '../../model/state.ts';
@@ -127,10 +122,7 @@ const withAbandoned = ({ state, observation }: PlanContext, planned: State): Sta
  *
  * @param given the tick's context, with the state as it was before planning
  */
-export const planSuspensions = (
-  given: PlanContext,
-  { plan, state: next }: PlanAndState,
-): MaintenanceActions & Pick<PlanAndState, 'state'> => {
+export const planSuspensions = (given: PlanContext, { plan, state: next }: PlanAndState): Upkeep => {
   const planned = withRefreshHold({ ...given, state: withAbandoned(given, next) });
   const protection = protectionOf({ ...given, state: planned });
   const tick = { ...given, state: { ...planned, still: protection.still } };
@@ -164,7 +156,7 @@ export const planSuspensions = (
   };
 };
 
-interface Reconciled extends MaintenanceActions {
+interface Reconciled extends Omit<Upkeep, 'state'> {
   readonly ledger: readonly Suspension[];
 }
 

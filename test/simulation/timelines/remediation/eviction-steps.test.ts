@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { DETECTION_DELAY_MS } from '../../../../src/core/diagnosis/host-reports.ts';
 import type { ActionOutcome } from '../../../../src/core/model/actions.ts';
 import { inFlightOf } from '../../../../src/core/model/evictions.ts';
-import { evictionsOf, type State } from '../../../../src/core/model/state.ts';
+import type { State } from '../../../../src/core/model/state.ts';
 import { recordOutcome } from '../../../../src/core/record-outcome.ts';
 import type { StepResult } from '../../../../src/core/step.ts';
 import { describeTick } from '../../../../src/text/tick.ts';
@@ -140,9 +140,9 @@ describe('the eviction sequence', () => {
 
   it('ends when the instance is terminated, not when its replacement joins', () => {
     const waiting = next(replacing(), T0 + 20_000, going({ lifecycle: 'Terminating:Wait' }));
-    expect(evictionsOf(waiting.state)).toHaveLength(1);
+    expect(waiting.state.evictions).toHaveLength(1);
     const ended = next(waiting.state, T0 + 22_000, going({ ec2State: 'terminated', lifecycle: 'Terminated' }));
-    expect(evictionsOf(ended.state)).toEqual([]);
+    expect(ended.state.evictions).toEqual([]);
     expect(ended.state.kills).toHaveLength(1);
   });
 

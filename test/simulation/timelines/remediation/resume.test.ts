@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { DETECTION_DELAY_MS } from '../../../../src/core/diagnosis/host-reports.ts';
 import type { PlanOutcome } from '../../../../src/core/model/actions.ts';
 import { inFlightOf } from '../../../../src/core/model/evictions.ts';
-import { activeGroupState, evictionsOf, type State } from '../../../../src/core/model/state.ts';
+import { activeGroupState, type State } from '../../../../src/core/model/state.ts';
 import { recordOutcome } from '../../../../src/core/record-outcome.ts';
 import { withQueryCommandIds } from '../../../../src/core/remediation/host-queries.ts';
 import * as w from '../../../support/core/observations.ts';
@@ -198,7 +198,7 @@ describe('an instance that the inventory leaves out', () => {
     const steps = w.play([{ fromMs: T0 + 13_000, scene: gone }], T0 + 20_000, {
       state: confirmed(),
     });
-    const ended = steps.find(({ state }) => evictionsOf(state).length === 0);
+    const ended = steps.find(({ state }) => state.evictions.length === 0);
     expect(ended?.nowMs).toBe(T0 + 18_000);
     expect(w.activeGroupAfter(ended)?.seats.map(({ instanceId }) => instanceId)).toContain(null);
     expect(steps.every(({ plan }) => plan.kind === 'watch')).toBe(true);
