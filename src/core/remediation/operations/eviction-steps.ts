@@ -265,14 +265,11 @@ const withCommand = (eviction: Eviction, { command }: EvictionContext): Eviction
 };
 
 /**
- * Whether a restart waits for the peers to confirm that the victim has left. No list of this round names it, but the
- * confirmation takes two rounds and a quorum of peers, and a busy peer can miss a probe. If quorum is really lost, no
- * confirmation will come, and the wait would only delay the replacement.
+ * Whether a restart waits for the peers to confirm that the victim has left. This round's lists may be older than its
+ * death, and a busy peer can miss a probe. If quorum is really lost, no confirmation will come.
  */
-const isDepartureAwaited = (eviction: Eviction, context: EvictionContext): boolean => {
-  const { listed, listedLast, mayHaveQuorum, endsInRestart } = context;
-  return !listedLast && (listed === true || mayHaveQuorum) && endsInRestart && isKillResultAwaited(eviction, context);
-};
+const isDepartureAwaited = (eviction: Eviction, context: EvictionContext): boolean =>
+  (context.listed === true || context.mayHaveQuorum) && context.endsInRestart && isKillResultAwaited(eviction, context);
 
 const withEvictedAt = (eviction: Eviction, { listed, nowMs }: EvictionContext): Eviction =>
   listed === false && eviction.evictedAtMs === null ? { ...eviction, evictedAtMs: nowMs } : eviction;
