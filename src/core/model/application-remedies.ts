@@ -28,7 +28,7 @@ export const restartsToAwait = (state: State): readonly Restart[] =>
   );
 
 /** Whether a member is being restarted for its application, or is about to be. */
-export const areRestartsPending = ({ applicationRemedies }: State): boolean =>
-  applicationRemedies !== undefined &&
-  (applicationRemedies.helped !== undefined ||
-    applicationRemedies.members.some(({ step, next }) => [step, next?.step].includes('restart')));
+export const areRestartsPending = (state: State): boolean => {
+  const steps = applicationRemediesOf(state).flatMap(({ step, next }) => [step, next?.step]);
+  return steps.includes('restart') || (state.applicationRemedies?.helped !== undefined && !steps.includes('spare'));
+};

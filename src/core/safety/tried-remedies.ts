@@ -21,7 +21,7 @@ const openRemedyFor = ({ state, observation }: Assessment, symptom: Symptom): Tr
 
 export const withTriedRemedy = (
   { state, observation: { nowMs } }: Assessment,
-  remedy: { readonly instanceId: InstanceId; readonly symptom: Symptom; readonly kind: RemedyKind },
+  remedy: Omit<TriedRemedy, 'atMs' | 'seenAtMs'> & { readonly symptom: Symptom; readonly kind: RemedyKind },
 ): State => ({
   ...state,
   triedRemedies: [...(state.triedRemedies ?? []), { ...remedy, atMs: nowMs, seenAtMs: nowMs }],

@@ -27,6 +27,10 @@ export const TriedRemedy = v.looseObject({
   seenAtMs: Ms,
   /** Another member on which the symptom has appeared since. */
   movedTo: v.exactOptional(InstanceId),
+  /** The spare follows a new process that failed while another member served. So no dependency was the cause. */
+  isHostAtFault: OptionalTrue,
+  /** The spare that has passed its check in the member's place, and when. */
+  successor: v.exactOptional(v.looseObject({ instanceId: InstanceId, atMs: Ms })),
 });
 export type TriedRemedy = DataOf<typeof TriedRemedy>;
 

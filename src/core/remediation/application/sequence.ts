@@ -200,9 +200,15 @@ const helpOf = ({ tick, node, record: { step, sinceMs } }: Case): Partial<Applic
   brokenMembers(tick).some((each) => !isSame(node)(each)) ? { helped: { step, sinceMs } } : {};
 
 /** The spare may now take the member's place. The record stays until the stop, because the member may yet recover. */
-const spareHelped = (it: Case): Result => ({
-  state: withSpareAccepted(stays({ ...it, remedies: { ...it.remedies, ...helpOf(it) } }).state),
-});
+const spareHelped = (it: Case): Result => {
+  const { tick, node, record, nowMs } = it;
+  const { instanceId } = subjectsOf(tick, node, record).find((each) => succeeds(tick, each)) ?? node;
+  const { state } = stays({ ...it, remedies: { ...it.remedies, ...helpOf(it) } });
+  const triedRemedies = (state.triedRemedies ?? []).map((each) =>
+    isSame(node)(each) ? { successor: { instanceId, atMs: nowMs }, ...each } : each,
+  );
+  return { state: withSpareAccepted({ ...state, triedRemedies }) };
+};
 
 const enter = ({ record, tick, node, nowMs }: Case, step: RemedyStep): ApplicationRemedy => {
   const { instanceId, isStuck, failedAtMs, retries } = record;

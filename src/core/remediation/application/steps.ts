@@ -2,7 +2,6 @@
 
 import { areBackupsInSync, backupsOf } from '../../diagnosis/backups.ts';
 import { mayShortenWaits, SHORT_DRAIN_MS } from '../../diagnosis/short-waits.ts';
-import { hasSpareJoined } from '../../facts/operation.ts';
 import { answersLate, answersWithError } from '../../facts/serving.ts';
 import { isHealthyTarget, lacksTargetHealth } from '../../facts/targets.ts';
 import { type Assessment, blockedBy, type Member, type PlanContext, type SafetyBlock } from '../../model/actions.ts';
@@ -26,13 +25,13 @@ import { withTriedRemedy } from '../../safety/tried-remedies.ts';
 import { blocksGracefulReplacement, newReplacement } from '../operations/replacement.ts';
 import { isHostFit, newRestart, wasRestarted } from '../operations/restart-begin.ts';
 import {
-  brokenMembers,
   brokenSinceMs,
   doMostFail,
   doOthersFail,
   failingMembers,
   failureOf,
   followsHelpedStep,
+  hasRecovered,
   isBroken,
   mayBalancerNotice,
   RETRIES_MAX,
@@ -60,35 +59,31 @@ export const stepAfterDrain = (tick: Assessment, node: Member): Step | null => {
   return maySpareHelp(tick) ? 'spare' : null;
 };
 
-/** The steps for the applications of members that have since given way to a spare. */
-const triesOnReplaced = ({ state, facts }: Assessment): readonly TriedRemedy[] =>
-  triesOf(state).filter(({ instanceId }) => {
-    const member = facts.members.get(instanceId);
-    return member?.instance !== 'running' || member.isLeaving || hasSpareJoined(state, instanceId);
-  });
-
 const isOlderThan = ({ state }: Assessment, { instanceId }: Member, atMs: number): boolean =>
   (activeGroupState(state).nodes[instanceId]?.firstSeenMs ?? 0) <= atMs;
 
-/** Whether a restart has lately failed another member, which a new instance then cured. */
+/** Whether only a new instance has lately cured another member, and no restart has helped since. */
 export const needsNewInstance = (tick: Assessment, node: Member): boolean =>
-  triesOnReplaced(tick).some(
-    ({ kind, atMs }) =>
-      kind === 'retry' && isOlderThan(tick, node, atMs) && brokenSinceMs(tick, node) < atMs + timeOf(tick, 'sameCause'),
+  tick.state.applicationRemedies?.helped?.step !== 'restart' &&
+  triesOf(tick.state).some(
+    ({ isHostAtFault, successor, atMs }) =>
+      isHostAtFault === true &&
+      tick.nodes.some((each) => each.instanceId === successor?.instanceId && failureOf(tick, each) === undefined) &&
+      isOlderThan(tick, node, atMs) &&
+      brokenSinceMs(tick, node) < atMs + timeOf(tick, 'sameCause'),
   );
 
 /** The remedy check (I14): a successor that soon fails like its predecessor shows that new instances do not help. */
 const blocksUselessSpare = (tick: Assessment, { instanceId }: Member): readonly SafetyBlock[] => {
-  const [tried] = triesOnReplaced(tick);
-  const successor = brokenMembers(tick).find((each) => {
-    const joinedAtMs = activeGroupState(tick.state).nodes[each.instanceId]?.listedSinceMs ?? 0;
-    return (
-      !isOlderThan(tick, each, tried?.atMs ?? Infinity) &&
-      brokenSinceMs(tick, each) < joinedAtMs + timeOf(tick, 'sameCause')
-    );
+  const tries = triesOf(tick.state);
+  const tried = tries.find(({ successor }) => {
+    if (successor === undefined) return false;
+    // A restart ends the record of the failure, but not that of the remedy.
+    const triedAtMs = applicationRemediesOf(tick.state).some(isSame(successor)) && tries.find(isSame(successor))?.atMs;
+    return Math.min(brokenSinceMs(tick, successor), triedAtMs || Infinity) < successor.atMs + timeOf(tick, 'sameCause');
   });
-  const reason = `after ${tried?.instanceId} was replaced, the application of the new ${successor?.instanceId} failed too`;
-  return successor === undefined ? [] : [blockedBy('I14', reason, instanceId)];
+  const reason = `after ${tried?.instanceId} was replaced, the application of the new ${tried?.successor?.instanceId} failed too`;
+  return tried === undefined ? [] : [blockedBy('I14', reason, instanceId)];
 };
 
 /** An error on every member while the load balancer finds them healthy is a wrong path or a release. A spare has it too. */
@@ -207,7 +202,7 @@ export const blocksStep = (tick: Assessment, node: Member, step: Step, isTried =
   const { instanceId } = node;
   if (policy.leavesDegraded === true) return [blockedBy('I5', 'policy.failureBudget is off', instanceId)];
   const againAtMs = step === 'restart' && !isTried ? relapseRetryAtMs(tick, node) : null;
-  const limits = blocksTooManyRemedies(tick, instanceId, isTried || againAtMs !== null || isFollowUp(tick, node));
+  const limits = blocksTooManyRemedies(tick, instanceId, isTried || againAtMs !== null || isFollowUp(tick, node, step));
   if (againAtMs !== null && observation.nowMs < againAtMs)
     return [blockedBy('I16', `${instanceId} has failed again soon after its restart`, instanceId, againAtMs)];
   if (step === 'restart') return [...limits, ...blocksFor(tick, { kind: 'stop', purpose: 'degraded', instanceId })];
@@ -240,12 +235,13 @@ const triesOf = ({ triedRemedies = [] }: State): readonly TriedRemedy[] =>
 
 /**
  * Whether the member's step follows one that has helped another. A member that was cured and fails again begins a new
- * outage, and so does an instance that was launched during this one.
+ * outage, and so does the spare for an instance that is younger than the hour's first step.
  */
-const isFollowUp = (tick: Assessment, node: Member): boolean => {
+const isFollowUp = (tick: Assessment, node: Member, step: Step): boolean => {
   const all = triesOf(tick.state);
   const tries = all.slice(all.findLastIndex(({ kind }) => !continuesOutage(kind)));
-  return hasHelped(tick.state) && !tries.some(isSame(node)) && isOlderThan(tick, node, tries[0]?.atMs ?? Infinity);
+  const mayFollow = step === 'restart' || isOlderThan(tick, node, all[0]?.atMs ?? Infinity);
+  return hasHelped(tick.state) && !tries.some(isSame(node)) && mayFollow;
 };
 
 /** Records the operation that carries the step out. restart.ts and replacement.ts plan its actions. */
@@ -253,13 +249,21 @@ export const withStepBegun = (
   tick: PlanContext,
   node: Member,
   step: Step,
-  { step: last }: ApplicationRemedy,
+  { step: last, sinceMs }: ApplicationRemedy,
 ): State => {
   const first = step === 'spare' ? 'replacement' : doOthersFail(tick, node) ? 'trial' : 'restart';
   const isRetry = last !== 'drain' || (step === 'restart' && relapseRetryAtMs(tick, node) !== null);
-  const kind = isRetry ? 'retry' : isFollowUp(tick, node) ? 'followUp' : first;
+  const kind = isRetry ? 'retry' : isFollowUp(tick, node, step) ? 'followUp' : first;
   const fence = tick.state.fence + 1;
-  const state = { ...withTriedRemedy(tick, { instanceId: node.instanceId, symptom: 'application', kind }), fence };
+  const isNewProcess = (activeGroupState(tick.state).nodes[node.instanceId]?.uuidSinceMs ?? 0) > sinceMs;
+  const isHostAtFault = step === 'spare' && isNewProcess && tick.nodes.some((each) => hasRecovered(tick, each));
+  const tried = {
+    instanceId: node.instanceId,
+    symptom: 'application',
+    kind,
+    ...(isHostAtFault && { isHostAtFault }),
+  } as const;
+  const state = { ...withTriedRemedy(tick, tried), fence };
   if (step === 'restart') {
     const restart = newRestart(tick, node, { fence, cause: 'degraded', phase: 'stop', orderId: null });
     return withRestart(state, {
