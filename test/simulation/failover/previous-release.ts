@@ -16,6 +16,7 @@ import { PREVIOUS_RELEASE } from '../../support/package/releases.ts';
 const { commit } = PREVIOUS_RELEASE;
 
 const EXPORTS = `export { runLoop } from './src/controller/loop.ts';
+  export { DEFAULT_POLICY } from './src/core/policy.ts';
   export { rowOf, textOfState } from './src/controller/state-row.ts';
   export { readRecording } from './src/incidents/recording/read.ts';
   export { replay } from './src/incidents/recording/replay.ts';
@@ -23,6 +24,7 @@ const EXPORTS = `export { runLoop } from './src/controller/loop.ts';
   export { readEvaluatedReply } from './src/prober/protocol-results.ts';`;
 
 export type PreviousRelease = Pick<typeof import('../../../src/controller/loop.ts'), 'runLoop'> &
+  Pick<typeof import('../../../src/core/policy.ts'), 'DEFAULT_POLICY'> &
   Pick<typeof import('../../../src/controller/state-row.ts'), 'rowOf' | 'textOfState'> &
   Pick<typeof import('../../../src/incidents/recording/read.ts'), 'readRecording'> &
   Pick<typeof import('../../../src/incidents/recording/replay.ts'), 'replay'> &
@@ -69,6 +71,10 @@ const asText = (store: StateStore, previous: PreviousRelease): Pick<StateStore, 
 /** @param scratch the folder in which the release is built */
 export const loopOfPreviousRelease = async (scratch: string): Promise<typeof runLoop> => {
   const previous = await buildPreviousRelease(scratch);
+  // Each release reads the fleets file itself, so it has its defaults for the fields that only it knows.
   return async (deps, options) =>
-    await previous.runLoop({ ...deps, store: asText(deps.store, previous) as StateStore }, options);
+    await previous.runLoop(
+      { ...deps, store: asText(deps.store, previous) as StateStore },
+      { ...options, policy: { ...previous.DEFAULT_POLICY, ...options.policy } },
+    );
 };
