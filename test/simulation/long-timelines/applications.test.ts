@@ -283,10 +283,10 @@ describe('a check that answers with an error', () => {
     expect(actionsOf(played, 'start').length).toBeGreaterThan(2);
   });
 
-  it('gets a spare if a restart does not help, and so does the next host', async () => {
+  it('gets a spare if a restart does not help, and the next host gets one at once', async () => {
     const played = await watch(16, RECOMMENDED, applicationErrors(1, 9_000), applicationErrors(2, 9_000, 390));
     expect(stepsOf(played)).toBe(
-      'stop i-1, enterStandby i-1, stop i-1, stop i-1, replace i-1, stop i-2, enterStandby i-2, stop i-2, replace i-2',
+      'stop i-1, enterStandby i-1, stop i-1, stop i-1, replace i-1, enterStandby i-2, stop i-2, replace i-2',
     );
     expect(played.users.failedMs).toBeLessThan(30_000);
   });
