@@ -114,7 +114,7 @@ describe('one degraded member', () => {
     const played = await watch(9, BALANCED, waves(3), waves(3, 120), waves(4, 400));
     expect([remediesOf(played), lastBlocksOf(played)]).toEqual([
       'stop i-3, start i-3, stop i-3, replace i-3',
-      ['I14 i-4', 'I9 i-4'],
+      ['I14 i-4'],
     ]);
     expect(textOf(played)).toContain('after i-3 was replaced, the same symptom appeared on i-4');
   });

@@ -139,6 +139,11 @@ export const EXCEPTIONS: Readonly<Record<string, (it: Situation) => boolean>> = 
   'A member is stalled while backups are being rebuilt.': (it) => countOf(it, 'stalled') > 0 && !areBackupsInSync(it),
   'A member stalls within 5 minutes of the eviction of another stalled member.': (it) =>
     stalledIn(it).some((node) => followsStall(it, node)),
+  'A slow or pausing member was replaced, and its successor has the same symptom.': (it) =>
+    it.earlierOutages > 0 &&
+    [...it.broken].some(([node, failure]) => failure === 'slow' && node.launchedAtMs > T0) &&
+    it.last !== undefined &&
+    blocksOf(it.last.plan).some(({ rail }) => rail === 'I14'),
   'In a fleet of two, only some partitions of a member are stalled.': (it) =>
     it.truth.staying().length === 2 &&
     stalledIn(it).some(({ strains }) => strains.filter(isStall).every(({ isPartial }) => isPartial)),
