@@ -95,6 +95,7 @@ const changeApplication = (fleets) => {
   const listeners = unique(arns.map(listenerOf));
   const listenerArns = arns.filter((arn) => listenerOf(arn) === arn);
   const ruleArns = arns.filter((arn) => listenerOf(arn) !== arn);
+  const userPools = unique(fleets.flatMap(({ routing }) => routing.userPools ?? []));
   return [
     // Used by `preview` in routing-actions.ts, which creates the verification rule on the listener.
     allow('Preview', ['elasticloadbalancing:CreateRule'], listeners),
@@ -125,6 +126,9 @@ const changeApplication = (fleets) => {
       [anyOf('listener'), anyOf('listener-rule')],
       taggedAs(fleets),
     ),
+    // A switch sends a Cognito sign-in action again, and the load balancer then reads the app client with the caller's
+    // permissions. The response has the client's secret, so only the named pools are allowed.
+    ...(userPools.length === 0 ? [] : [allow('KeepSignIn', ['cognito-idp:DescribeUserPoolClient'], userPools)]),
   ];
 };
 

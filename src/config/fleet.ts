@@ -22,6 +22,8 @@ export type FleetRouting =
       /** The listener's port, which verification requests are sent to, and whether it requires TLS. */
       readonly port: number;
       readonly isSecure: boolean;
+      /** The ARNs of the Cognito user pools whose sign-in actions a switch may send again. */
+      readonly userPools?: readonly string[];
       /**
        * The request with which a failover tests the new group through the load balancer. By default it uses the
        * application's path and the load balancer's address, and accepts any 2xx status.

@@ -50,6 +50,12 @@ const verify = block({
   ),
 });
 
+/** The ARN is used in an IAM policy, so it may have no wildcard. */
+const userPool = text(
+  /^arn:aws:cognito-idp:[a-z0-9-]+:[0-9]{12}:userpool\/[a-z0-9-]+_[A-Za-z0-9]+$/,
+  'the ARN of a Cognito user pool, arn:aws:cognito-idp:...:userpool/...',
+);
+
 export const routingField = v.pipe(
   v.optional(
     block({
@@ -81,6 +87,12 @@ export const routingField = v.pipe(
         v.optional(port),
         v.description(
           "The port of the Application Load Balancer's listener. If you omit it, 80 is used for http and 443 for https.",
+        ),
+      ),
+      userPools: v.pipe(
+        v.optional(v.array(userPool, allowed('a list of ARNs of Cognito user pools'))),
+        v.description(
+          "The ARNs of the Cognito user pools with which the switched listeners and rules authenticate users. In act mode, the controller may read these pools' app clients, including their secrets.",
         ),
       ),
       verify: v.pipe(

@@ -25,11 +25,11 @@ export const routingRules = ({ routing, policy }: FleetEntry): readonly Validati
       ['routing'],
       `found ${named.length === 0 ? 'none' : named.join(' and ')} of ${KINDS.join(', ')}; required: one of them`,
     ],
-    ...(['protocol', 'port', 'verify'] as const).map(
+    ...(['protocol', 'port', 'userPools', 'verify'] as const).map(
       (name): ValidationRule => [
         named.length === 1 && !isApplication(routing) && routing[name] !== undefined,
         ['routing', name],
-        'found without an Application Load Balancer; allowed: nothing, because no call is made there',
+        'found without an Application Load Balancer; allowed: nothing, because no other routing uses it',
       ],
     ),
     [

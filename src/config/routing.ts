@@ -6,7 +6,7 @@ import type { RoutingEntry } from './routing-field.ts';
 
 export const toRouting = (entry: RoutingEntry | undefined): FleetRouting | null => {
   if (entry === undefined) return null;
-  const { listener, rule, classic, record, verify } = entry;
+  const { listener, rule, classic, record, verify, userPools } = entry;
   if (classic !== undefined) return { kind: 'classic', balancer: classic };
   if (record !== undefined) return { kind: 'record', ...record };
   const arn = listener ?? rule;
@@ -14,7 +14,7 @@ export const toRouting = (entry: RoutingEntry | undefined): FleetRouting | null 
   if (isNetworkListener(arn)) return { kind: 'network', arn };
   const isSecure = entry.protocol === 'https';
   const port = entry.port ?? (isSecure ? 443 : 80);
-  return { kind: 'application', arn, port, isSecure, ...(verify && { verify }) };
+  return { kind: 'application', arn, port, isSecure, ...(verify && { verify }), ...(userPools && { userPools }) };
 };
 
 /**

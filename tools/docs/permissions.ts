@@ -25,7 +25,7 @@ const doctorPolicy = v.parse(v.function(), load('../../infra/stack/doctor-permis
 
 const STACK = 'quorate-STAGE';
 const ROUTINGS = [
-  { kind: 'application', arn: 'arn:listener/LISTENER' },
+  { kind: 'application', arn: 'arn:listener/LISTENER', userPools: ['arn:userpool/USER_POOL'] },
   { kind: 'application', arn: 'arn:listener-rule/LISTENER/RULE' },
   { kind: 'network', arn: 'arn:listener/LISTENER' },
   { kind: 'classic', balancer: 'LOAD_BALANCER' },
@@ -98,7 +98,7 @@ export const permissionsReference = (): string => {
     '## Every stack',
     ...sectionsOf({ ...Resources, DoctorRole: { Properties: { Policies } } }),
     '## With a standby group',
-    'A stack gets only the statements for its own kinds of routing, and for snapshots if it takes them. For a fleet in shadow mode, the controller gets only `SeeRouting` and `SeeRecords`.',
+    'A stack gets only the statements for its own kinds of routing, and for snapshots if it takes them. `KeepSignIn` needs `routing.userPools`. For a fleet in shadow mode, the controller gets only `SeeRouting` and `SeeRecords`.',
     ...sectionsOf(v.parse(RolesSchema, sideResources({ fleets: FLEETS, stack: STACK })), ' with a standby'),
   ]);
 };

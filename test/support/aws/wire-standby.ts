@@ -94,6 +94,13 @@ export const AUTHENTICATE = member(
   '<Type>authenticate-oidc</Type><Order>1</Order><AuthenticateOidcConfig><Issuer>https://id.example</Issuer><AuthorizationEndpoint>https://id.example/a</AuthorizationEndpoint><TokenEndpoint>https://id.example/t</TokenEndpoint><UserInfoEndpoint>https://id.example/u</UserInfoEndpoint><ClientId>c</ClientId></AuthenticateOidcConfig>',
 );
 
+export const USER_POOL = 'arn:aws:cognito-idp:eu-central-1:123456789012:userpool/eu-central-1_a';
+
+export const cognitoXml = (userPool: string): string =>
+  member(
+    `<Type>authenticate-cognito</Type><Order>1</Order><AuthenticateCognitoConfig><UserPoolArn>${userPool}</UserPoolArn><UserPoolClientId>c</UserPoolClientId><UserPoolDomain>d</UserPoolDomain></AuthenticateCognitoConfig>`,
+  );
+
 /** The listeners of one load balancer. */
 export const listenersXml = (...arns: readonly string[]): WireAnswer =>
   xml(

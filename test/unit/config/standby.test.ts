@@ -4,6 +4,7 @@ import { listenerOf } from '../../../src/config/balancer-arn.ts';
 import { fleetOn } from '../../../src/config/fleet.ts';
 import { readFleets } from '../../../src/config/read-fleets.ts';
 import { ConfigInvalid } from '../../../src/controller/errors.ts';
+import { USER_POOL } from '../../support/aws/wire-standby.ts';
 
 const ARN = 'arn:aws:elasticloadbalancing:eu-central-1:123456789012:';
 const LISTENER = `${ARN}listener/app/web/50dc6c495c0c9188/0467ef3c8400ae65`;
@@ -149,6 +150,16 @@ describe('inconsistent settings are reported at their field', () => {
       'a verification request without an Application Load Balancer',
       { routing: '{ classic: web, verify: { path: /ping } }' },
       'api.routing.verify: found without an Application Load Balancer',
+    ],
+    [
+      'user pools without an Application Load Balancer',
+      { routing: `{ classic: web, userPools: ["${USER_POOL}"] }` },
+      'api.routing.userPools: found without an Application Load Balancer',
+    ],
+    [
+      'a wildcard in a user pool',
+      { routing: `{ listener: "${LISTENER}", userPools: ["${USER_POOL}*"] }` },
+      'allowed: the ARN of a Cognito user pool',
     ],
     [
       'a server error as the expected status',
