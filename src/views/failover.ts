@@ -20,6 +20,7 @@ import { activeGroupState, type State } from '../core/model/state.ts';
 import type { Failover } from '../core/model/stored/failover.ts';
 import type { Policy } from '../core/policy.ts';
 import { describeSnapshots } from '../text/tick.ts';
+import { describeUnnamedPool } from '../text/user-pool.ts';
 import { BlockJson } from './blocks.ts';
 import { caveatsOf } from './caveats.ts';
 import { ClusterJson, clusterJsonOf } from './cluster.ts';
@@ -138,6 +139,7 @@ export const failoverReport = (
       ...(automaticRecovery?.path === 'rebuild' && path === 'move'
         ? automaticRecovery.against.map(({ reason }) => `by itself Quorate would rebuild it in place: ${reason}`)
         : []),
+      ...(path === 'move' ? userPoolCaveats(evaluation) : []),
       ...forecast.caveats,
       ...(copy?.problems ?? []).map(({ problem, remedy }) => `${problem}: ${remedy}`),
       ...verificationCaveats(verification),
@@ -163,6 +165,12 @@ const predictVerification = (evaluation: FleetEvaluation): BalancerCheck | null 
   const check = judgeRequests(routing.value, previews);
   return check.result === 'failed' && evaluation.decision.cluster.condition !== 'Quorate' ? null : check;
 };
+
+/** Doctor reports these pools too, but a dry run skips its checks during an outage. */
+const userPoolCaveats = ({ observation: { move } }: FleetEvaluation): readonly string[] =>
+  ((move?.routing.ok === true ? move.routing.value.unnamedPools : null) ?? []).map(
+    (arn) => `${describeUnnamedPool(arn)}: add it to routing.userPools, and deploy`,
+  );
 
 const verificationCaveats = (check: BalancerCheck | null): readonly string[] => {
   if (check === null || check.result === 'passed') return [];

@@ -11,6 +11,7 @@ import {
   readGroupTargets,
   readRules,
   routedGroupOf,
+  userPoolsOf,
 } from './routing.ts';
 import { describeTargets, pairsOf, type TargetGroupPairs, type TargetsByGroup } from './target-pairs.ts';
 
@@ -44,10 +45,13 @@ export const readRouting = async (parts: AlbRoutingParts, signal: AbortSignal): 
     to !== null && forwardedTo(rule).some((arn) => targets[to].includes(arn));
   const stranded = others.filter((each) => !each.isTagged && forwardsTo(side, each));
   const isHalf = others.some((each) => each.isTagged && side !== null && !forwardsTo(side, each));
+  const userPools = userPoolsOf([rules.users, ...others.filter(({ isTagged }) => isTagged)]);
+  const unnamedPools = userPools.filter((arn) => parts.routing.userPools?.includes(arn) !== true);
   return {
     side,
     preview: preview === undefined ? null : routedGroupOf(preview, targets),
     ...(stranded.length === 0 ? {} : { stranded: stranded.map(({ arn }) => arn) }),
+    ...(unnamedPools.length === 0 ? {} : { unnamedPools }),
     ...(isHalf ? { isHalf } : {}),
     ...(obstacle === null ? {} : { obstacle }),
   };

@@ -126,6 +126,15 @@ export const authenticates = ({ Actions = [] }: Rule): boolean =>
   Actions.some(({ Type }) => Type?.startsWith('authenticate-') === true || Type === 'jwt-validation');
 
 /**
+ * Lists the Cognito user pools with which the rules authenticate users. Whoever changes such a rule needs a permission
+ * on its pool. No other type of action needs a permission of its own.
+ */
+export const userPoolsOf = (rules: readonly Pick<Rule, 'Actions'>[]): readonly string[] => {
+  const actions = rules.flatMap(({ Actions = [] }) => Actions);
+  return [...new Set(actions.flatMap(({ AuthenticateCognitoConfig }) => AuthenticateCognitoConfig?.UserPoolArn ?? []))];
+};
+
+/**
  * Builds a forward action with equal weights for the target groups in `arns`, and keeps the stickiness setting of the
  * action `before`. The target groups in `idle` get weight 0, so they receive health checks but no requests.
  */

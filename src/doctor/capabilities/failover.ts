@@ -10,6 +10,7 @@ import { type Fleet, fleetOn } from '../../config/fleet.ts';
 import { QuorateError } from '../../controller/errors.ts';
 import { oppositeGroup } from '../../core/model/observed/identity.ts';
 import { shell } from '../../core/shell.ts';
+import { describeUnnamedPool } from '../../text/user-pool.ts';
 import { listed } from '../audit/part.ts';
 import { type GroupSetup, readGroupSetup, readScheduledSizes } from '../aws/group-setup.ts';
 import { attemptAll, type CheckContext } from '../context.ts';
@@ -45,7 +46,7 @@ const checkRouting = async (context: CheckContext): Promise<readonly Check[]> =>
     const fix = `correct the load balancer, or routing and ${REDEPLOY}`;
     return [failed('routing', routing ?? 'the fleet has no routing', fix)];
   }
-  const { stranded = [], isHalf } = routing;
+  const { stranded = [], unnamedPools = [], isHalf } = routing;
   if (routing.side !== side || isHalf === true) {
     const kind = context.fleet.routing?.kind;
     if (group.targetGroups.length === 0 && (kind === 'application' || kind === 'network')) {
@@ -57,7 +58,12 @@ const checkRouting = async (context: CheckContext): Promise<readonly Check[]> =>
     return [failed('routing', `not all traffic goes to the active group ${group.name}`, fix)];
   }
   const detail = `${stranded.join(', ')} also forwards to the active group, but has no tag that lets Quorate switch it`;
-  const problems = stranded.length === 0 ? [] : [failed('stranded', detail, tagBalancing(context, stranded))];
+  const problems = [
+    ...(stranded.length === 0 ? [] : [failed('stranded', detail, tagBalancing(context, stranded))]),
+    ...unnamedPools.map((arn) =>
+      failed('user-pool', describeUnnamedPool(arn), `add it to routing.userPools, ${REDEPLOY}`),
+    ),
+  ];
   return [
     ...orPassed(problems, 'routing', `traffic goes to ${group.name}`),
     ...(await attemptAll({ verification: checkVerification(context) })),

@@ -68,6 +68,7 @@ const routingNeeds = ({ fleet }: CheckContext, groups: readonly string[]): reado
       return [
         need('elasticloadbalancing', action, [routing.arn]),
         need('elasticloadbalancing', 'CreateRule', [listener]),
+        need('cognito-idp', 'DescribeUserPoolClient', routing.userPools ?? []),
       ];
     }
     case 'network':

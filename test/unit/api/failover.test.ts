@@ -175,6 +175,11 @@ describe('a dry run', () => {
     await expect(textOf(report)).toMatchFileSnapshot('golden/failover/verified-directly.txt');
   });
 
+  it('warns of a Cognito user pool that the fleets file does not name', async () => {
+    const { caveats } = await dryRun(setUpSides({ side: 'blue', preview: null, unnamedPools: ['pool-a'] }));
+    expect(caveats).toContainEqual(expect.stringMatching(/rolled back .* pool-a: add it to routing\.userPools/));
+  });
+
   it('sends the verification request to the active group, and warns if it fails', async () => {
     const set = setUpSides(undefined, undefined, { ...VERIFIED, answer: 'wrong', detail: 'HTTP 404', status: 404 });
     await expect(textOf(await dryRun(set))).toMatchFileSnapshot('golden/failover/verification-fails.txt');

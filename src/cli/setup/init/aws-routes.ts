@@ -6,7 +6,7 @@ import {
   paginateDescribeListeners,
 } from '@aws-sdk/client-elastic-load-balancing-v2';
 import type { TargetGroupSettings } from '../../../aws/inventory/target-group-settings.ts';
-import { forwardedTo, rulesOf } from '../../../aws/routing/routing.ts';
+import { forwardedTo, rulesOf, userPoolsOf } from '../../../aws/routing/routing.ts';
 import { call, pagesOf } from '../../../aws/sdk/call.ts';
 import { isNetworkListener } from '../../../config/balancer-arn.ts';
 
@@ -18,6 +18,7 @@ export interface ListenerRoute {
   readonly protocol: string;
   readonly port: number;
   readonly targetGroups: readonly string[];
+  readonly userPools: readonly string[];
 }
 
 /**
@@ -41,7 +42,8 @@ export const readRoutes = async (
       for (const { arn, Actions } of await rulesIn(client, listener, abortSignal)) {
         const used = forwardedTo({ Actions }).filter((each) => ours.has(each));
         if (used.length === 0) continue;
-        routes.push({ arn, balancer, protocol: Protocol.toLowerCase(), port, targetGroups: used });
+        const userPools = userPoolsOf([{ Actions }]);
+        routes.push({ arn, balancer, protocol: Protocol.toLowerCase(), port, targetGroups: used, userPools });
       }
     }
   }
@@ -80,11 +82,19 @@ export const readBalancerGroups = async (
   return LoadBalancers[0]?.SecurityGroups ?? [];
 };
 
-/** Builds the `routing` entry of a fleets file. Protocol and port apply only to an Application Load Balancer. */
+/**
+ * Builds the `routing` entry of a fleets file. Protocol, port and user pools apply only to an Application Load
+ * Balancer. A failover switches every route, so the pools of all routes are named.
+ */
 export const routingEntry = (arn: string, routes: readonly ListenerRoute[]): object => {
   const { protocol, port } = routes.find((route) => route.arn === arn) ?? {};
+  const userPools = [...new Set(routes.flatMap((route) => route.userPools))];
   return {
     [arn.includes(':listener-rule/') ? 'rule' : 'listener']: arn,
-    ...((protocol === 'http' || protocol === 'https') && { protocol, port }),
+    ...((protocol === 'http' || protocol === 'https') && {
+      protocol,
+      port,
+      ...(userPools.length > 0 && { userPools }),
+    }),
   };
 };

@@ -44,13 +44,12 @@ export const askStandby = async (
   const canCopy = line !== '2.x' && line !== '3.x';
   const { maps, discard } = canCopy ? await askSessionMaps(dialogue, host.maps) : { maps: [], discard: [] };
   if (maps.length === 0) notes.push('no session map is copied: a failover logs all users out');
-  return {
-    standby: { group, cluster: standbyCluster },
-    route,
-    routing: routingEntry(route, routes),
-    maps,
-    discard,
-  };
+  const routing = routingEntry(route, routes);
+  if ('userPools' in routing)
+    notes.push(
+      'routing.userPools lets the controller read the client secrets of those Cognito pools: a switch needs that',
+    );
+  return { standby: { group, cluster: standbyCluster }, route, routing, maps, discard };
 };
 
 /** @returns the load balancer's security group; empty if there is none or it is unknown */

@@ -17,6 +17,8 @@ export interface Routing {
    * group.
    */
   readonly stranded?: readonly string[];
+  /** The Cognito user pools on which a switch needs a permission, and which `routing.userPools` does not name. */
+  readonly unnamedPools?: readonly string[];
   readonly obstacle?: VerificationObstacle;
 }
 
