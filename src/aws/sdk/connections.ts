@@ -22,11 +22,12 @@ const REQUEST_TIMEOUT_MS = 3_000;
 /** The same timeouts for an operator, who may be behind a VPN and a proxy, or list a large account. */
 const PATIENT_TIMEOUTS = { connectionTimeout: 5_000, requestTimeout: 20_000 };
 /**
- * Attempts per call for clients that retry. After throttling, the SDK waits up to 0.5 s before the first retry and up
- * to 1 s before a second. Only one retry is allowed, because the insufficient evidence rule (I2) blocks actions in a
- * tick that is 2 s late.
+ * Attempts per call for clients that retry. Only one retry is allowed, because the insufficient evidence rule (I2)
+ * blocks actions in a tick that is 2 s late.
  */
 export const RETRIED_ATTEMPTS = 2;
+/** The longest backoff. The SDK's own is 1 s after throttling, so two throttled reads in a row could make a tick late. */
+const BACKOFF_MAX_MS = 500;
 
 type Signing = Pick<DynamoDBClientConfig, 'region' | 'credentials'>;
 
@@ -49,11 +50,23 @@ class RetryIfThrottled extends StandardRetryStrategy {
   }
 }
 
+/** The SDK's backoff with full jitter, up to `BACKOFF_MAX_MS`. The SDK sets the base for each kind of error. */
+const retryWithShortBackoff = (maxAttempts: number): StandardRetryStrategy => {
+  let baseMs = 0;
+  const backoff = {
+    setDelayBase: (ms: number) => {
+      baseMs = ms;
+    },
+    computeNextBackoffDelay: (retries: number) => Math.random() * Math.min(baseMs * 2 ** retries, BACKOFF_MAX_MS),
+  };
+  return new StandardRetryStrategy({ maxAttempts, backoff });
+};
+
 type Retries = Pick<DynamoDBClientConfig, 'maxAttempts' | 'retryMode' | 'retryStrategy'>;
 
 const retriesOf = (maxAttempts: number): Retries => {
   // The adaptive mode delays calls after throttling, and a tick must not wait for that.
-  if (!isPatient()) return { maxAttempts, retryMode: 'standard' };
+  if (!isPatient()) return { maxAttempts, retryMode: 'standard', retryStrategy: retryWithShortBackoff(maxAttempts) };
   // Left to itself, the SDK follows `AWS_MAX_ATTEMPTS` and `AWS_RETRY_MODE`.
   return maxAttempts > 1 ? {} : { retryStrategy: new RetryIfThrottled(DEFAULT_MAX_ATTEMPTS) };
 };

@@ -1,5 +1,6 @@
 /** What the controller sends to AWS after it was throttled. tools/bench/scripts/throttling.ts measures the effect. */
-import { expect, it } from 'vitest';
+import { DescribeTargetHealthCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { createInventory } from '../../../src/aws/inventory/inventory.ts';
 import { InventoryCache } from '../../../src/controller/inventory-cache.ts';
 import { observe } from '../../../src/controller/observe.ts';
@@ -13,6 +14,22 @@ import { stateWith } from '../../support/region/states.ts';
 
 const { clients, wire, answer } = useWire(goodAnswers);
 const SUSPECT = withGroupState(INITIAL_STATE, 'blue', { nodes: stateWith(1).sides.green.nodes });
+
+it.each([
+  ['throttling', xmlError('Throttling', 'Rate exceeded'), 500],
+  ['a server error', xmlError('ServiceUnavailable', 'Try again', 503), 50],
+])('limits the backoff after %s', async (_, error, longestMs) => {
+  const random = vi.spyOn(Math, 'random').mockReturnValue(1);
+  onTestFinished(() => random.mockRestore());
+  answer({ DescribeTargetHealth: [error, healthXml({})] });
+
+  const { $metadata } = await clients().retried.balancing.send(
+    new DescribeTargetHealthCommand({ TargetGroupArn: 'a' }),
+  );
+
+  // This is the delay that the SDK chose, not a measured time.
+  expect($metadata).toMatchObject({ attempts: 2, totalRetryDelay: longestMs });
+});
 
 it('leaves throttled target health unread for a while, except in a failover or a query, and still checks actions', async () => {
   let nowMs = 1_000_000;
