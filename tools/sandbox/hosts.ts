@@ -51,8 +51,13 @@ export const readHosts = async (context: SandboxContext, fleet: Fleet): Promise<
 
 /** An instance's console, which has the output of the boot script and of the member. It needs no agent. */
 export const readConsole = async ({ account }: SandboxContext, InstanceId: string): Promise<readonly string[]> => {
-  const sent = account.retried.ec2.send(new GetConsoleOutputCommand({ InstanceId, Latest: true }));
-  const read = await readingOf(call('ec2:GetConsoleOutput', sent));
+  const get = async (options: { Latest?: true }) => {
+    const sent = account.retried.ec2.send(new GetConsoleOutputCommand({ InstanceId, ...options }));
+    return await readingOf(call('ec2:GetConsoleOutput', sent));
+  };
+  const latest = await get({ Latest: true });
+  // EC2 keeps only the buffered output of a terminated instance.
+  const read = latest.ok && latest.value.Output ? latest : await get({});
   if (!read.ok) return [`not read: ${read.error}`];
   const text = stripVTControlCharacters(Buffer.from(read.value.Output ?? '', 'base64').toString());
   return text.split(/[\r\n]+/).filter((line) => line.trim() !== '');
