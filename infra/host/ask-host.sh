@@ -15,7 +15,8 @@
 # included. The word is omitted if the owner has no exact count.
 #
 # After an automatic restart, and with `failed`, `signal=N ended=T` or `status=N ended=T` says how and when the unit's main process
-# last ended, if the journal has that. T is in milliseconds since the epoch.
+# last ended, if the journal has that. T is in milliseconds since the epoch. `success ended=T` is an exit that the unit counts as
+# successful, such as status 0, or SIGTERM with SuccessExitStatus=143. systemd logs neither its signal nor its status.
 #
 # With Cluster, the answer is `config backups=N groups=TYPE`, `config second`, `config lite` or `config unread` (member-config.sh).
 # The first ends in `async` if a map has asynchronous backups, or else in `nostats` if a map has its statistics off.
@@ -27,16 +28,26 @@ if [ -z "${SSM_Port+x}" ]; then export SSM_Port="{{Port}}"; fi
 if [ -z "${SSM_Reached+x}" ]; then export SSM_Reached="{{Reached}}"; fi
 if [ -z "${SSM_Cluster+x}" ]; then export SSM_Cluster="{{Cluster}}"; fi
 
-# A restart resets the unit's ExecMain properties, so only the journal remembers the exit. The id is that of "Unit process exited".
+# A restart resets the unit's ExecMain properties, so only the journal remembers the exit. The ids are those of "Unit process
+# exited", "Unit succeeded" and "Unit failed". The result of a later run, which has another invocation id, supersedes an exit.
 last_exit() {
   [ "$owner" = unit ] && ! is_container_detached || return 0
-  timeout -s KILL 1 journalctl -qb -n 1 -o export _PID=1 "UNIT=$(unit_property Id)" COMMAND=ExecStart \
-    MESSAGE_ID=98e322203f7a4ed290d09fe03c09fe15 9>&- | awk -F= '
+  timeout -s KILL 1 journalctl -qb -n 20 -o export _PID=1 "UNIT=$(unit_property Id)" \
+    MESSAGE_ID={98e322203f7a4ed290d09fe03c09fe15,7ad2d189f7e94e70a38c781354912448,d9b373ed55a64feb8242e02dbe79a49c} 9>&- | awk -F= '
     /^__REALTIME_TIMESTAMP=[0-9]+$/ { at = substr($2, 1, length($2) - 3) }
+    /^INVOCATION_ID=/ { run = $0 }
+    /^MESSAGE_ID=7ad2d189/ { result = "success" }
+    /^MESSAGE_ID=d9b373ed/ { result = "failure" }
+    /^COMMAND=ExecStart$/ { is_main = 1 }
     /^EXIT_CODE=(killed|dumped)$/ { how = "signal" }
     /^EXIT_CODE=exited$/ { how = "status" }
     /^EXIT_STATUS=[0-9]+$/ { code = $2 }
-    END { if (at != "" && how != "" && code != "") printf " %s=%s ended=%s", how, code, at }'
+    /^$/ {
+      if (is_main && how != "" && code != "") { last = " " how "=" code " ended=" at; last_run = run }
+      else if (result != "" && run != last_run) { last = result == "success" ? " success ended=" at : ""; last_run = run }
+      at = run = result = is_main = how = code = ""
+    }
+    END { printf "%s", last }'
 } 2>/dev/null
 
 require_numbers Port

@@ -189,6 +189,22 @@ describe.skipIf(!isThorough || !canBoot)('the states of a unit on real systemd',
     await expectStarted();
   });
 
+  it('a successful exit is not reported as the crash before it', async () => {
+    await install(`${SLEEPS}\nRestart=always`);
+    await sh(`systemctl start api; ${CRASH}`);
+    await untilAnswer('running restarts=1');
+    expect((await run('ask-host')).lines.at(-1)).toContain(' signal=9 ended=');
+    await sh(CRASH.replace('KILL', 'TERM'));
+    await untilAnswer('running success restarts=2');
+  });
+
+  it('a crash is still reported once the start limit refuses a restart', async () => {
+    await install(`${SLEEPS}\nRestart=always\nStartLimitBurst=1\nStartLimitInterval=60`);
+    await sh(`systemctl start api; ${CRASH}`);
+    await untilAnswer('failed');
+    expect((await run('ask-host')).lines.at(-1)).toMatch(/^failed signal=9 ended=\d+$/);
+  });
+
   it('each crash is counted once, also while its restart is pending, until a restart is requested', async () => {
     await install(`${SLEEPS}\nRestart=always\nRestartSec=3`);
     await sh('systemctl start api');

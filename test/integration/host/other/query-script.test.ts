@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { globSync } from 'node:fs';
-import { chmod, readdir, writeFile } from 'node:fs/promises';
+import { chmod, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { countAs } from '../../../support/host/counters-file.ts';
@@ -76,6 +76,24 @@ describe('the host query', () => {
     expect(await host.run()).toMatchObject({ exitCode: 0, lastLine: expected, stderr: '' });
   });
 
+  const exited = (ending: string, command = 'ExecStart'): string =>
+    `MESSAGE_ID=98e322203f7a4ed290d09fe03c09fe15 COMMAND=${command} EXIT_CODE=${ending.replace(' ', ' EXIT_STATUS=')}`;
+  const SUCCEEDED = 'MESSAGE_ID=7ad2d189f7e94e70a38c781354912448';
+  const FAILED = 'MESSAGE_ID=d9b373ed55a64feb8242e02dbe79a49c';
+
+  /** Gives the lab's journalctl the entries of each run of the unit. The runs end a second apart. */
+  const journal = async (...runs: readonly (readonly string[])[]): Promise<void> => {
+    const file = join(host.root, 'journal');
+    const lines = runs.flatMap((entries, run) =>
+      entries.map(
+        (entry) => `__REALTIME_TIMESTAMP=170000000${run}123456 _PID=1 UNIT=a INVOCATION_ID=${run} ${entry}\n`,
+      ),
+    );
+    await writeFile(file, lines.join(''));
+    const program = (await readFile('lab/hosts/bin/journalctl', 'utf8')).replace('/run/init/journal', file);
+    await writeFile(join(host.root, 'bin/journalctl'), program, { mode: 0o755 });
+  };
+
   it.each([
     ['SubState=running NRestarts=1', 'killed 9', 'running signal=9 ended=1700000000123 restarts=1'],
     ['SubState=running NRestarts=1', 'dumped 6', 'running signal=6 ended=1700000000123 restarts=1'],
@@ -84,10 +102,25 @@ describe('the host query', () => {
     ['SubState=running NRestarts=0', 'killed 9', 'running restarts=0'],
     ['ActiveState=failed Result=watchdog', 'dumped 6', 'failed signal=6 ended=1700000000123'],
   ])('says how the last process ended unless its successor was requested: %s, %s', async (unit, ending, expected) => {
-    const [code, status] = ending.split(' ');
-    await systemctl(`printf '%s\\n' ${unit} ActiveState=active`);
-    const entry = `__REALTIME_TIMESTAMP=1700000000123456\nEXIT_CODE=${code}\nEXIT_STATUS=${status}\n`;
-    await writeFile(join(host.root, 'bin/journalctl'), `#!/bin/bash\necho '${entry}'\n`, { mode: 0o755 });
+    await systemctl(`printf '%s\\n' Id=a ${unit} ActiveState=active`);
+    await journal([exited(ending), FAILED]);
+    expect(await host.run()).toMatchObject({ exitCode: 0, lastLine: expected, stderr: '' });
+  });
+
+  const KILLED = [exited('killed 9'), FAILED];
+
+  it.each([
+    ['a successful exit', [[SUCCEEDED]], ' success ended=1700000000123'],
+    ['a successful exit after a kill', [KILLED, [SUCCEEDED]], ' success ended=1700000001123'],
+    ['a kill after a successful exit', [[SUCCEEDED], KILLED], ' signal=9 ended=1700000001123'],
+    ['a successful exit at the debug level', [[exited('exited 143'), SUCCEEDED]], ' status=143 ended=1700000000123'],
+    ['a kill, and then a refused start', [[...KILLED, FAILED]], ' signal=9 ended=1700000000123'],
+    ['a failure without an exit, after a kill', [KILLED, [FAILED]], ''],
+    ['a failure of another command, after a kill', [KILLED, [exited('exited 1', 'ExecStartPre'), FAILED]], ''],
+  ])('reports only the end of the latest run: %s', async (_, runs, ending) => {
+    await systemctl(`printf '%s\\n' Id=a NRestarts=2 ActiveState=active`);
+    await journal(...runs);
+    const expected = `running${ending} restarts=2`;
     expect(await host.run()).toMatchObject({ exitCode: 0, lastLine: expected, stderr: '' });
   });
 
