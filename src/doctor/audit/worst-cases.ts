@@ -6,7 +6,7 @@
  */
 
 import type { TargetHealthCheck } from '../../aws/inventory/target-group-settings.ts';
-import type { RecoverySettings } from './recovery-settings.ts';
+import { ASSUMED_SETTINGS, type RecoverySettings } from './recovery-settings.ts';
 
 export const FAULTS = {
   hangs: 'a member hangs',
@@ -66,6 +66,8 @@ const HOST_REPORT_S = 2 * DISPATCH_S + 2;
 const REREAD_S = 3;
 /** Time from an instance leaving until Auto Scaling launches the next: hjacobs/kube-aws-autoscaler issue 7. */
 const LAUNCH_S = 12;
+/** Time until Auto Scaling acts on a host that fails EC2's status checks, as the lab assumes it (lab/differences.md). */
+const STATUS_CHECK_S = 300;
 
 const HEALTH_CHECK = "the load balancer's health check";
 
@@ -187,7 +189,7 @@ const mayFailAllChecks = ({ checkDependsOnCluster, isCheckLocal }: RecoverySetti
  * to a member that only fails requests, because it keeps sending heartbeats. If all targets are unhealthy by then, the
  * load balancer sends requests to the hung member too, until the others have passed their checks again.
  */
-const byHazelcast = (recovery: RecoverySettings): RecoveryStages | null => {
+const byHazelcast = (recovery: RecoverySettings, fault: Fault): RecoveryStages | null => {
   const { heartbeatS, heartbeatIntervalS, check } = recovery;
   const dropped = [
     stage("Hazelcast's heartbeat timeout", heartbeatS),
@@ -195,15 +197,42 @@ const byHazelcast = (recovery: RecoverySettings): RecoveryStages | null => {
   ];
   const failsOpen = mayFailAllChecks(recovery) && lengthOf(dropped) > check.intervalS * (check.failures - 1);
   const healthyAgain = stage("the other members' return to healthy", check.intervalS * check.successes);
-  return longest(failsOpen ? [...dropped, healthyAgain] : dropped, byBalancer(recovery, 'hangs'));
+  const rerouted = shortest([byBalancer(recovery, fault), byAutoScaling(recovery, fault)]);
+  return recovery.members > 1 ? longest(failsOpen ? [...dropped, healthyAgain] : dropped, rerouted) : rerouted;
 };
 
+/** If no boot was observed, the group's grace period stands in, because it is meant to cover one. */
+const longestStartOf = ({ bootS, graceS }: RecoverySettings): number => bootS ?? (graceS || ASSUMED_SETTINGS.graceS);
+
+/** The stages from a launch or a restart until the member serves. */
+const untilServing = (recovery: RecoverySettings): RecoveryStages => [
+  stage("the member's start", longestStartOf(recovery)),
+  stage("the member's return to healthy", recovery.check.intervalS * recovery.check.successes),
+];
+
+/** With a grace period that is shorter than the boot, Auto Scaling replaces each new instance before its member has started. */
+const neverStarts = ({ usesElbChecks, bootS, graceS }: RecoverySettings): boolean =>
+  usesElbChecks && bootS !== null && graceS < bootS;
+
+/** Requests succeed once the instance is gone. If it ran the only member, they also wait for its replacement. */
 const byAutoScaling = (recovery: RecoverySettings, fault: Fault): RecoveryStages | null => {
+  const gone = untilTerminated(recovery, fault);
+  if (gone === null || recovery.members > 1) return gone;
+  if (neverStarts(recovery)) return null;
+  return [...gone, stage('the launch of a replacement', LAUNCH_S), ...untilServing(recovery)];
+};
+
+const untilTerminated = (recovery: RecoverySettings, fault: Fault): RecoveryStages | null => {
   const { check, deregistrationS, hookS, stopS, members, bootS, graceS } = recovery;
-  if (!recovery.usesElbChecks || !recovery.replaces) return null;
+  if (!recovery.replaces) return null;
+  const drained = [stage('the deregistration delay', deregistrationS), stage('the termination hook', hookS)];
+  if (!recovery.usesElbChecks) {
+    return fault === 'vanishes' ? [stage("EC2's status checks", STATUS_CHECK_S), ...drained] : null;
+  }
   // A member answers a check of its own state without its partition threads.
   if (fault === 'stuck' && !mayFailAllChecks(recovery)) return null;
   const noticed = slowest(check);
+  if (hasExited(fault)) return [stage(HEALTH_CHECK, noticed), ...drained];
   // If all targets fail the health check together, Auto Scaling replaces them one by one, and in the worst case all
   // healthy members first. In the lab, that prolongs a stall but not a lack of Metaspace (docs/benchmarks.md).
   const failAll = fault === 'metaspace' ? recovery.checkDependsOnCluster : mayFailAllChecks(recovery);
@@ -212,9 +241,8 @@ const byAutoScaling = (recovery: RecoverySettings, fault: Fault): RecoveryStages
   return [
     stage(HEALTH_CHECK, noticed),
     stage('healthy members that Auto Scaling replaces first', failAll ? (members - 1) * each : 0),
-    stage('the deregistration delay', deregistrationS),
-    stage('the termination hook', hookS),
-    stage("the unit's stop timeout", stopS),
+    ...drained,
+    stage("the unit's stop timeout", fault === 'vanishes' ? 0 : stopS),
   ];
 };
 
@@ -228,19 +256,28 @@ const isRestartCutShort = (recovery: RecoverySettings): boolean => {
   return bootS > check.intervalS * check.failures && !canQuorateAct(recovery);
 };
 
+/** Whether the member runs again without Quorate or a new instance, as when its unit or container engine restarts it. */
+const comesBackItself = (recovery: RecoverySettings, fault: Fault): boolean =>
+  fault === 'restarts' || (fault === 'dies' && recovery.restartsOnExit);
+
+const byRestart = (recovery: RecoverySettings, fault: Fault): RecoveryStages | null =>
+  comesBackItself(recovery, fault) && !isRestartCutShort({ ...recovery, bootS: longestStartOf(recovery) })
+    ? untilServing(recovery)
+    : null;
+
 const fastestPath = (recovery: RecoverySettings, fault: Fault): RecoveryStages | null => {
   switch (fault) {
     case 'dies':
     case 'restarts':
-      return shortest([byQuorate(recovery, fault), byBalancer(recovery, fault)]);
+      return shortest([byQuorate, byBalancer, byRestart, byAutoScaling].map((path) => path(recovery, fault)));
     case 'stuck':
       return shortest([byQuorate(recovery, fault), byAutoScaling(recovery, fault)]);
     case 'hangs':
     case 'spins':
-      return shortest([byQuorate(recovery, fault), byAutoScaling(recovery, fault), byHazelcast(recovery)]);
+      return shortest([byQuorate(recovery, fault), byAutoScaling(recovery, fault), byHazelcast(recovery, fault)]);
     case 'vanishes':
-      // Terminating an unreachable host closes no connections, so Auto Scaling does not help the other members.
-      return shortest([byQuorate(recovery, fault), byHazelcast(recovery)]);
+      // Terminating an unreachable host closes no connections, so the other members still wait for the heartbeat timeout.
+      return shortest([byQuorate(recovery, fault), byHazelcast(recovery, fault)]);
     case 'metaspace':
       return outOfMetaspace(recovery);
   }
@@ -263,7 +300,7 @@ const outOfMetaspace = (recovery: RecoverySettings): RecoveryStages | null => {
   const path = fastestPath(recovery, fault);
   if (fault === 'vanishes' || recovery.heapDumpS === 0) return path;
   const dumped = path && [stage('the heap dump', recovery.heapDumpS), ...path];
-  return shortest([dumped, whileFailing, byHazelcast(recovery)]);
+  return shortest([dumped, whileFailing, byHazelcast(recovery, 'hangs')]);
 };
 
 export const worstCase = (recovery: RecoverySettings, fault: Fault): WorstCase => {
@@ -283,9 +320,6 @@ export const worstCase = (recovery: RecoverySettings, fault: Fault): WorstCase =
 /** What becomes of the failed member. `left`: nothing, until an operator acts. */
 export type MemberOutcome = 'restarted' | 'replaced' | 'left';
 
-const comesBackItself = (recovery: RecoverySettings, fault: Fault): boolean =>
-  fault === 'restarts' || (fault === 'dies' && recovery.restartsOnExit);
-
 export const memberOutcome = (recovery: RecoverySettings, fault: Fault): MemberOutcome => {
   if (comesBackItself(recovery, fault) && !isRestartCutShort(recovery)) return 'restarted';
   const isEvicted = byQuorate(recovery, fault) !== null;
@@ -295,7 +329,8 @@ export const memberOutcome = (recovery: RecoverySettings, fault: Fault): MemberO
 };
 
 const recoveredAfter = (recovery: RecoverySettings, fault: Fault, relievedS: number): number | null => {
-  const { usesElbChecks, bootS, graceS, check, deregistrationS, hookS } = recovery;
+  const { members, bootS, check, deregistrationS, hookS } = recovery;
+  if (members <= 1) return relievedS;
   const outcome = memberOutcome(recovery, fault);
   // The boot of an instance is the only start that is measured, and no restart takes longer.
   const startedS = (bootS ?? 0) + check.intervalS * check.successes;
@@ -303,10 +338,7 @@ const recoveredAfter = (recovery: RecoverySettings, fault: Fault, relievedS: num
     // Quorate starts the member once the host has confirmed the kill.
     return comesBackItself(recovery, fault) ? Math.max(relievedS, startedS) : relievedS + 2 * DISPATCH_S + startedS;
   }
-  // If the health check grace period is shorter than the boot time, Auto Scaling replaces each new instance before its
-  // member has started, so the fleet never recovers.
-  const neverStarts = usesElbChecks && bootS !== null && graceS < bootS;
-  if (neverStarts || outcome === 'left') return null;
+  if (neverStarts(recovery) || outcome === 'left') return null;
   const isDrainedFirst = hasExited(fault) && byQuorate(recovery, fault) === null;
   const goneS = isDrainedFirst ? slowest(check) + deregistrationS + hookS : relievedS;
   return goneS + LAUNCH_S + startedS;

@@ -99,6 +99,12 @@ it.each([
   expect(fit).toMatchObject({ verdict, limits: limits.map((words) => expect.stringContaining(words)) });
 });
 
+it('counts on systemd or Auto Scaling to bring a single member back', () => {
+  const { outlook } = lookAt(read(GOOD), { instances: GROUP.instances.slice(0, 1), checkTypes: ['ELB'] });
+
+  expect(outlook?.outages.filter(({ today }) => typeof today !== 'number')).toEqual([]);
+});
+
 it('credits Quorate alone only with what the tuning of the benchmark does not end', () => {
   const { fit } = lookAt(read(UNTUNED));
 

@@ -70,6 +70,36 @@ describe('the worst case', () => {
     expect(worstCase(withoutQuorate({ ...ELB, isCheckLocal: true }), 'stuck').relievedS).toBeNull();
   });
 
+  describe('if the load balancer cannot route around the member', () => {
+    const SINGLE = { ...ASSUMED_SETTINGS, members: 1, bootS: 20 };
+    const FAILS_OPEN = withoutQuorate({ ...SINGLE, members: 3, minimumHealthy: 3 });
+    const REPLACED = { usesElbChecks: true, restartsOnExit: false };
+
+    // A start takes 20 + 20 s, a failed check 35 s, the deregistration 30 s, a stop 90 s, and a launch 12 s.
+    it.each([
+      ['dies', {}, 40, 40],
+      ['restarts', { restartsOnExit: false }, 40, 40],
+      ['metaspace', {}, 40, 40],
+      ['dies', { bootS: null, graceS: 120 }, 140, 140],
+      ['dies', { bootS: null, graceS: 0 }, 320, 320],
+      ['dies', REPLACED, 117, 65],
+      ['dies', { usesElbChecks: true, bootS: 60 }, 157, 65],
+      ['dies', { usesElbChecks: true, bootS: null, graceS: 120 }, 217, 65],
+      ['hangs', REPLACED, 207, 155],
+      ['vanishes', REPLACED, 117, 65],
+      ['vanishes', { ...REPLACED, heartbeatS: 300 }, 117, 305],
+      ['vanishes', {}, 382, 330],
+      ['dies', { ...REPLACED, graceS: 10 }, null, 65],
+      ['dies', { ...REPLACED, replaces: false }, null, null],
+      ['dies', { restartsOnExit: false }, null, null],
+      ['vanishes', { replaces: false }, null, null],
+      ['hangs', {}, null, null],
+    ] as const)('ends with a restart or a replacement, if there is one: %s, %j', (fault, more, singleS, failsOpenS) => {
+      expect(worstCase({ ...SINGLE, ...more }, fault)).toMatchObject({ relievedS: singleS, wholeS: singleS });
+      expect(worstCase({ ...FAILS_OPEN, ...more }, fault).relievedS).toBe(failsOpenS);
+    });
+  });
+
   it('has no end when nothing ends it', () => {
     const never = { noticedS: null, relievedS: null, wholeS: null, weakest: null };
     expect(worstCase({ ...ASSUMED_SETTINGS, detectsStuck: false }, 'stuck')).toEqual(never);
