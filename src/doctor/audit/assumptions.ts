@@ -39,7 +39,7 @@ const ASSUMPTIONS: readonly Assumption[] = [
   {
     what: 'the configuration file is in effect',
     why: 'the member did not report its configuration, and code, HZ_* variables or -Dhz.* flags override the file',
-    settings: ['heartbeatS', 'backups', 'isZoneAware', 'mergesWrites', 'stopsGracefully'],
+    settings: ['heartbeatS', 'backups', 'isZoneAware', 'mergesMissingKeys', 'stopsGracefully'],
     // Of a YAML file, the host prints only the maps.
     isMadeOn: ({ settings: { configuration }, maps }) =>
       configuration === undefined ? maps.length > 0 : configuration === 'file',

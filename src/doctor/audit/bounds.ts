@@ -28,7 +28,7 @@ const WORST_SETTINGS: Partial<RecoverySettings> = {
   heartbeatS: UNLIMITED,
   backups: 0,
   isZoneAware: false,
-  mergesWrites: false,
+  mergesMissingKeys: false,
   stopsGracefully: false,
   limitsMetaspace: false,
   exitsOnOutOfMemory: false,

@@ -256,9 +256,11 @@ export const RULES: readonly AuditRule[] = [
   },
   {
     name: 'merge policy',
-    action: 'Keep the writes of both sides when a split-brain heals',
-    of: 'mergesWrites',
-    remedy: 'set merge-policy to PutIfAbsentMergePolicy, which is the default, and restart the members one at a time',
+    action: 'Restore missing entries when a split-brain heals',
+    of: 'mergesMissingKeys',
+    remedy:
+      "set merge-policy to PutIfAbsentMergePolicy, which is the default, and restart the members one at a time. It adds only the keys that the larger side lacks, and discards the smaller side's other changes, even if that side served the users",
+    price: { risk: 'a merge brings back deleted keys, such as sessions that were logged out' },
     snippet: () => inEveryMap('<merge-policy>PutIfAbsentMergePolicy</merge-policy>'),
     source: `${HAZELCAST}/network-partitioning/split-brain-recovery`,
   },

@@ -326,7 +326,7 @@ const memberSettings = (hosts: readonly HostFacts[], { sessions, member }: Fleet
       },
     }),
     fleetFlag(
-      'mergesWrites',
+      'mergesMissingKeys',
       hosts,
       (host) => !mapsOn(host).some(discards) && (isWhole(host) || UNKNOWN),
       () => `merge-policy is DiscardMergePolicy for ${listed(mapsWhere(discards))}`,

@@ -68,8 +68,8 @@ export interface RecoverySettings {
   readonly backups: number;
   /** An entry's copies are in different zones. */
   readonly isZoneAware: boolean;
-  /** After a split-brain, writes to the minority partition are merged. */
-  readonly mergesWrites: boolean;
+  /** After a split-brain, the merging side adds the keys that the other side lacks. Its other changes may be discarded. */
+  readonly mergesMissingKeys: boolean;
   /** No session map has a size limit for each member, which the others could exceed when one leaves. */
   readonly keepsCapacity: boolean;
   /** A member migrates its data before it stops. */
@@ -173,7 +173,7 @@ export const ASSUMED_SETTINGS: RecoverySettings = {
   heartbeatIntervalS: 5,
   backups: 1,
   isZoneAware: true,
-  mergesWrites: true,
+  mergesMissingKeys: true,
   keepsCapacity: true,
   stopsGracefully: true,
   protectedMembers: 0,

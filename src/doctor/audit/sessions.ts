@@ -56,7 +56,7 @@ export const lossesOf = (recovery: RecoverySettings): readonly SessionLoss[] => 
     { when: 'the group is scaled in', share: handsDataOver(recovery) ? 0 : lost(surplus, largest) },
     {
       when: 'a split heals',
-      share: recovery.mergesWrites ? 0 : Math.floor((members - 1) / 2) / members,
+      share: recovery.mergesMissingKeys ? 0 : Math.floor((members - 1) / 2) / members,
     },
     { when: 'the warm pool is stopped', share: pooled > 0 ? lost(pooled, members + pooled) : 0 },
     { when: 'a refresh replaces a batch', share: batchLossOf(recovery) },

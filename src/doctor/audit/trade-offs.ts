@@ -60,7 +60,7 @@ const priceOfBackups = (before: RecoverySettings, after: RecoverySettings): Part
 const READ_AT_START: readonly (keyof RecoverySettings)[] = [
   'heartbeatS',
   'backups',
-  'mergesWrites',
+  'mergesMissingKeys',
   'keepsCapacity',
   'stopsGracefully',
   'protectedMembers',

@@ -59,7 +59,7 @@ const UNREADABLE: readonly (readonly [keyof RecoverySettings, string, string])[]
   ['backups', 'a placeholder in one map', GOOD.replace('done', 'map=carts ? 0\ndone')],
   ['backups', 'imports', withImports(GOOD)],
   ['backups', 'no configuration', NO_CONFIGURATION],
-  ['mergesWrites', 'a placeholder', GOOD.replace('PutIfAbsentMergePolicy', '?')],
+  ['mergesMissingKeys', 'a placeholder', GOOD.replace('PutIfAbsentMergePolicy', '?')],
   ['isZoneAware', 'a placeholder', GOOD.replace('ZONE_AWARE', '?')],
   ['isZoneAware', 'imports', withImports(GOOD.replace('zones=ZONE_AWARE\n', ''))],
   ['stopsGracefully', 'a placeholder', GOOD.replace('GRACEFUL', '?')],

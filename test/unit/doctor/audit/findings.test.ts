@@ -305,6 +305,15 @@ it("reports in seconds what the incident's own settings cost", () => {
   expect(costs['check that asks the cluster']?.[0]?.seconds).toBeGreaterThan(60);
 });
 
+it('says what the default merge policy discards and brings back', () => {
+  const [finding] = auditOf({ ...GOOD_FACTS, ...PLANTED['merge policy'] }).findings;
+  expect(finding).toMatchObject({
+    action: expect.not.stringContaining('both sides'),
+    remedy: expect.stringContaining("discards the smaller side's other changes"),
+    price: { risk: expect.stringContaining('brings back deleted keys') },
+  });
+});
+
 it('judges nothing that it could not read, and names it', () => {
   const error = 'AWS denied autoscaling:DescribeLifecycleHooks (AccessDenied): allow that action';
   const { findings, unread } = auditOf({
