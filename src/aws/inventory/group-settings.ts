@@ -25,7 +25,7 @@ export interface GroupSettings {
   readonly checkTypes: readonly string[];
   readonly graceS: number;
   /** The percentages of an instance refresh that does not specify its own. */
-  readonly healthyPercentages: HealthyPercentages;
+  readonly healthyPercentages: HealthyPercentages | null;
   /** New instances are protected from scale-in. */
   readonly protectsNew: boolean;
   readonly suspended: readonly string[];

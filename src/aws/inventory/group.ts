@@ -56,7 +56,7 @@ export interface Group {
   /** The instance warm-up, in seconds, that an instance refresh uses if the refresh does not specify its own. */
   readonly warmupS: number;
   /** The percentages of an instance refresh that does not specify its own. */
-  readonly healthyPercentages: HealthyPercentages;
+  readonly healthyPercentages: HealthyPercentages | null;
   /**
    * One entry for each of `Launch` and `Terminate` that is suspended. Such a suspension indicates that a person or
    * another program is changing the group, so Quorate must not interfere.

@@ -71,7 +71,7 @@ interface RefreshContext {
   /** The group's instance warm-up in seconds, which applies if the instance refresh specifies none. */
   readonly warmupS: number;
   readonly desired: number;
-  readonly healthyPercentages: HealthyPercentages;
+  readonly healthyPercentages: HealthyPercentages | null;
   readonly readAtMs: number;
 }
 

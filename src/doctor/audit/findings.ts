@@ -306,11 +306,11 @@ export const RULES: readonly AuditRule[] = [
     right: (recovery) => (batchLossOf(recovery) > 0 ? { healthyPercentages: oneAtATime(recovery.largest) } : {}),
     remedy:
       "narrow the healthy percentages of the group's instance maintenance policy, and of any refresh that sets its own",
-    commands: ({ healthyPercentages }, names) => [
+    commands: ({ largest }, names) => [
       scaling(
         'update-auto-scaling-group',
         names,
-        shell`--instance-maintenance-policy ${describePercentages(healthyPercentages)}`,
+        shell`--instance-maintenance-policy ${describePercentages(oneAtATime(largest))}`,
       ),
     ],
     price: { risk: 'a refresh takes longer' },

@@ -2,7 +2,7 @@
  * The settings, from Hazelcast to the fleets file, that determine how long a fault affects users and how many sessions
  * it costs. Each has the value of the worst member, host or target group. Times are in seconds.
  */
-import { DEFAULT_PERCENTAGES, type HealthyPercentages } from '../../aws/inventory/refresh-batch.ts';
+import type { HealthyPercentages } from '../../aws/inventory/refresh-batch.ts';
 import type { TargetHealthCheck } from '../../aws/inventory/target-group-settings.ts';
 import { DEFAULT_POLICY, type Policy } from '../../core/policy.ts';
 
@@ -18,8 +18,8 @@ export interface RecoverySettings {
   readonly largest: number;
   /** No scheduled action shrinks the group to a single member. */
   readonly keepsPeers: boolean;
-  /** The percentages of an instance refresh that does not specify its own. */
-  readonly healthyPercentages: HealthyPercentages;
+  /** The percentages of an instance refresh that does not specify its own. `null`: the account's defaults. */
+  readonly healthyPercentages: HealthyPercentages | null;
   /** How many members a scale-in from the largest size can terminate at once. */
   readonly surplus: number;
   /**
@@ -156,7 +156,7 @@ export const ASSUMED_SETTINGS: RecoverySettings = {
   smallest: 3,
   largest: 3,
   keepsPeers: true,
-  healthyPercentages: DEFAULT_PERCENTAGES,
+  healthyPercentages: null,
   surplus: 0,
   bootS: null,
   policy: DEFAULT_POLICY,

@@ -2,9 +2,7 @@
  * Derives the recovery settings and their descriptions from the facts. Each setting has the value of the worst host or
  * target group.
  */
-import { isDeepStrictEqual } from 'node:util';
 import { REQUIRED_PROCESSES } from '../../aws/inventory/group-settings.ts';
-import { DEFAULT_PERCENTAGES } from '../../aws/inventory/refresh-batch.ts';
 import { formatDuration } from '../../config/duration.ts';
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { seconds } from '../../core/seconds.ts';
@@ -219,9 +217,10 @@ const rangeSettings = (group: GroupFacts, schedule: AuditFacts['schedule']): Set
       surplus: Math.max(0, Math.min(largest - smallest, unprotected)),
     },
     // What AWS's default percentages lose is reported with the shutdown policy.
-    descriptions: isDeepStrictEqual(healthyPercentages, DEFAULT_PERCENTAGES)
-      ? {}
-      : { healthyPercentages: `the instance maintenance policy is ${describePercentages(healthyPercentages)}` },
+    descriptions:
+      healthyPercentages === null
+        ? {}
+        : { healthyPercentages: `the instance maintenance policy is ${describePercentages(healthyPercentages)}` },
     partlyRead: schedule.ok ? [] : ['largest', 'surplus'],
   };
 };

@@ -27,7 +27,7 @@ export const sizesIn = ({ smallest, largest }: SizeRange): readonly number[] => 
 
 export const batchesIn = (
   range: SizeRange,
-  percentages: HealthyPercentages,
+  percentages: HealthyPercentages | null,
 ): readonly (RefreshBatch & { readonly of: number })[] =>
   sizesIn(range).map((of) => ({ ...batchOf(of, percentages), of }));
 

@@ -88,7 +88,8 @@ const batchWarnings = (
   if (batch === undefined) return [];
   const policy = `set the instance maintenance policy to ${describePercentages(oneAtATime(range.largest))}`;
   const fix = batch.staying === 0 ? policy : `make sure that members shut down gracefully, or ${policy}`;
-  const detail = `an instance refresh may replace ${batch.size} of ${batch.of} members at once, and with them every copy of a session`;
+  const basis = group.healthyPercentages === null ? ' (assuming the account setting launchBeforeTerminate)' : '';
+  const detail = `an instance refresh may replace ${batch.size} of ${batch.of} members at once${basis}, and with them every copy of a session`;
   return [warning('refresh-batches', `${detail}: ${fix}`)];
 };
 

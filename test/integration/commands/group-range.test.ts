@@ -90,6 +90,12 @@ describe('the audit', () => {
       ['split-brain protection'],
     ],
     ['batches of two', { policy: [33, 100] }, ABRUPT, ['shutdown policy', 'large refresh batches']],
+    [
+      'launches before terminations',
+      { max: 11, policy: [100, 110] },
+      ABRUPT,
+      ['shutdown policy', 'large refresh batches'],
+    ],
     ['a batch of all', { policy: [0, 100] }, GOOD_HOST, ['large refresh batches']],
     ['a short stop timeout', { min: 1, max: 6 }, stoppedAfter('10s'), ['short stop timeout']],
     ['a container that is killed at once', { max: 6 }, stoppedAfter('0s'), ['short stop timeout']],
@@ -134,7 +140,6 @@ it('doctor says that two zones give one backup, and what to do', async () => {
 });
 
 it.each<[Group, Partial<MemberSettings> | null, string[]]>([
-  [{ max: 19 }, {}, []],
   [{ min: 2 }, {}, []],
   [{ min: 1 }, {}, ['warning minimum-size']],
   [{ action: { MinSize: 1 } }, {}, ['warning minimum-size']],
@@ -142,6 +147,9 @@ it.each<[Group, Partial<MemberSettings> | null, string[]]>([
   [{ action: END }, {}, ['warning scheduled-stop']],
   [{ action: { MaxSize: 300 } }, { isGraceful: true }, ['warning maximum-size']],
   [{ action: 'denied', min: 1 }, {}, ['could-not-check scheduled-size', 'warning minimum-size']],
+  [{ max: 10 }, {}, []],
+  [{ max: 11 }, {}, ['warning refresh-batches']],
+  [{ max: 19, policy: [90, 100] }, {}, []],
   [{ max: 20 }, {}, ['warning refresh-batches']],
   [{ max: 20 }, null, ['warning refresh-batches']],
   [{ max: 20 }, { backups: 2 }, []],

@@ -1,5 +1,6 @@
 /** Audit facts of a correctly configured fleet. Tests change one setting at a time. */
 
+import type { HealthyPercentages } from '../../../src/aws/inventory/refresh-batch.ts';
 import { DEFAULT_POLICY } from '../../../src/core/policy.ts';
 import type { AuditFacts, HostFacts } from '../../../src/doctor/audit/facts.ts';
 import { readHostText } from '../../../src/doctor/audit/host-text.ts';
@@ -50,7 +51,7 @@ export const GROUP = {
   min: 3,
   max: 3,
   protectsNew: false,
-  healthyPercentages: { min: 90, max: 100 },
+  healthyPercentages: null as HealthyPercentages | null,
   checkTypes: ['EC2', 'ELB'],
   graceS: 300,
   suspended: [] as readonly string[],

@@ -70,6 +70,19 @@ describe('the active instance refresh', () => {
     expect((await reader()()).refresh?.batch).toEqual(batch);
   });
 
+  it.each([
+    [10, '', undefined],
+    [11, '', { size: 2, staying: 11 }],
+    [20, '', { size: 2, staying: 18 }],
+    [11, '<Preferences><MinHealthyPercentage>90</MinHealthyPercentage></Preferences>', undefined],
+  ])(
+    'of %i instances allows for launchBeforeTerminate unless it has percentages: "%s"',
+    async (desired, preferences, batch) => {
+      answer({ DescribeInstanceRefreshes: refreshXml(preferences), DescribeAutoScalingGroups: groupXml({ desired }) });
+      expect((await reader()()).refresh?.batch).toEqual(batch);
+    },
+  );
+
   it('tells when its rollback began, and that it replaces root volumes', async () => {
     const rollback = '<RollbackDetails><RollbackStartTime>2026-11-23T09:59:00Z</RollbackStartTime></RollbackDetails>';
     const more = `${rollback}<Strategy>ReplaceRootVolume</Strategy>`;
