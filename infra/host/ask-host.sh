@@ -11,6 +11,8 @@
 #   inactive unstarted  the host has finished its boot, and its unit has not run in this boot
 #   unknown             no owner knows its state or responds, its unit is active without a process, or the host shuts down
 #
+# port=N follows `running` if the member's unit or container listens there, and not on Port.
+#
 # restarts=N says how often the owner has restarted the member by itself since the last requested start. A pending restart is
 # included. The word is omitted if the owner has no exact count.
 #
@@ -54,6 +56,7 @@ require_numbers Port
 require_unit
 refuse_other_host
 
+asked_port=$SSM_Port
 recall_port
 find_member
 if [ "$SSM_Cluster" != - ]; then
@@ -83,4 +86,6 @@ for pid in $(printf '%s\n' $pids | sort -un); do
 done
 set -- $listeners $pids $unit_main
 if [ $# -gt 0 ] && age=$(age_ms "$1"); then memory="$memory age=$((age / 1000))"; fi
-finish 0 "running$memory$restarts${state#running}"
+moved=
+if [ "$SSM_Port" != "$asked_port" ] && [ -n "$listeners" ] && is_own_listener; then moved=" port=$SSM_Port"; fi
+finish 0 "running$memory$restarts$moved${state#running}"

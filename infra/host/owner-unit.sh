@@ -54,6 +54,13 @@ is_in_unit() { # pid
   return 1
 }
 
+# A member that a person or a script has started is in no service, or in a shared one.
+is_in_other_service() { # pid
+  local name
+  name=$(sed -n 's|.*/\([^/]*\.service\)$|\1|p' "/proc/$1/cgroup" | tail -n 1)
+  [ -n "$name" ] && ! grep -qF "/$name" "/proc/$unit_main/cgroup" && ! SSM_Service=$name unit_main= is_shared_unit
+} 2>/dev/null
+
 unit_runs_member() {
   case $unit_problem in '' | 'cannot be read'*) ;; *) return 1 ;; esac
   local each

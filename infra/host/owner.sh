@@ -19,11 +19,13 @@ is_graceful_exit() { [ "$1" = 130 ] || [ "$1" = 143 ]; }
 # Hazelcast takes the next free port, and the probers try as many (src/config/member-port.ts).
 member_ports=8
 
+listening_ports() { ss -ltn | awk '{ sub(/.*:/, "", $4); print $4 + 0 }' | sort -un; }
+
 # For callers that know only member.port: sets SSM_Port to the port in Hazelcast's range on which a JVM listens.
 locate_port() {
   local first=$((10#$SSM_Port)) each found=
   if has_recorded_higher_port && [ "$(start_ticks "$was_pid")" = "$was_ticks" ]; then SSM_Port=$was_port && return 0; fi
-  for each in $(ss -ltn | awk '{ sub(/.*:/, "", $4); print $4 + 0 }' | sort -un); do
+  for each in $(listening_ports); do
     [ "$each" -ge "$first" ] && [ "$each" -lt "$((first + member_ports))" ] || continue
     find_listeners "$each" && has_jvm $listeners || continue
     [ "$each" != "$first" ] || return 0
@@ -36,10 +38,56 @@ locate_port() {
 
 # Sets `owner` (empty if nothing was found), `listeners`, and `pids`: the listeners and the owner's main process. If the member
 # may run but cannot be identified, `unseen` says why.
+#
+# Another application on this host may have a Hazelcast of its own. A process that ran beside the member is never taken for it:
+# SSM_Port then changes to the port of the member's own unit or container. It does so too if nothing listens there.
 find_member() {
+  local port
+  read_unit
+  find_port_owner
+  if [ -n "$listeners" ] && is_own_listener; then return 0; fi
+  if port=$(own_port) && is_better_port "$port"; then
+    SSM_Port=$port && find_port_owner
+  elif ! ran_beside_member; then
+    return 0
+  elif [ "$was_owner" = process ]; then
+    unseen="port $SSM_Port belongs to pid $(echo $listeners), which ran beside the member of port $was_port"
+  else
+    SSM_Port=$was_port && find_port_owner
+  fi
+}
+
+is_own_listener() {
+  unit_runs_member || { [ -n "$container" ] && read_record && [ "$container" = "$was_container" ]; }
+} 2>/dev/null
+
+# Prints the lowest other port within Hazelcast's range on which a JVM of the member's unit or container listens.
+own_port() {
+  local each asked=$((10#$SSM_Port))
+  for each in $(listening_ports); do
+    ((each != asked && each > asked - member_ports && each < asked + member_ports)) || continue
+    if find_listeners "$each" && has_jvm $listeners && is_own_listener; then echo "$each" && return 0; fi
+  done
+  return 1
+}
+
+# A member outside its unit keeps its place, although the unit may have started a second one beside it.
+is_better_port() ( # the unit's or container's port
+  if [ -n "$listeners" ]; then ran_beside_member || is_in_other_service $listeners; return; fi
+  SSM_Port=$1 && find_listeners "$1" && ! ran_beside_member
+)
+
+ran_beside_member() {
+  local each
+  [ -n "$listeners" ] && read_record && [ "$was_port" != "$SSM_Port" ] || return 1
+  for each in $listeners; do
+    if [ "$each" = "$was_pid" ] || is_successor "$each"; then return 1; fi
+  done
+} 2>/dev/null
+
+find_port_owner() {
   local each
   owner= pids= unseen= is_contained=
-  read_unit
   find_listeners "$SSM_Port" || unseen="something listens on port $SSM_Port and its process cannot be seen"
   for each in $listeners; do shares_namespace "$each" pid || is_contained=yes; done
   if [ -z "$listeners$container" ]; then

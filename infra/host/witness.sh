@@ -114,14 +114,15 @@ require_idle_until() { # ms since the epoch
 
 # Returns at IfSilentAt, with the lock taken. Everything slow comes before the last wait, so that the signal follows at once.
 witness() {
-  local arrived_ms at_ms cpu_before capture_ms
+  local arrived_ms at_ms cpu_before capture_ms probed_port
   arrived_ms=$(now_ms)
   check_fence "$SSM_InstanceId"
   require_sight
   recall_port
   begin_probe
+  probed_port=$SSM_Port
   find_member
-  [ -n "$listeners" ] && [ -z "$unseen" ] || spare 'it has ended, or its process cannot be told'
+  [ -n "$listeners" ] && [ -z "$unseen" ] && [ "$SSM_Port" = "$probed_port" ] || spare 'it has ended, or its process cannot be told'
   find_deadline "$arrived_ms"
   [ "$((at_ms - arrived_ms))" -le "$longest_wait_ms" ] || finish 10 'refused: IfSilentAt is too far ahead'
   read_cpu

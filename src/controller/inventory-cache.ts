@@ -10,6 +10,7 @@ import type { Fallible } from '../core/model/observed/fallible.ts';
 import type { Address, GroupColor, InstanceId, InstanceRef } from '../core/model/observed/identity.ts';
 import type { Inventory } from '../core/model/observed/inventory.ts';
 import type { ExtraProbes, Round } from '../core/model/observed/probes.ts';
+import type { State } from '../core/model/state.ts';
 import type { GroupState } from '../core/model/stored/group.ts';
 import type { Policy } from '../core/policy.ts';
 import { toEvaluatedRound } from '../prober/evaluate/results.ts';
@@ -46,6 +47,7 @@ interface ProbeOptions {
   readonly questions: ExtraProbes;
   /** What is already known about the members of the probed group. */
   readonly before: Pick<GroupState, 'nodes' | 'lastTickMs'>;
+  readonly hosts?: State['asked'];
 }
 
 interface GroupToRead {
@@ -115,12 +117,12 @@ export class InventoryCache {
     { fleet, deps, isSingleLook = false }: ObserveContext,
     side: GroupColor,
     nodes: readonly InstanceRef[],
-    { before, ...probeOptions }: ProbeOptions,
+    { before, hosts, ...probeOptions }: ProbeOptions,
   ): Promise<readonly Round[]> {
     // A prober that reaches no member uses these addresses to test its own connectivity.
     const balancerAddresses = this.balancerAddresses() ?? [];
     const nowMs = deps.clock.nowMs();
-    const known = knownOf(before, nowMs);
+    const known = knownOf(before, nowMs, hosts);
     const request = { fleet, side, nodes, balancerAddresses, ...probeOptions };
     const lastRoundMs = this.#lookedAtMs.get(side) ?? before.lastTickMs;
     if (!probeOptions.questions.isLast) this.#lookedAtMs.set(side, nowMs);

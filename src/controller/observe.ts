@@ -73,6 +73,7 @@ export const observe = async (context: ObserveContext, stored: State): Promise<O
       probeDeadlineMs,
       questions,
       before: activeGroupState(state),
+      hosts: state.asked,
     }),
     readCommands(context, state),
     reader === null || other === null

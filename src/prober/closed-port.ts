@@ -1,7 +1,8 @@
 /**
  * Detects members that are running but whose port may be blocked for the probers only. This happens when a security
  * group omits the configured port, or allows only that port while a member had to take the next free one. Such a member
- * is recognised by other evidence: its peers list it, with its port, or its application responds.
+ * is recognised by other evidence: its peers list it, with its port, or its application responds. A member of another
+ * cluster may even respond in its place.
  *
  * If member lists use other addresses than EC2 reports, a member is looked up by the address under which its last
  * process listed itself.
@@ -21,22 +22,27 @@ export const withClosedPorts = (
   { member: { port: configuredPort }, application, nodes, known = {} }: PortCheckContext,
   responsesByMember: ResponsesByMember,
 ): ResponsesByMember => {
-  if (Object.values(responsesByMember).every(isAnswering)) return responsesByMember;
-  const lists = Object.values(responsesByMember).flatMap((responses) => listedPortsIn(responses, configuredPort) ?? []);
+  const all = Object.values(responsesByMember);
+  if (all.every(isAnswering) && new Set(all.map((each) => uuidsIn(each)[0])).size <= 1) return responsesByMember;
+  const lists = all.flatMap((responses) => listedPortsIn(responses, configuredPort) ?? []);
   const listedPortsAt = (name: string) => lists.flatMap((list) => list.get(name) ?? []);
   // Groups the instances by the host name under which each last listed itself. A name that two instances share
   // identifies neither, and is not used below.
   const names = Map.groupBy(nodes, ({ instanceId }) => known[instanceId]?.listedAs ?? '');
   const closedPortOf = (responses: ProbeResponses, { instanceId, address }: InstanceRef): ProbeResponses['shut'] => {
-    if (isAnswering(responses)) return undefined;
     const probedPort = responses.port ?? configuredPort;
     const name = known[instanceId]?.listedAs ?? '';
-    const byAddress = listedPortsAt(address).map(({ port }): ListedPort => ({ port }));
+    const byAddress = listedPortsAt(address);
     const byName = names.get(name)?.length === 1 ? listedPortsAt(name) : [];
     const others = [...byAddress, ...byName].filter(({ port }) => port !== probedPort);
     const [other] = others;
-    // At least half of the member lists must show another port, because a single list may be stale or wrong.
-    if (other !== undefined && 2 * others.length >= lists.length) return { ...other, by: 'peers' };
+    // At least half of the member lists must show another port, because a single list may be stale or wrong. A process
+    // that responds is outvoted only by most lists, and only if it is in another cluster than the listed member.
+    const isOutvoted = isAnswering(responses)
+      ? 2 * others.length > lists.length && !uuidsIn(responses).includes(other?.uuid ?? '')
+      : 2 * others.length >= lists.length;
+    if (other !== undefined && isOutvoted)
+      return { ...(byAddress.includes(other) ? { port: other.port } : other), by: 'peers' };
     return application !== null && cannotConnect(responses) && isApplicationResponding(responses)
       ? { port: probedPort, by: 'application' }
       : undefined;
@@ -64,6 +70,12 @@ const listedPortsIn = (responses: ProbeResponses, configuredPort: number): Reado
     ...members.map(({ address, uuid }) => [address, { port: ports[address] ?? calledPort, uuid }] as const),
     ...(names?.moved ?? []).map(({ host, port, uuid }) => [host, { port, uuid }] as const),
   ]);
+};
+
+/** The processes that a member lists, its master first. */
+const uuidsIn = (responses: ProbeResponses): readonly string[] => {
+  const view = viewOf(responses);
+  return namesOf(responses)?.members ?? (view.answer === 'ok' ? view.value.members.map(({ uuid }) => uuid) : []);
 };
 
 const isAnswering = (responses: ProbeResponses): boolean => healthOf(responses).answer === 'ok';

@@ -7,7 +7,6 @@
  * health.
  */
 import type { Fleet, HazelcastLine } from '../config/fleet.ts';
-import { portsFrom } from '../config/member-port.ts';
 import type { Address } from '../core/model/observed/identity.ts';
 import type { Probe } from '../core/model/observed/probes.ts';
 import type { Endpoint, ProbeLimits } from './attempt.ts';
@@ -37,10 +36,7 @@ export interface MemberProbeOptions {
   readonly isClogged: boolean;
   /** The port on which the process last responded, if known. */
   readonly port?: number;
-  /**
-   * A port to try first. It is set if, in the last round, the member's peers listed it on this port while some other
-   * program accepted connections on the port that was probed.
-   */
+  /** A port to try first, because the member's peers list it there, or its host has found it there (moved-port.ts). */
   readonly listedPort?: number | undefined;
 }
 
@@ -61,8 +57,6 @@ interface InitialProbe extends HealthResponses, Pick<ProbeResponses, 'client'> {
 interface ProbeTarget {
   readonly version: HazelcastLine;
   readonly endpoint: Endpoint;
-  /** The port in the fleets file. */
-  readonly usual: number;
   /** Returns the limits with the remaining time as the deadline. */
   readonly left: () => ProbeLimits;
 }
@@ -82,7 +76,6 @@ export const probeMember = async (
   const expected = {
     version: member.version,
     endpoint: { address, port: extras.port ?? member.port },
-    usual: member.port,
     left,
   };
   const first =
@@ -119,8 +112,14 @@ export const probeMember = async (
 };
 
 /**
- * Probes the port on which the member's peers list it. Returns `null` if there is no such port, or no member responds
- * there. Only half of the remaining time is used, so that the usual port can still be probed afterwards.
+ * The connect timeout for another port. An open port accepts within a few ms. The timeout is short because a security
+ * group that allows only the configured port silently drops packets to the others.
+ */
+export const OTHER_PORT_CONNECT_MS = 100;
+
+/**
+ * Returns `null` if there is no port to try first, or no member responds there. Only half of the remaining time is used,
+ * so that the usual port can still be probed afterwards.
  */
 const probeListedPort = async (
   target: ProbeTarget,
@@ -132,7 +131,12 @@ const probeListedPort = async (
     ...target.left(),
     deadlineMs: Math.max(1, target.left().deadlineMs - reservedMs),
   });
-  return await findOnOtherPort({ ...target, left }, client, (port) => port === listedPort);
+  const endpoint = { ...target.endpoint, port: listedPort };
+  const told = await probeHealth(target.version, endpoint, { ...left(), connectMs: OTHER_PORT_CONNECT_MS });
+  const first = await withClient(told, endpoint, left, client);
+  if (told.health.answer !== 'ok' && first.client?.health.answer !== 'ok') return null;
+  client?.note({ tcp: first.tcp, health: first.health, view: first.view }, first.uuid);
+  return first;
 };
 
 /**
@@ -159,16 +163,12 @@ const probeClientOnly = async (
 };
 
 const probeByRest = async (
-  target: ProbeTarget,
+  { version, endpoint, left }: ProbeTarget,
   { client, isClogged }: Pick<MemberProbeOptions, 'client' | 'isClogged'>,
 ): Promise<InitialProbe> => {
-  const { version, endpoint, left } = target;
   const probeOnce = async () => await probeHealth(version, endpoint, left());
   const told = isClogged ? await firstSuccess(probeOnce) : await probeOnce();
-  const { health } = told;
-  const isRefused = health.answer === 'wrong' && health.cause === 'refused';
-  const moved = isRefused ? await findOnOtherPort(target, client, (port) => port !== endpoint.port) : null;
-  const first = moved ?? (await withClient(told, endpoint, left, client));
+  const first = await withClient(told, endpoint, left, client);
   client?.note({ tcp: first.tcp, health: first.health, view: first.view }, first.uuid);
   return first;
 };
@@ -198,30 +198,6 @@ const probeList = async (
   const listed = await probeMemberList(version, endpoint, left());
   if (client === null || !isUnreadable(listed.view) || listed.names !== undefined) return listed;
   return { ...listed, client: (await client.ask(endpoint, left().deadlineMs)).client };
-};
-
-/**
- * The connect timeout when looking for a member on other ports. An open port accepts within a few ms. The timeout is
- * short because a security group that allows only the configured port silently drops packets to the others.
- */
-const CONNECT_MS = 100;
-
-/** Returns the first member that responds on another port, or `null` if none does. */
-const findOnOtherPort = async (
-  { version, endpoint: { address }, usual, left }: ProbeTarget,
-  client: ClientProbes | null,
-  isTried: (port: number) => boolean,
-): Promise<InitialProbe | null> => {
-  const attempts = portsFrom(usual)
-    .filter(isTried)
-    .map(async (port): Promise<InitialProbe> => {
-      const next = { address, port };
-      const told = await probeHealth(version, next, { ...left(), connectMs: CONNECT_MS });
-      const first = await withClient(told, next, left, client);
-      if (told.health.answer === 'ok' || first.client?.health.answer === 'ok') return first;
-      throw new Error('no member');
-    });
-  return await Promise.any(attempts).catch(() => null);
 };
 
 /**

@@ -103,6 +103,7 @@ const Request = v.strictObject({
         hasWorked: v.boolean(),
         processMs: v.nullable(v.number()),
         listedAs: v.exactOptional(Host),
+        portOnHost: v.exactOptional(v.number()),
         skipsMetrics: v.exactOptional(v.boolean()),
       }),
     ),

@@ -10,9 +10,9 @@ import { CHECK_DEADLINE_MAX_MS } from '../core/diagnosis/slow-checks.ts';
 import type { Address, InstanceId, InstanceRef } from '../core/model/observed/identity.ts';
 import type { ExtraProbes, PeerCheck } from '../core/model/observed/probes.ts';
 import { attempt, type ProbeLimits } from './attempt.ts';
-import { withClosedPorts } from './closed-port.ts';
 import { connectionsOf, type FleetConnections } from './connections.ts';
-import type { ProbeResponses, ResponsesByMember } from './evaluate/responses.ts';
+import type { ProbeResponses } from './evaluate/responses.ts';
+import { portToTryFirst, withMovedMembers } from './moved-port.ts';
 import { balancersOf, networksOf } from './networks.ts';
 import { type Pass, withoutOwnFaults } from './own-faults.ts';
 import { type InstanceProbeOptions, probeInstance } from './probe-instance.ts';
@@ -76,7 +76,7 @@ const runRound = async (
     safety: questions.safety,
     isClogged: connections.isClogged(target),
     port: portOf(target),
-    listedPort: listedPorts.get(target.instanceId),
+    listedPort: portToTryFirst(fleet, request, target),
     skipsMetrics: request.known?.[target.instanceId]?.skipsMetrics === true,
     isLast: questions.isLast,
   });
@@ -93,8 +93,13 @@ const runRound = async (
     return pass;
   }
   const { crossings } = pass;
-  const sights = withClosedPorts({ ...fleet, nodes, known: request.known }, pass.sights);
-  noteListedPorts(sights);
+  const sights = await withMovedMembers(fleet, {
+    ...request,
+    nodes,
+    sights: pass.sights,
+    endMs,
+    probe: async (members, leftMs) => await probeInstances(fleet, members, { deadlineMs: leftMs, signal, extrasOf }),
+  });
   const answered = Object.values(sights).some((responses) => hasAnswered(fleet, responses));
   // An unreachable load balancer must not slow down a round in which members respond.
   if (answered) selfTest.abort();
@@ -120,20 +125,6 @@ export const clampDeadline = (wantedMs: number): number =>
 const allRefused = (fleet: Fleet, [first]: readonly InstanceRef[]): ProbeReply => ({
   failed: `every node is outside the networks of fleet ${fleet.name} (${fleet.networks[0]}), for example ${first?.address}`,
 });
-
-/**
- * The port to try first in the next round, by instance. When a port refuses connections, the next ports are tried in
- * the same round. But a port that accepts and gives no valid response may belong to an unhealthy member, so another
- * port is tried only if the member's peers list it there. Their lists are known only when the round is over.
- */
-const listedPorts = new Map<InstanceId, number>();
-
-const noteListedPorts = (sights: ResponsesByMember): void => {
-  for (const [id, { shut, tcp }] of Object.entries(sights)) {
-    if (shut?.by === 'peers' && tcp.answer === 'ok') listedPorts.set(id, shut.port);
-    else listedPorts.delete(id);
-  }
-};
 
 /**
  * A round lasts until the last hung member reaches its deadline, so members that timed out in the previous round are

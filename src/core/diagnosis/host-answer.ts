@@ -15,7 +15,8 @@ export const parseHostAnswer = (detail: string, nowMs: number): HostAnswer | nul
   if (!SERVICE_STATES.includes(service)) return null;
   const age = / age=(\d{1,9})\b/.exec(detail)?.[1];
   const restarts = / restarts=(\d{1,9})\b/.exec(detail)?.[1];
-  const [, how = '', code, endedAtMs] = / (signal|status)=(\d{1,3}) ended=(\d{1,14})\b/.exec(detail) ?? [];
+  const port = / port=(\d{1,5})\b/.exec(detail)?.[1];
+  const [, how, code, endedAtMs] = / (?:(signal|status)=(\d{1,3})|success) ended=(\d{1,14})\b/.exec(detail) ?? [];
   return {
     service,
     startedAtMs: age === undefined ? null : nowMs - 1_000 * Number(age),
@@ -25,6 +26,9 @@ export const parseHostAnswer = (detail: string, nowMs: number): HostAnswer | nul
     ...(more.includes('unstarted') && { isUnstarted: true }),
     ...(more.includes('exited') && { hasExited: true }),
     ...(restarts !== undefined && { restartCount: Number(restarts) }),
-    ...(endedAtMs !== undefined && { lastExit: { atMs: Number(endedAtMs), [how]: Number(code) } }),
+    ...(endedAtMs !== undefined && {
+      lastExit: { atMs: Number(endedAtMs), ...(how !== undefined && { [how]: Number(code) }) },
+    }),
+    ...(port !== undefined && { port: Number(port) }),
   };
 };

@@ -20,6 +20,7 @@ import {
   type ViewMember,
 } from '../model/observed/probes.ts';
 import type { GroupState, MemberState } from '../model/stored/group.ts';
+import type { HostRecord } from '../model/stored/host-record.ts';
 import { roundList } from './round.ts';
 
 export const NO_ANSWERS: Answered = { health: false, view: false };
@@ -112,8 +113,11 @@ const agreedUuidIn = (lists: readonly (readonly ViewMember[])[], address: string
 export const knownOf = (
   { nodes }: Pick<GroupState, 'nodes'>,
   nowMs: number,
-): Readonly<Record<InstanceId, MemberProbeHistory>> =>
-  Object.fromEntries(
+  hosts: readonly HostRecord[] = [],
+): Readonly<Record<InstanceId, MemberProbeHistory>> => {
+  const ports = new Map(hosts.map(({ instanceId, report }) => [instanceId, report?.port]));
+  const onHost = (portOnHost?: number): Pick<MemberProbeHistory, 'portOnHost'> => (portOnHost ? { portOnHost } : {});
+  return Object.fromEntries(
     Object.entries(nodes).map(([id, node]) => [
       id,
       {
@@ -121,6 +125,8 @@ export const knownOf = (
         hasWorked: node.hasWorked,
         processMs: node.uuid === '' ? null : nowMs - node.uuidSinceMs,
         ...(node.listedAs !== undefined && { listedAs: node.listedAs }),
+        ...onHost(ports.get(id)),
       },
     ]),
   );
+};

@@ -126,12 +126,14 @@ describe('a member whose REST API is disabled', () => {
     expect(asked).toHaveLength(3);
   });
 
-  it('and that moved to the next port is probed there, including the canary', async () => {
+  it('and that its host has found on the next port is probed there, including the canary', async () => {
     const { fleet, asked } = await start(HEALTHY);
     const port = fleet.member.port - 1;
     const moved = { ...fleet, member: { ...fleet.member, port } };
     cleanups.push(() => connectionsOf(moved).close());
-    let known: ProbeRequest['known'];
+    let known: ProbeRequest['known'] = {
+      'i-1': { answered: { health: false, view: false }, hasWorked: true, processMs: null, portOnHost: port + 1 },
+    };
     for (let turn = 0; turn < 5; turn += 1) {
       const responses = await probeMember(moved, { turn }, known);
       expect(responses).toMatchObject({ port: port + 1, canary: { answer: 'ok' } });

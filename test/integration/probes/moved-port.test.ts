@@ -35,15 +35,16 @@ interface ProbeOptions extends Pick<ProbeRequest, 'known'> {
   readonly application?: number;
 }
 
-const probeMembers = async (port: number, more: ProbeOptions = {}): Promise<ResponsesByMember> => {
+const probeMembers = async (
+  port: number,
+  more: ProbeOptions = {},
+  further: readonly string[] = [],
+): Promise<ResponsesByMember> => {
   const { known, deadlineMs = 5_000, application = port } = more;
   const request = {
     fleet: 'shop',
     side: 'blue' as const,
-    nodes: [
-      { instanceId: 'i-1', address: FIRST },
-      { instanceId: 'i-2', address: SECOND },
-    ],
+    nodes: [FIRST, SECOND, ...further].map((address, at) => ({ instanceId: `i-${at + 1}`, address })),
     balancerAddresses: [],
     probeDeadlineMs: deadlineMs,
     questions: NO_EXTRA_PROBES,
@@ -98,7 +99,6 @@ describe.each([
 
 it('reports a possible member that refuses probes when the application on its host responds', async () => {
   const { port } = await nodes.closed();
-  // On one of the next ports, the mock would be taken for a member that has moved.
   const application = await nodes.start(healthy, { address: SECOND, port: port + 20 });
   const sights = await probeMembers(port, { application: application.port });
   expect(sights['i-2']?.shut).toEqual({ port, by: 'application' });
@@ -164,5 +164,46 @@ describe('a member that was found on the next port', () => {
     const answered = { health: true, view: true, port: elsewhere.port };
     await probeMembers(port, { known: { 'i-2': { answered, hasWorked: true, processMs: 9 } } });
     expect(elsewhere.requests.filter((each) => each.includes('hazelcast'))).toEqual([]);
+  });
+});
+
+describe("another cluster's member on the same host", () => {
+  const THIRD = '127.41.0.3';
+  const entry = (address: string, port: number, n: number) => ({ address: `[${address}]:${port}`, uuid: uuidOf(n) });
+  const lists =
+    (self: number, members: () => readonly ReturnType<typeof entry>[]): ConnectionHandler =>
+    (socket, head) => {
+      if (!head.startsWith('GET /hazelcast/rest/cluster')) return healthy(socket, head);
+      const body = JSON.stringify({
+        members: members().map((each) => ({ ...each, localMember: each.uuid === uuidOf(self) })),
+      });
+      socket.end(`HTTP/1.1 200 OK\r\nContent-Length: ${body.length}\r\n\r\n${body}`);
+    };
+
+  /** Ours is `own` ports above the configured one, or down. The other is `other` ports above it. */
+  const probeBeside = async (own: number | null, other: number, lastFound = 0) => {
+    const second = own === null ? [] : [entry(SECOND, 5701 + own, 2)];
+    const ours = () => [entry(FIRST, 5701, 1), ...second, entry(THIRD, 5701, 3)];
+    const { port } = await nodes.start(lists(1, ours), { address: FIRST });
+    await nodes.start(lists(3, ours), { address: THIRD, port });
+    if (own !== null) await nodes.start(lists(2, ours), { address: SECOND, port: port + own });
+    const theirs = () => [entry(SECOND, 5701 + other, 9)];
+    const neighbour = await nodes.start(lists(9, theirs), { address: SECOND, port: port + other });
+    const answered = { health: true, view: true, port: port + lastFound };
+    const sights = await probeMembers(port, { known: { 'i-2': { answered, hasWorked: true, processMs: 9 } } }, [THIRD]);
+    const { 'i-2': result } = probeResultsOf(sights, {});
+    return { offset: (sights['i-2']?.port ?? port) - port, size: result?.members?.length, asked: neighbour.requests };
+  };
+
+  it('is not even asked while ours is down', async () => {
+    expect(await probeBeside(null, 1)).toEqual({ offset: 0, size: undefined, asked: [] });
+  });
+
+  it('is given up for the port on which the peers list ours', async () => {
+    expect(await probeBeside(0, 1, 1)).toMatchObject({ offset: 0, size: 3 });
+  });
+
+  it('does not hide ours by holding the configured port', async () => {
+    expect(await probeBeside(1, 0)).toMatchObject({ offset: 1, size: 3 });
   });
 });

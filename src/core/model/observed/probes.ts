@@ -263,6 +263,8 @@ export interface MemberProbeHistory {
   readonly processMs: number | null;
   /** The host under which the last process was listed, if that differs from its EC2 address. */
   readonly listedAs?: string;
+  /** The port on which the member's unit or container listens, if its host was last asked about another. */
+  readonly portOnHost?: number;
   /** This prober must not read the member's metrics in this round. */
   readonly skipsMetrics?: boolean;
 }

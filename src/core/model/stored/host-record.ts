@@ -20,6 +20,8 @@ const HostReport = v.looseObject({
   isUnstarted: OptionalTrue,
   /** The service is `inactive` because its process ended without an error. That is how some operators stop a member. */
   hasExited: OptionalTrue,
+  /** The member's unit or container listens on this port, and not on the one that the query named. */
+  port: v.exactOptional(v.number()),
 });
 export type HostReport = DataOf<typeof HostReport>;
 

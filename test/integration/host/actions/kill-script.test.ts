@@ -319,6 +319,47 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
       },
     );
 
+    describe("beside another application's JVM on the next port", () => {
+      let neighbour: Victim;
+
+      beforeEach(async () => {
+        neighbour = await startJvm(member.port + 1);
+        await host.setMainPid(member.pid);
+        await writeFile(join(host.root, 'properties'), 'LoadState=loaded\nActiveState=active\n');
+      });
+
+      afterEach(() => void neighbour.process.kill('SIGKILL'));
+
+      const ask = async (parameters: Record<string, string>): Promise<string> => {
+        await host.load('ask-host');
+        const { lastLine } = await host.run(parameters);
+        await host.load('kill-member');
+        return lastLine;
+      };
+
+      it.each([
+        ['member.service', /^killed pid/],
+        ['none', /^failed: port \d+ belongs to pid \d+, which ran beside the member/],
+      ])('with Service=%s, spares that JVM although the command names its port', async (Service, result) => {
+        await ask({ Service, Port: `${member.port}` });
+        expect((await host.run({ Service, Port: `${neighbour.port}` })).lastLine).toMatch(result);
+        neighbour.process.kill('SIGINT');
+        expect(await neighbour.ended).not.toBe('SIGKILL');
+      });
+
+      it('spares both once the unit has started the member again', async () => {
+        await ask({ Port: `${member.port}` });
+        const StartedBefore = `${Date.now() - 60_000}`;
+        const ran = await host.run({ Port: `${neighbour.port}`, StartedBefore });
+        expect(ran.lastLine).toMatch(new RegExp(`^refused: pid ${member.pid} started`));
+      });
+
+      it("tells the controller the unit's port, if nothing listens on the one that it knows", async () => {
+        expect(await ask({ Port: `${member.port - 1}`, Reached: 'no' })).toMatch(new RegExp(` port=${member.port}$`));
+        expect(await ask({ Port: `${member.port}` })).not.toContain('port=');
+      });
+    });
+
     // An earlier version writes no owner.seen, so the file is missing after an upgrade, and outdated after a rollback.
     it.each([
       ['is missing', (file: string) => rm(file)],
