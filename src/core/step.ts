@@ -19,6 +19,7 @@ import { incidentAfter } from './alerting/incident.ts';
 import { situationOf } from './alerting/problem.ts';
 import { problemsOf } from './alerting/problems.ts';
 import { healthOf } from './alerting/recovery.ts';
+import { withCrashes } from './alerting/repeated-exits.ts';
 import { shadowSummaryOf, summaryOf } from './alerting/summary.ts';
 import { withDataAccount } from './data/account.ts';
 import { assess } from './derived/assess.ts';
@@ -103,6 +104,7 @@ const RECORD_KEEPERS: readonly ((diagnosed: Diagnosed, before: State) => Diagnos
   withCountedCopies,
   withHostReports,
   withExits,
+  withCrashes,
   withRemedy,
   withRemedyResults,
   withDataAccount,

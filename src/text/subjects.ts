@@ -48,6 +48,7 @@ export const INDEXED_PHRASES = [
   'members at once',
   'running out of',
   'repeated silences',
+  'repeated exits',
   'slow responses',
   'all members are slow',
   'failover failed',

@@ -8,6 +8,7 @@ import { isRehearsal } from '../core/alerting/incident.ts';
 import type { ListedActions, Message } from '../core/alerting/message.ts';
 import { situationOf } from '../core/alerting/problem.ts';
 import { problemsOf } from '../core/alerting/problems.ts';
+import { reminderIntervalOf } from '../core/alerting/reminders.ts';
 import { ALERT_TIMES } from '../core/alerting/times.ts';
 import type { State } from '../core/model/state.ts';
 import type { OutsideExit } from '../core/model/stored/history.ts';
@@ -160,8 +161,8 @@ const stepLines = (step: Step | null, flags: string): readonly string[] =>
 
 const moreLines = (command: string, flags: string): readonly string[] => ['More:', quorateCommand(command, flags)];
 
-const describeNextMessage = ({ moment, state, pause }: Message): string => {
-  if (moment === 'advice') return `a reminder every ${seconds(ALERT_TIMES.repeatReminderMs)} while this lasts`;
+const describeNextMessage = ({ moment, topic, state, pause }: Message): string => {
+  if (moment === 'advice') return `a reminder every ${seconds(reminderIntervalOf(topic))} while this lasts`;
   const isRepeated = problemsOf(situationOf(state, pause)).some((each) => each.level === 'page' && each.isRepeated);
   return `a message when it is over${isRepeated ? `, and a reminder every ${seconds(ALERT_TIMES.repeatPageMs)}` : ''}`;
 };

@@ -2,6 +2,7 @@
 
 import { NOTIFY_SHARE, PAGE_SHARE } from '../../src/core/alerting/balancer-counts.ts';
 import type { Section } from '../../src/core/alerting/problem.ts';
+import { CRASHES_MIN } from '../../src/core/alerting/repeated-exits.ts';
 import { SILENCES_MIN } from '../../src/core/alerting/repeated-silences.ts';
 import { ALERT_TIMES } from '../../src/core/alerting/times.ts';
 import { page, table } from './markdown.ts';
@@ -62,6 +63,7 @@ const timesOf = (): Readonly<Record<Section, Times>> => {
     'member-runs-alone': ['At once', 'If it has served users'],
     'running-out-of-memory': ['For one member', 'For most members'],
     'repeated-silences': [`${SILENCES_MIN} within ${time(ALERT_TIMES.silencesWindowMs)}, outside an incident`, ''],
+    'repeated-exits': [`${CRASHES_MIN} within a day, outside an incident`, ''],
     'slow-members': ['At once', ''],
     'members-are-leaving-together': atOnce,
     'members-leave-without-a-backup': atOnce,

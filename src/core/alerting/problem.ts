@@ -44,6 +44,7 @@ export type Section =
   | 'member-runs-alone'
   | 'running-out-of-memory'
   | 'repeated-silences'
+  | 'repeated-exits'
   | 'slow-members'
   | 'members-are-leaving-together'
   | 'members-leave-without-a-backup'

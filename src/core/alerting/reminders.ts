@@ -2,6 +2,7 @@
 
 import { impactOf } from './impact.ts';
 import type { Problem, Section, Situation } from './problem.ts';
+import { repeatedExitsOf } from './repeated-exits.ts';
 import { repeatedlySilentMembers } from './repeated-silences.ts';
 import { ALERT_TIMES } from './times.ts';
 
@@ -11,6 +12,8 @@ interface Reminder {
   readonly applies: (situation: Situation) => boolean;
   /** The time until its first message; `null`: none is due for now. */
   readonly firstMs: (situation: Situation) => number | null;
+  /** For a state that comes and goes: the least time between two messages, even if it has ended in between. */
+  readonly apartMs?: number;
 }
 
 const REMINDERS: readonly Reminder[] = [
@@ -53,6 +56,14 @@ const REMINDERS: readonly Reminder[] = [
     section: 'repeated-silences',
     applies: ({ state, nowMs }) => repeatedlySilentMembers(state, nowMs).length > 0,
     firstMs: ({ told }) => (told.atMs === null ? 0 : null),
+    apartMs: ALERT_TIMES.repeatReminderMs,
+  },
+  {
+    topic: 'exits',
+    section: 'repeated-exits',
+    applies: ({ state }) => repeatedExitsOf(state).length > 0,
+    firstMs: ({ told }) => (told.atMs === null ? 0 : null),
+    apartMs: ALERT_TIMES.exitsWindowMs,
   },
 ];
 
@@ -62,6 +73,9 @@ const problemOf = ({ topic, section = 'reminders' }: Reminder): Problem => ({
   level: 'advice',
   keys: [],
 });
+
+export const reminderIntervalOf = (topic: string): number =>
+  REMINDERS.find((each) => each.topic === topic)?.apartMs ?? ALERT_TIMES.repeatReminderMs;
 
 export const remindersOf = (situation: Situation): readonly Problem[] =>
   REMINDERS.filter(({ applies }) => applies(situation)).map(problemOf);
@@ -75,12 +89,12 @@ export const remind = (
     const known = state.reminders?.[reminder.topic];
     const firstMs = reminder.applies(situation) ? reminder.firstMs(situation) : null;
     if (firstMs !== null) return [{ reminder, dueAtMs: known ?? nowMs + firstMs }];
-    // Silences that come and go must not send their message more often.
-    return reminder.topic === 'silences' && nowMs < (known ?? 0) ? [{ reminder, dueAtMs: known ?? 0 }] : [];
+    return reminder.apartMs !== undefined && nowMs < (known ?? 0) ? [{ reminder, dueAtMs: known ?? 0 }] : [];
   });
   const due = standing.find(({ dueAtMs }) => nowMs >= dueAtMs);
   const times = standing.map(
-    (each) => [each.reminder.topic, each === due ? nowMs + ALERT_TIMES.repeatReminderMs : each.dueAtMs] as const,
+    (each) =>
+      [each.reminder.topic, each === due ? nowMs + reminderIntervalOf(each.reminder.topic) : each.dueAtMs] as const,
   );
   return { reminders: Object.fromEntries(times), ...(due && { due: problemOf(due.reminder) }) };
 };

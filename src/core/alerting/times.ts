@@ -50,6 +50,8 @@ export const ALERT_TIMES = {
   lossCheckMaxMs: 360_000,
   /** The period in which a member's silences count as repeated. */
   silencesWindowMs: 60_000,
+  /** The period in which the exits of a fleet's processes count as repeated. */
+  exitsWindowMs: 24 * 60 * MINUTE_MS,
   /** The interval between the pages of a problem that lasts. */
   repeatPageMs: 900_000,
   /** How long the fleet must have been healthy before the closing message. */

@@ -13,7 +13,7 @@ import { Failover, Retained, SnapshotState } from './stored/failover.ts';
 import { type DataOf, Integer, Ms } from './stored/fields.ts';
 import { EMPTY_GROUP_STATE, type GroupState } from './stored/group.ts';
 import { Incident, NotificationState, Summary } from './stored/history.ts';
-import { Exit, HostRecord } from './stored/host-record.ts';
+import { Crash, Exit, HostRecord } from './stored/host-record.ts';
 import { Restart, Silences, WitnessedKill } from './stored/restart.ts';
 import { DeregisteredMember, HealthCheckSuspension } from './stored/reversible-changes.ts';
 
@@ -71,6 +71,7 @@ export const StoredFleetState = v.looseObject({
   /** The same records for members that hang together. Earlier versions would take one in `witnessedKill` for an eviction. */
   majorityKills: v.exactOptional(v.array(WitnessedKill)),
   silences: v.exactOptional(Silences),
+  crashes: v.exactOptional(v.array(Crash)),
   /**
    * The lowest synchronous backup count of the session maps, and when it was read from the hosts. Absent: it is unknown,
    * or the hosts disagree. `isGraceful`: every member was also found to hand its data over when it stops.

@@ -2,6 +2,7 @@
 
 import { stallingMembersOf } from '../../core/alerting/culprit.ts';
 import { awaitedReads } from '../../core/alerting/member-problems.ts';
+import { CRASHES_MAX, repeatedExitsOf } from '../../core/alerting/repeated-exits.ts';
 import { repeatedlySilentMembers } from '../../core/alerting/repeated-silences.ts';
 import { ALERT_TIMES } from '../../core/alerting/times.ts';
 import { EXITS_WINDOW_MS } from '../../core/diagnosis/exits.ts';
@@ -14,6 +15,7 @@ import { minutes, seconds } from '../../core/seconds.ts';
 import { shell } from '../../core/shell.ts';
 import { listMembers } from '../../text/affected-members.ts';
 import { describeBudget } from '../../text/degrading.ts';
+import { describeEnding } from '../../text/outside-exits.ts';
 import { describeIdleMember } from './activity.ts';
 import { causeStepOf, withoutQuorum } from './outage-rows.ts';
 import { diagnosesOf, launchFailureOf } from './reasons.ts';
@@ -183,6 +185,26 @@ export const MEMBERS = {
       step: member
         ? causeStepOf(member)
         : check('check the garbage collection log and the heap size, and then the CPU and the network'),
+      isManual: true,
+    };
+  },
+  'repeated-exits': ({ state }) => {
+    const crashes = repeatedExitsOf(state);
+    const members = listMembers([...new Set(crashes.map(({ instanceId }) => instanceId))]);
+    const endings = [...Map.groupBy(crashes, describeEnding)].map(
+      ([how, { length }]) => `${length}${how || ' (cause not logged)'}`,
+    );
+    return {
+      title: `repeated exits of ${members}`,
+      why: [
+        `processes that nobody stopped have ended ${crashes.length === CRASHES_MAX ? 'at least ' : ''}${crashes.length} times within a day: ${endings.join(', ')}. Requests can fail each time`,
+      ],
+      idle: 'replaces an instance only for a crash loop, or if its member stays down',
+      step: check(
+        crashes.some(({ signal }) => signal === 9)
+          ? "look for the kernel's out-of-memory killer (journalctl -k) or a watchdog, and compare the heap with the host's memory"
+          : "read the unit's journal, and look for the JVM's hs_err file",
+      ),
       isManual: true,
     };
   },

@@ -87,6 +87,10 @@ export const HostRecord = v.looseObject({
 });
 export type HostRecord = DataOf<typeof HostRecord>;
 
+/** A confirmed exit, kept for a day (alerting/repeated-exits.ts). */
+export const Crash = v.looseObject({ instanceId: InstanceId, ...ProcessEnd.entries });
+export type Crash = DataOf<typeof Crash>;
+
 /** The end of a member's process (diagnosis/exits.ts). `isConfirmed`: its host has reported that nobody requested it. */
 export const Exit = v.looseObject({ instanceId: InstanceId, atMs: Ms, isConfirmed: OptionalTrue });
 export type Exit = DataOf<typeof Exit>;
