@@ -28,6 +28,8 @@ export interface CanaryBounds {
    * connections has already been dropped by the others.)
    */
   readonly isSilent: boolean;
+  /** The member may be shutting down, so the number of its partitions shows its progress. */
+  readonly isPassive?: boolean;
 }
 
 type CanaryOptions = Pick<ExtraProbes, 'turn' | 'confirm'>;
@@ -66,6 +68,8 @@ interface CanaryState {
   slow: { readonly partition: number; readonly atMs: number } | null;
   /** The previous round got no reply from any partition. */
   isMute: boolean;
+  /** How many partitions the member owned in the last round. */
+  owned: number;
   reconnectAfterMs: number;
   probedAtMs: number;
 }
@@ -96,7 +100,7 @@ export const createCanary = (pool: ConnectionPool): CanaryProbe => {
     if (canary.answer === 'ok' && canary.tookMs >= SLOW_FROM_MS) {
       member.slow = { partition: canary.partition, atMs: performance.now() };
     }
-    return canary;
+    return canary.answer === 'ok' && bounds.isPassive === true ? { ...canary, owned: member.owned } : canary;
   };
 };
 
@@ -104,6 +108,7 @@ const newCanaryState = (): CanaryState => ({
   reads: createPartitionReads(),
   slow: null,
   isMute: false,
+  owned: 0,
   reconnectAfterMs: 0,
   probedAtMs: 0,
 });
@@ -125,6 +130,7 @@ const probe = async (pool: ConnectionPool, member: CanaryState, round: CanaryRou
   if (owned === 'late') return 'notConnected';
   const { reads } = member;
   reads.keepOnly(owned);
+  member.owned = owned.length;
   if (owned.length === 0) return 'noPartition';
 
   const { first, more } = sampleOf(member, owned, round);

@@ -73,7 +73,7 @@ export const probeAsClient = async (
   const names = readNames(memberList, { address, port });
   const health: Probe<MemberHealth> = {
     answer: 'ok',
-    value: { ...statesOf(reply), clusterSize: listed.length },
+    value: { ...statesOf(reply, connection), clusterSize: listed.length },
     tookMs: tookMs(),
   };
   const view = { ...withPorts(readView(memberList), memberList, port), tookMs: tookMs() };
@@ -101,10 +101,14 @@ const NO_CLIENT =
 
 /**
  * Derives the node state and cluster state from the reply. A member that responds to a client has joined the cluster,
- * so it is `ACTIVE` unless its error says that it is out of memory or not active.
+ * so it is `ACTIVE` unless it is shutting down, or its error says that it is out of memory or not active.
  */
-const statesOf = (reply: Exclude<StateReply, { says: 'lost' }>): Omit<MemberHealth, 'clusterSize'> => {
-  if (reply.says === 'state') return { nodeState: 'ACTIVE', clusterState: reply.clusterState };
+const statesOf = (
+  reply: Exclude<StateReply, { says: 'lost' }>,
+  { isShuttingDown }: MemberConnection,
+): Omit<MemberHealth, 'clusterSize'> => {
+  if (reply.says === 'state')
+    return { nodeState: isShuttingDown() ? 'PASSIVE' : 'ACTIVE', clusterState: reply.clusterState };
   const nodeState =
     outOfMemoryDetail(reply.error) !== null
       ? 'OUT_OF_MEMORY'

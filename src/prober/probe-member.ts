@@ -97,6 +97,9 @@ export const probeMember = async (
       port,
       isAnswering,
       isSilent: health.answer === 'silent',
+      isPassive: [health, clientResult?.health].some(
+        (each) => each?.answer === 'ok' && each.value.nodeState === 'PASSIVE',
+      ),
     }),
     safety && isAnswering ? probeBackups() : null,
   ]);

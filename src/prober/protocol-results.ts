@@ -102,6 +102,7 @@ const Packed = v.pipe(
         listedAs: v.exactOptional(Host),
         noList: v.exactOptional(SentenceText),
         cluster: v.exactOptional(v.object({ chosen: v.nullable(SentenceText) })),
+        shutdown: v.exactOptional(v.object({ partitions: v.exactOptional(Count) })),
         work: v.exactOptional(v.picklist(['done', 'barred'])),
         latency: v.exactOptional(v.object({ fastestMs: Milliseconds, slowestMs: Milliseconds })),
         copies: v.exactOptional(

@@ -57,7 +57,9 @@ export const clusterOf = (parts: ClusterInputs): ClusterDiagnosis => {
     return { condition: isForming ? 'Forming' : 'Unknown', because, core };
   }
   const healthyCount = seats.filter(isSlotFilledFrom(core));
-  const count = `${healthyCount.length} of ${seats.length} members healthy (quorum: ${quorumOf(seats.length)})`;
+  const countOf = (size: number): string =>
+    `${size} of ${seats.length} members healthy (quorum: ${quorumOf(seats.length)})`;
+  const count = countOf(healthyCount.length);
   if (healthyCount.length < quorumOf(seats.length)) return diagnoseWithoutQuorum(parts, healthyCount.length, count);
   const unhealthy = nodes.filter(({ condition }) => !isHealthyCondition(condition) && condition !== 'Starting');
   const conditions = new Map(nodes.map(({ instanceId, condition }) => [instanceId, condition]));
@@ -65,7 +67,10 @@ export const clusterOf = (parts: ClusterInputs): ClusterDiagnosis => {
     ({ instanceId }) => instanceId !== null && isHealthyCondition(conditions.get(instanceId)),
   );
   const chosen = operatorClusterState(rounds);
-  const because = chosen === null ? count : `${count}, in the cluster state ${chosen}`;
+  // A member that is shutting down still holds its data, so it counts for quorum.
+  const leaving = healthyCount.filter(({ instanceId }) => parts.known[instanceId ?? '']?.shutdown !== undefined).length;
+  const healthy = leaving === 0 ? count : `${countOf(healthyCount.length - leaving)}; ${leaving} shutting down`;
+  const because = chosen === null ? healthy : `${healthy}, in the cluster state ${chosen}`;
   return { condition: unhealthy.length === 0 && complete ? 'Quorate' : 'Degraded', because, core };
 };
 

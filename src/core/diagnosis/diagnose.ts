@@ -46,6 +46,7 @@ import { answeredAfter, judgementFor, NO_ANSWERS, type Process, processIn } from
 import { applicationFailureAfter, onlyMemberFailingRequests, requestFailuresAfter } from './request-failures.ts';
 import { canaryRejectedSince, sameAddresses, unansweredIn, type Verdict, verdictOf, withSharedLists } from './round.ts';
 import { mayShortenWaits } from './short-waits.ts';
+import { shutdownAfter } from './shutdown.ts';
 import { slowCheckAfter } from './slow-checks.ts';
 import { runTimers, STOPPED_TIMERS, type Timers } from './timers.ts';
 import { unreadableAfter } from './unreadable.ts';
@@ -328,6 +329,7 @@ const judgeInstance = (
     late: wasLate,
     rechecks: asked,
     slowCheck,
+    shutdown,
     ...before
   } = known?.address === instance.address ? known : newNodeMemory(instance, observation);
   const { instanceId, tagged, zone } = instance;
@@ -354,6 +356,7 @@ const judgeInstance = (
       ...(late && { late }),
       ...(rechecks && { rechecks }),
       ...slowCheckAfter(policy, isSameProcess ? slowCheck : undefined, checked, observation),
+      ...shutdownAfter(isSameProcess ? shutdown : undefined, instanceId, state, observation),
       ...(listedAs !== undefined && { listedAs }),
       canaryPartition: unansweredIn(instanceId, observation.rounds),
       tagged,

@@ -32,6 +32,14 @@ export const finalCheckVerdict = (
     return listsOneOf(instanceId, rounds, addresses) && !isFailingOutside ? 'works' : 'fails';
   }
   const passesOurProbes = known?.failingSinceMs === null;
+  if (verdict === 'works' && condition === 'Zombie' && known?.shutdown !== undefined) {
+    const owned = findingsOf(instanceId, rounds).flatMap(({ shutdown }) => shutdown?.partitions ?? []);
+    return owned.length === 0
+      ? 'unclear'
+      : Math.min(...owned) < (known.shutdown.partitions ?? Infinity)
+        ? 'works'
+        : 'fails';
+  }
   if (verdict === 'works' && condition === 'Zombie' && passesOurProbes) {
     const peers = peerVerdict(instanceId, rounds, others);
     return peers === 'unreached' ? 'fails' : peers === 'reached' ? 'works' : 'unclear';

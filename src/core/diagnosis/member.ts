@@ -32,6 +32,7 @@ import { slownessOf } from './latency.ts';
 import { type NodeAssessment, neighbourRemark, unlessInstanceIsShared } from './neighbour.ts';
 import { disconnectedPeers, unreachedSince } from './peers.ts';
 import { listRemedy, observersOf, remarkOf, roundList, selfRemedy, type Verdict } from './round.ts';
+import { isShutdownStalled, shutdownHangsAtMs } from './shutdown.ts';
 import { lastedWholeTolerance, suspicionOf, type Timers } from './timers.ts';
 
 /** One instance with the results of this probe round. */
@@ -222,11 +223,31 @@ const isHanging = ({ memory, verdict, timers }: ProbedNode): boolean =>
 const isOutOfMemoryWhileLeaving = ({ instance, timers }: ProbedNode, context: ClusterContext): boolean =>
   isExhausted(context, context.observation.commands, instance.instanceId, timers.failingSinceMs ?? Infinity);
 
+const SHUTDOWN_HANGS = 'hangs in its shutdown';
+
+/** Auto Scaling ends the shutdown of an instance that it is terminating. */
+const doesShutdownHang = ({ instance, memory }: ProbedNode, { policy, observation }: ClusterContext): boolean =>
+  observation.nowMs >= shutdownHangsAtMs(policy, memory.shutdown) && !isLeaving(instance);
+
+const conditionInShutdown = (judged: ProbedNode, context: ClusterContext): NodeAssessment => {
+  if (doesShutdownHang(judged, context)) return assessed('Zombie', `${SHUTDOWN_HANGS}, but is still a cluster member`);
+  if (!isShutdownStalled(context.policy, judged.memory.shutdown, context.observation.nowMs))
+    return assessed('Retiring', 'is shutting down gracefully');
+  const because = `has been shutting down for over ${seconds(context.policy.stopDeadlineMs)}, and writes through it fail`;
+  return { ...assessed('Unknown', because), isLeftToPeople: true, mayBeEvictedByCommand: true };
+};
+
 /**
- * The suspicion against a member that passes its probes: it runs outside the majority partition, or no peer reaches it.
+ * The suspicion against a member that passes its probes: its shutdown hangs, it runs outside the majority partition, or
+ * no peer reaches it.
  */
-const suspicionOfHealthyMember = ({ instance, memory }: ProbedNode, context: ClusterContext): Suspicion | null => {
+const suspicionOfHealthyMember = (judged: ProbedNode, context: ClusterContext): Suspicion | null => {
+  const { instance, memory } = judged;
   const { policy, observation } = context;
+  if (memory.shutdown !== undefined && doesShutdownHang(judged, context)) {
+    const ripeAtMs = shutdownHangsAtMs(policy, memory.shutdown);
+    return { evidence: 'fault', sinceMs: memory.shutdown.sinceMs, ripeAtMs, cause: SHUTDOWN_HANGS };
+  }
   if (memory.strayingSinceMs !== null) {
     const sinceMs = memory.strayingSinceMs;
     const ripeAtMs = sinceMs + islandToleranceMs(policy, memory);
@@ -374,6 +395,7 @@ const conditionOfMember = (judged: ProbedNode, context: ClusterContext): NodeAss
   if (instanceId === context.retirement?.instanceId) {
     return assessed('Retiring', 'is healthy, and is being replaced gracefully');
   }
+  if (judged.memory.shutdown !== undefined) return conditionInShutdown(judged, context);
   if (unreachedSince(instanceId, context, nowMs) !== null) {
     return assessed('Zombie', 'answers probes, but no peer can reach it');
   }

@@ -1,6 +1,7 @@
 /**
  * Early drain: when exactly one member is failing, it is deregistered from the load balancer before its failure
- * tolerance has run out. So is a silent last copy or a degraded member, while its remedy waits. Deregistering destroys
+ * tolerance has run out. So is a member that is shutting down, and a silent last copy or a degraded member, while its
+ * remedy waits. Deregistering destroys
  * nothing, so neither the safety gate nor the rate limit applies.
  * reversible/registrations.ts makes the change and undoes it.
  */
@@ -19,6 +20,7 @@ import type { Instance, Inventory } from '../model/observed/inventory.ts';
 import { activeGroupState } from '../model/state.ts';
 import { hasRecentFailures } from '../model/stored/group.ts';
 import { SYMPTOMS, stallsPeers } from '../model/symptoms.ts';
+import { isDeploying } from '../safety/operator-intent.ts';
 import { blocksDeregistration } from '../safety/rules.ts';
 import { isAwaitedLastCopy } from '../safety/silent-member.ts';
 import { isLeftToBalancer } from './application/checks.ts';
@@ -31,6 +33,7 @@ export const mayDrainEarly = (tick: PlanContext, node: Member): boolean => {
   const { deregisterAfterMs } = policy;
   const isDue =
     isDrainedAsDegraded(tick, node) ||
+    isDrainedForShutdown(tick, node) ||
     (deregisterAfterMs !== undefined &&
       (isSoleSuspect(tick, node, deregisterAfterMs) ||
         (isEvictable(node, nowMs) && isAwaitedLastCopy(tick, node.facts))));
@@ -46,6 +49,12 @@ export const mayDrainEarly = (tick: PlanContext, node: Member): boolean => {
     inventory.value.instances.some((each) => canTakeOver(each, instance, inventory.value) && !isSuspected(each)) &&
     blocksDeregistration(tick, node.instanceId).length === 0
   );
+};
+
+/** Writes through the member fail. A shutdown that ends within the fault tolerance, or a deployment's, is left alone. */
+export const isDrainedForShutdown = ({ policy, state, observation }: PlanContext, { instanceId }: Member): boolean => {
+  const { sinceMs = Infinity } = activeGroupState(state).nodes[instanceId]?.shutdown ?? {};
+  return observation.nowMs - sinceMs >= policy.faultToleranceMs && !isDeploying(observation);
 };
 
 /** application/sequence.ts decides on the drain for a failing application. */

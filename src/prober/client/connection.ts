@@ -5,6 +5,7 @@
  * connection breaks, and take its partition table from one member, which may be the hung one. This connection reaches
  * only the given member, and uses that member's own member list and partition table.
  */
+
 import type { Address } from '../../core/model/observed/identity.ts';
 import type { Endpoint } from '../attempt.ts';
 import { NOT_PROBED, type ProbeFailure } from '../failure.ts';
@@ -38,6 +39,7 @@ import {
 } from './messages.ts';
 import { onceAtATime } from './once-at-a-time.ts';
 import { connectPeer, type Peer } from './peer.ts';
+import { createShutdownReader } from './shutdown.ts';
 import { startStopwatch } from './stopwatch.ts';
 
 /** The fleet's settings that a client connection needs. */
@@ -79,6 +81,8 @@ export interface MemberConnection {
   readonly failure: () => ProbeFailure | null;
   /** Never rejects. At most one request is pending: later callers wait for the same response. */
   readonly state: () => Promise<StateReply>;
+  /** Whether the member was shutting down when it was last asked, which is every few seconds while this is called. */
+  readonly isShuttingDown: () => boolean;
   /** How long the pending state request has been unanswered. */
   readonly silentMs: () => number;
   /**
@@ -249,6 +253,7 @@ const memberConnectionOf = (
     uuid,
     failure: peer.failure,
     state: state.ask,
+    isShuttingDown: createShutdownReader(peer),
     silentMs: state.openMs,
     members: pushed.members,
     measured: createMetricsReader(peer, uuid),

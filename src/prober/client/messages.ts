@@ -153,6 +153,18 @@ const STATES = ['ACTIVE', 'NO_MIGRATION', 'FROZEN', 'PASSIVE', 'IN_TRANSITION'];
 export const stateIn = (response: ProtocolMessage): string | null =>
   typeOf(response) === 0x20_0e_01 ? (STATES[response[0][FIELDS.answer] ?? -1] ?? null) : null;
 
+/** `MC.GetTimedMemberState`: the only request that shows the member's own state. Management Center sends it every 5 s. */
+export const GET_MEMBER_STATE: Request = { type: 0x20_0b_00 };
+
+/** The node state and the cluster state of the same moment, or `null` for any other type of response. */
+export const memberStatesIn = (response: ProtocolMessage): { nodeState: string; clusterState: string } | null => {
+  const json = typeOf(response) === 0x20_0b_01 ? bytesOf(response[1]).toString() : '';
+  const [nodeState, clusterState] = [/"nodeState":"(\w+)"/, /"clusterState":"(\w+)"/].map(
+    (each) => each.exec(json)?.[1],
+  );
+  return nodeState === undefined || clusterState === undefined ? null : { nodeState, clusterState };
+};
+
 /**
  * `MC.ReadMetrics`: the member's own metrics. The member responds once it has a measurement newer than the last one
  * returned.

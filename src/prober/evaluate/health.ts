@@ -22,8 +22,8 @@ import { evidenceIn, isUnreadable, namesOf, viewOf } from './probe-kinds.ts';
 import type { Canary, MemberHealth, ProbeResponses, View } from './responses.ts';
 
 /**
- * Node states in which a member is healthy. `PASSIVE` is included because an operator sets it on purpose, for the whole
- * cluster.
+ * Node states in which a member passes its probes. A `PASSIVE` one still serves its data: either an operator has set the
+ * whole cluster to that state, or the member is handing its data over (shutdown.ts).
  */
 const HEALTHY_STATES: readonly string[] = ['ACTIVE', 'PASSIVE'];
 

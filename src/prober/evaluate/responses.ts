@@ -102,6 +102,8 @@ const Canary = v.variant('answer', [
     tookMs: Milliseconds,
     /** The fastest reply of this round, where several partitions were sampled. `tookMs` is then the slowest. */
     fastestMs: v.exactOptional(Milliseconds),
+    /** How many partitions the member owns. Present only while it is `PASSIVE`. */
+    owned: v.exactOptional(Count),
   }),
   v.object({ answer: v.literal('outOfMemory'), partition: Partition, detail: DetailText }),
   /** The read was sent `forMs` ago and is still unanswered. */

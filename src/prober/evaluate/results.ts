@@ -16,6 +16,7 @@ import { evaluateHealth, type MemberVersion, unreadableListReason } from './heal
 import { latencyFailure, latencyOf } from './latency.ts';
 import { HOST_NAMES, healthOf, type NamedLists, namesOf, needsLogin, viewOf, withNamedView } from './probe-kinds.ts';
 import type { MemberUuids, ProbeResponses, RawRound, ResponsesByMember } from './responses.ts';
+import { shutdownIn } from './shutdown.ts';
 
 type ProbeHistories = Readonly<Record<InstanceId, MemberProbeHistory>>;
 
@@ -83,6 +84,7 @@ const probeResultOf = (
     ...(noList !== null && { noList }),
     ...(health.answer === 'ok' &&
       !hidesState(responses) && { cluster: { chosen: operatorSetState(health.value.clusterState) } }),
+    ...shutdownIn(responses),
     ...(work !== null && { work }),
     ...(latency !== undefined && { latency }),
     ...(safe !== null && { copies: backupStateOf(safe) }),

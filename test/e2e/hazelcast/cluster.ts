@@ -64,6 +64,8 @@ export interface Member {
       | 'freeze'
       | 'open'
       | 'maps'
+      | 'pause'
+      | 'resume'
       | `embed ${string}`,
     confirmation:
       | 'stuck'
@@ -75,6 +77,8 @@ export interface Member {
       | 'frozen'
       | 'embedded'
       | 'opened'
+      | 'paused'
+      | 'resumed'
       | 'listed',
     withinMs?: number,
   ): Promise<void>;

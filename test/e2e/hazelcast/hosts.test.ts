@@ -1,9 +1,10 @@
 /** Real members beside another cluster's member, and in a shutdown that does not end. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { activeGroupState } from '../../../src/core/model/state.ts';
 import { type Member, startCluster } from './cluster.ts';
 import { actionsIn, lastDiagnoses, startWatcher } from './controller.ts';
-import { CLUSTER, PORT, RELEASES, type Release } from './releases.ts';
+import { CLUSTER, PORT, RELEASES, type Release, withoutRest } from './releases.ts';
 import { isMissing } from './selection.ts';
 
 const newest = RELEASES.at(-1) as Release;
@@ -44,5 +45,28 @@ describe.skipIf(isMissing)('a host that also runs a member of another cluster', 
     const ports = [...down, ...back].map(({ state }) => activeGroupState(state).nodes['i-1']?.answered.port ?? 0);
     expect([new Set(ports), actionsIn(back).includes('kill')]).toEqual([new Set([0]), false]);
     expect(lastDiagnoses(back).map(({ condition }) => condition)).toEqual(['Healthy', 'Healthy', 'Healthy']);
+  });
+});
+
+describe.skipIf(isMissing).each([
+  ['5.x with REST', newest, NET + 1],
+  ['5.x without REST', withoutRest(newest), NET + 2],
+  ['4.x without REST', withoutRest(RELEASES.find(({ line }) => line === '4.x') as Release), NET + 3],
+])('a member of %s whose shutdown waits for migrations', { timeout: 300_000 }, (_name, release, net) => {
+  it('is drained, and is killed only once a whole stop has passed without progress', async () => {
+    const { watcher, members } = await start(release, net);
+    for (const member of members) await member.tell('pause', 'paused');
+    members[2].tell('leave', 'left').catch(() => {});
+    // Without REST, the state is read every 5 s of real time.
+    await sleep(5_500);
+
+    const waiting = await watcher.watch(110);
+    expect(lastDiagnoses(waiting).map(({ condition }) => condition)).toEqual(['Healthy', 'Healthy', 'Retiring']);
+    expect(actionsIn(waiting.slice(0, 20))).toContain('deregister');
+    expect(actionsIn(waiting)).not.toContain('kill');
+
+    const later = await watcher.watch(30);
+    expect(later.map(({ nodes }) => nodes[2]?.condition)).toContain('Zombie');
+    expect(actionsIn(later)).toContain('kill');
   });
 });

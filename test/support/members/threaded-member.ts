@@ -59,6 +59,7 @@ export class ThreadedMember {
       uuid: '',
       failure: () => null,
       state: state.ask,
+      isShuttingDown: () => false,
       silentMs: state.openMs,
       members: async () => await Promise.resolve([]),
       measured: async () => await Promise.resolve(null),

@@ -125,6 +125,8 @@ export interface ProbeResult {
    * the prober in the next round.
    */
   readonly answered: Answered;
+  /** The member is shutting down. `partitions`: how many it has yet to hand over, if the prober can tell. */
+  readonly shutdown?: { readonly partitions?: number };
   /** The prober's id of an unanswered request (a canary partition), to be checked again in the next round. */
   readonly again?: number;
   /** The member's view, oldest member first; `null`: the member returned none. */

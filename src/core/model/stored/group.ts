@@ -292,6 +292,16 @@ const MemberState = v.looseObject({
   refusedAtMs: v.exactOptional(Ms),
   /** The host under which the member last listed itself, if that differs from its address. */
   listedAs: v.exactOptional(v.string()),
+  shutdown: v.exactOptional(
+    v.looseObject({
+      sinceMs: Ms,
+      /** The fewest partitions that the member has owned during its shutdown, and since when. */
+      partitions: v.exactOptional(v.number()),
+      progressAtMs: Ms,
+      /** When another member was last failing or shutting down, which can hold the handover up. */
+      peerUnfitAtMs: v.exactOptional(Ms),
+    }),
+  ),
   /** The probes that the current process has answered. */
   answered: Answered,
   /**

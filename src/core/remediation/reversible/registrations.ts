@@ -25,7 +25,7 @@ import type { DeregisteredMember } from '../../model/stored/reversible-changes.t
 import { ownershipProblems } from '../../safety/ownership.ts';
 import { isLeftToBalancer } from '../application/checks.ts';
 import { isOutForRestart, isOutsideCluster, mayDrainForApplication, restartRecordOf } from '../deregistered.ts';
-import { areOthersHealthy, isStableAgain, mayDrainEarly } from '../early-drain.ts';
+import { areOthersHealthy, isDrainedForShutdown, isStableAgain, mayDrainEarly } from '../early-drain.ts';
 
 const REASONS = {
   // A killed member is deregistered, because the load balancer would send it requests until its health checks have
@@ -37,6 +37,7 @@ const REASONS = {
   leaving: 'it is stopped before AWS takes it away',
   alone: 'it has none of the sessions',
   outside: 'it has left the cluster and may be restarting',
+  shutdown: 'it is shutting down, and writes through it fail',
 } as const;
 
 /** Why the member should be deregistered now. `null`: nothing calls for that, though the member may not be back yet. */
@@ -49,7 +50,8 @@ const claimOn = (
   if (isOutForRestart(tick, node)) return 'restarting';
   if (tick.state.handover?.turn?.instanceId === node.instanceId) return 'leaving';
   if (mayDrainForApplication(tick, node) && !awaitsSuspension(tick)) return 'application';
-  if (isEarly === true && mayDrainEarly(tick, node) && !awaitsSuspension(tick)) return 'suspect';
+  if (isEarly === true && mayDrainEarly(tick, node) && !awaitsSuspension(tick))
+    return isDrainedForShutdown(tick, node) ? 'shutdown' : 'suspect';
   // A member outside the cluster is deregistered only while the cluster can serve. Without quorum, the load balancer's
   // health check of that member is needed as evidence, and deregistering would end that check.
   if (!isOutsideCluster(tick, node) || !tick.facts.cluster.canServe) return null;
@@ -146,7 +148,8 @@ const reconcile = (tick: PlanContext, record: DeregisteredMember, isBusy: boolea
   const isBeingStopped = [...unfinishedRestarts(tick.state), tick.state.handover?.turn, tick.state.retirement].some(
     (each) => each?.instanceId === node.instanceId,
   );
-  const isDegraded = (node.degraded !== undefined && mayDrainEarly(tick, node)) || mayDrainForApplication(tick, node);
+  const isUnfit = node.degraded !== undefined || isDrainedForShutdown(tick, node);
+  const isDegraded = (isUnfit && mayDrainEarly(tick, node)) || mayDrainForApplication(tick, node);
   if ((isBack(tick, node) || isBetterLeftIn(tick, node)) && !isBeingStopped && !isDegraded) {
     const isOurs = record.wasOut !== true && (record.isOut || record.deregistrations !== undefined);
     if (!isOurs) return { record: null };

@@ -20,6 +20,17 @@ final class Admin {
     return "frozen";
   }
 
+  /** On the master: no partition migrates any more, so no graceful shutdown ends. */
+  static String pause(HazelcastInstance instance) {
+    ((HazelcastInstanceProxy) instance).getOriginal().node.getPartitionService().pauseMigration();
+    return "paused";
+  }
+
+  static String resume(HazelcastInstance instance) {
+    ((HazelcastInstanceProxy) instance).getOriginal().node.getPartitionService().resumeMigration();
+    return "resumed";
+  }
+
   /** Creates two maps as an application does at startup, and uses one of them on every member. */
   static String open(HazelcastInstance instance) {
     instance.getMap("unused");
