@@ -59,12 +59,12 @@ refuse_other_host
 asked_port=$SSM_Port
 recall_port
 find_member
+record_owner
 if [ "$SSM_Cluster" != - ]; then
   require_cluster
   finish 0 "$(backup_config $pids)"
 fi
 [ -n "$owner" ] || finish 0 unknown
-record_owner
 state=$(member_state)
 case $state in running* | starting) ;; failed) finish 0 "failed$(last_exit)" ;; *) finish 0 "$state" ;; esac
 restarts=$(owner restarts)

@@ -16,7 +16,7 @@ owner() { "${owner}_$1" "${2-}"; }
 # A JVM exits with these codes after SIGINT or SIGTERM, once its shutdown hooks have run.
 is_graceful_exit() { [ "$1" = 130 ] || [ "$1" = 143 ]; }
 
-# Hazelcast takes the next free port, and the probers try as many (src/config/member-port.ts).
+# Hazelcast takes the next free port, and the probers accept as many (src/config/member-port.ts).
 member_ports=8
 
 listening_ports() { ss -ltn | awk '{ sub(/.*:/, "", $4); print $4 + 0 }' | sort -un; }
@@ -48,7 +48,9 @@ find_member() {
   if [ -n "$listeners" ] && is_own_listener; then return 0; fi
   if port=$(own_port) && is_better_port "$port"; then
     SSM_Port=$port && find_port_owner
-  elif ! ran_beside_member; then
+  elif [ "$owner$unit_problem" = process ] && [ -n "$listeners" ] && is_in_other_service $listeners; then
+    unseen="port $SSM_Port belongs to pid $(echo $listeners), which another service than $SSM_Service runs"
+  elif ! ran_beside_member || has_moved_up; then
     return 0
   elif [ "$was_owner" = process ]; then
     unseen="port $SSM_Port belongs to pid $(echo $listeners), which ran beside the member of port $was_port"
@@ -76,6 +78,9 @@ is_better_port() ( # the unit's or container's port
   if [ -n "$listeners" ]; then ran_beside_member || is_in_other_service $listeners; return; fi
   SSM_Port=$1 && find_listeners "$1" && ! ran_beside_member
 )
+
+# A successor that starts while its predecessor lingers takes a higher port. A command names that only if the peers list it.
+has_moved_up() { [ "$SSM_Port" -gt "$was_port" ] && [ "$(start_ticks "$was_pid")" != "$was_ticks" ]; } 2>/dev/null
 
 ran_beside_member() {
   local each

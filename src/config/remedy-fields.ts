@@ -23,7 +23,7 @@ export const remedyFields = {
   deregisterAfter: v.pipe(
     durationOrOff,
     v.description(
-      `How long a member may fail before it is deregistered from the load balancer, with the exceptions in docs/rules.md. Write off to wait for its eviction; a degraded member is still drained. The profile fast sets 0s. The profile careful and low-cost mode default to off. Behind a Network Load Balancer it is always off. Default ${formatDuration(DEREGISTER_AFTER_MS)}.`,
+      `How long a member may fail before it is deregistered from the load balancer, with the exceptions in docs/rules.md. Write off to wait for its eviction; a member that is degraded or shutting down is still drained. The profile fast sets 0s. The profile careful and low-cost mode default to off. Behind a Network Load Balancer it is always off. Default ${formatDuration(DEREGISTER_AFTER_MS)}.`,
     ),
   ),
   failureBudget: v.pipe(

@@ -192,6 +192,8 @@ const blocksMemberCommand = (
     return [blockedBy('I5', `${instanceId} ${NOT_HEALTHY}`, instanceId)];
   if (kind === 'restart' && (node.condition === 'Island' || !isHostFit(tick, instanceId)))
     return [blockedUnlessEvicted('I5', NOT_RESTARTABLE, instanceId)];
+  if (node.condition === 'Retiring')
+    return [blockedUnlessEvicted('I5', `${instanceId} is shutting down, and may be handing its data over`, instanceId)];
   if (!canStopGracefully(node)) return blocksKill('eviction');
   return kind === 'restart'
     ? blocksFor(tick, { kind: 'stop', purpose: 'restart', instanceId })

@@ -21,8 +21,7 @@ import {
 } from './evaluate/responses.ts';
 
 /**
- * The most members in one request. A member usually takes up to five sockets at once, and 13 if its port refuses
- * connections, so one request fits the process's budget (sockets.ts).
+ * The most members in one request. A member usually takes up to five sockets at once, so one request fits the process's budget (sockets.ts).
  */
 export const SLICE_MEMBERS_MAX = 50;
 /**

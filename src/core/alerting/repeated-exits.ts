@@ -22,7 +22,8 @@ const isRequested = ({ signal, status }: Pick<Crash, 'signal' | 'status'>): bool
   [undefined, 2, 15].includes(signal) && [undefined, 130, 143].includes(status);
 
 const crashOf = (state: State, { instanceId, atMs }: Exit): readonly Crash[] => {
-  const { lastExit } = hostOf(state, instanceId) ?? {};
+  const { lastExit, report } = hostOf(state, instanceId) ?? {};
+  if (report?.hasExited === true) return [];
   if (lastExit === undefined || Math.abs(lastExit.atMs - atMs) > SAME_EXIT_MS) return [{ instanceId, atMs }];
   return isRequested(lastExit) ? [] : [{ ...lastExit, instanceId, atMs }];
 };

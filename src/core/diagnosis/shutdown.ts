@@ -11,7 +11,9 @@ import type { Policy } from '../policy.ts';
 
 type Shutdown = MemberState['shutdown'];
 
-/** A round in which the member does not say so ends the record, so the times never include an unobserved period. */
+/** A pause can hide the state, and without REST a new connection needs a round or two to learn it. */
+const UNREPORTED_MAX_MS = 15_000;
+
 export const shutdownAfter = (
   known: Shutdown,
   instanceId: InstanceId,
@@ -19,12 +21,19 @@ export const shutdownAfter = (
   { rounds, nowMs }: Observation,
 ): Pick<MemberState, 'shutdown'> => {
   const reports = findingsOf(instanceId, rounds).flatMap(({ shutdown }) => shutdown ?? []);
-  if (reports.length === 0) return {};
+  if (reports.length === 0)
+    return known !== undefined && nowMs - known.seenAtMs < UNREPORTED_MAX_MS ? { shutdown: known } : {};
   const isPeerUnfit = Object.entries(nodes).some(
     ([id, peer]) =>
-      id !== instanceId && peer.hasWorked && (peer.failingSinceMs !== null || peer.shutdown !== undefined),
+      id !== instanceId && peer.listedSinceMs !== null && (peer.failingSinceMs !== null || peer.shutdown !== undefined),
   );
-  const shutdown = { sinceMs: nowMs, progressAtMs: nowMs, ...known, ...(isPeerUnfit && { peerUnfitAtMs: nowMs }) };
+  const shutdown = {
+    sinceMs: nowMs,
+    progressAtMs: nowMs,
+    ...known,
+    seenAtMs: nowMs,
+    ...(isPeerUnfit && { peerUnfitAtMs: nowMs }),
+  };
   const partitions = Math.min(...reports.map((each) => each.partitions ?? Infinity));
   const hasProgressed = partitions < (shutdown.partitions ?? Infinity);
   return { shutdown: hasProgressed ? { ...shutdown, partitions, progressAtMs: nowMs } : shutdown };

@@ -40,7 +40,9 @@ export const mayDrainEarly = (tick: PlanContext, node: Member): boolean => {
   if (!isDue || !inventory.ok || state.failover !== null) return false;
   const instance = instanceIn(observation, node.instanceId);
   // A suspect may be drained in the same tick, so it takes nothing over.
-  const isSuspected = (other: Instance): boolean => tick.nodes.find(isSame(other))?.suspicion != null;
+  const isSuspected = (other: Instance): boolean =>
+    tick.nodes.find(isSame(other))?.suspicion != null ||
+    activeGroupState(state).nodes[other.instanceId]?.shutdown !== undefined;
   return (
     instance !== undefined &&
     inventory.value.mayRegisterSlowly !== true &&

@@ -15,8 +15,9 @@ export const createShutdownReader = (peer: Pick<Peer, 'ask'>): (() => boolean) =
     dueAtMs = performance.now() + PAUSE_AFTER_ERROR_MS;
     const response = await peer.ask(GET_MEMBER_STATE);
     const states = response && memberStatesIn(response);
-    last = states !== null && isShuttingDown(states);
-    if (states !== null) dueAtMs = performance.now() + READ_EVERY_MS;
+    if (states === null) return;
+    last = isShuttingDown(states);
+    dueAtMs = performance.now() + READ_EVERY_MS;
   };
   return () => {
     if (performance.now() >= dueAtMs) void renew();

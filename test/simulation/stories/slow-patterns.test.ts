@@ -4,7 +4,7 @@ import { T0 } from '../../support/core/observations.ts';
 import { drive, type Played, type Script } from '../world/drive.ts';
 import type { Trouble } from '../world/faults.ts';
 import { SET_UP } from '../world/fleet.ts';
-import { FAULTS, outsideKill } from './faults.ts';
+import { command, FAULTS, outsideKill } from './faults.ts';
 import { actionsOf, secondOf } from './play.ts';
 import { story } from './story.ts';
 
@@ -16,22 +16,60 @@ const play = async (minutes: number, fleet: Partial<Script>, troubles: readonly 
 };
 
 describe('a member that is shutting down', () => {
-  /** The simulator has no such state, so the responses of i-2's first process are changed. */
-  const passive = (ownedAt: (second: number) => number | undefined, clusterState = 'ACTIVE'): Partial<Script> => ({
+  /** The simulator has no such state, so the responses of these members' first processes are changed. */
+  const passive = (
+    ownedAt: (second: number) => number | undefined,
+    clusterState = 'ACTIVE',
+    members = [2],
+  ): Partial<Script> => ({
     adapt: (deps, { truth }) => {
       const round = truth.probes.round.bind(truth.probes);
       truth.probes.round = (...asked) => {
         const result = round(...asked);
-        const sight = 'sights' in result ? result.sights['i-2'] : undefined;
-        const isFirst = truth.groups.blue.all[1]!.spawnedAtMs < T0;
-        if (truth.nowMs < T0 || !isFirst || !('sights' in result) || sight?.health.answer !== 'ok') return result;
+        if (truth.nowMs < T0 || !('sights' in result)) return result;
         const owned = ownedAt((truth.nowMs - T0) / 1_000);
-        const health = { ...sight.health, value: { ...sight.health.value, nodeState: 'PASSIVE', clusterState } };
-        const canary = { ...sight.canary, ...(owned !== undefined && { owned }) };
-        return { ...result, sights: { ...result.sights, 'i-2': { ...sight, health, canary } } };
+        const changed = members.flatMap((n) => {
+          const sight = result.sights[`i-${n}`];
+          if (truth.groups.blue.all[n - 1]!.spawnedAtMs >= T0 || sight?.health.answer !== 'ok') return [];
+          const health = { ...sight.health, value: { ...sight.health.value, nodeState: 'PASSIVE', clusterState } };
+          return [[`i-${n}`, { ...sight, health, canary: { ...sight.canary, ...(owned !== undefined && { owned }) } }]];
+        });
+        return { ...result, sights: { ...result.sights, ...Object.fromEntries(changed) } };
       };
       return deps;
     },
+  });
+
+  it('keeps its traffic if all others are shutting down too', async () => {
+    expect(
+      actionsOf(
+        await play(
+          3,
+          passive(() => 90, 'ACTIVE', [1, 2, 3]),
+        ),
+      ),
+    ).toEqual([]);
+  });
+
+  it('gets no more time for a short pause', async () => {
+    const played = await play(
+      3,
+      passive(() => 90),
+      [{ ...FAULTS.gc(2, 100), fault: { kind: 'pause', lastsMs: 2_500 } } as Trouble],
+    );
+
+    expect(secondOf(played, 'kill i-2')).toBeLessThan(130);
+  });
+
+  it.each(['restart', 'replace'] as const)('is not killed by the command %s', async (kind) => {
+    const played = await play(
+      1,
+      passive((second) => 90 - Math.floor(second)),
+      [command(kind)(20, 2)],
+    );
+
+    expect(actionsOf(played)).toEqual(['deregister i-2']);
+    expect(JSON.stringify(played.state?.orders)).toContain('is shutting down');
   });
 
   it('is drained, and restarted once it has made no progress for a whole stop', async () => {

@@ -295,6 +295,7 @@ const MemberState = v.looseObject({
   shutdown: v.exactOptional(
     v.looseObject({
       sinceMs: Ms,
+      seenAtMs: Ms,
       /** The fewest partitions that the member has owned during its shutdown, and since when. */
       partitions: v.exactOptional(v.number()),
       progressAtMs: Ms,

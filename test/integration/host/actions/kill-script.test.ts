@@ -347,6 +347,18 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
         expect(await neighbour.ended).not.toBe('SIGKILL');
       });
 
+      it.each(['none', 'member.service'])(
+        'with Service=%s, takes it for a successor once the member has ended',
+        async (Service) => {
+          await ask({ Service, Port: `${member.port}` });
+          member.process.kill('SIGKILL');
+          await member.ended;
+          expect((await host.run({ Service, Port: `${neighbour.port}` })).lastLine).toMatch(
+            `killed pid ${neighbour.pid} `,
+          );
+        },
+      );
+
       it('spares both once the unit has started the member again', async () => {
         await ask({ Port: `${member.port}` });
         const StartedBefore = `${Date.now() - 60_000}`;
