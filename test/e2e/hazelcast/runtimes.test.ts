@@ -181,6 +181,22 @@ describe.skipIf(!isThorough || isMissing || !canBoot)('the host scripts on real 
       await expectFullControl(unit);
     });
 
+    it("is told from another service's JVM on member.port, which is never killed", async () => {
+      await startUnit('other', `ExecStart=${member(5701)}`);
+      await untilServing(5701);
+      const others = await jvms();
+      const configured = { ...unit, Port: '5701' };
+      await startUnit('api', `ExecStart=${member()}`);
+      await sh('systemctl stop api');
+      expect(await send('kill-member', configured)).toMatch(/^22 failed: .* another service than api.service runs$/);
+
+      await sh('systemctl start api');
+      await untilServing();
+      expect(await send('ask-host', configured)).toMatch(/^0 running .* port=5703$/);
+      expect(await send('kill-member', configured)).toMatch(/^0 killed pid/);
+      await expectDown(others);
+    });
+
     it('is reported as failed after a crash, and as inactive after an operator has stopped it', async () => {
       await startUnit('api', `ExecStart=${member()}`);
       await untilServing();
