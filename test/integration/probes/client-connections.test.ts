@@ -18,6 +18,7 @@ const setUpPool = () => {
     opened.push(record);
     return {
       uuid: '',
+      isShuttingDown: () => false,
       serviceOf: async () => await Promise.resolve('unknown'),
       layout: () => ({ members: [], owners: new Map(), partitionCount: 0 }),
       maps: async () => await Promise.resolve([]),

@@ -137,7 +137,7 @@ describe('a member whose REST API is disabled', () => {
     for (let turn = 0; turn < 5; turn += 1) {
       const responses = await probeMember(moved, { turn }, known);
       expect(responses).toMatchObject({ port: port + 1, canary: { answer: 'ok' } });
-      const { answered } = probeResultsOf({ 'i-1': responses }, known ?? {})['i-1']!;
+      const { answered } = probeResultsOf({ 'i-1': responses }, {})['i-1']!;
       known = { 'i-1': { answered: { ...answered, port: port + 1 }, hasWorked: true, processMs: null } };
     }
     expect(asked).toHaveLength(2);
