@@ -65,7 +65,6 @@ export interface Member {
       | 'open'
       | 'maps'
       | 'pause'
-      | 'resume'
       | `embed ${string}`,
     confirmation:
       | 'stuck'
@@ -78,7 +77,6 @@ export interface Member {
       | 'embedded'
       | 'opened'
       | 'paused'
-      | 'resumed'
       | 'listed',
     withinMs?: number,
   ): Promise<void>;

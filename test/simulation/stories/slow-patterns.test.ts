@@ -104,6 +104,16 @@ describe('a member that is shutting down', () => {
     expect(textOf(played)).toMatch(/i-2 .*has been shutting down for over 120 s.*quorate evict/s);
   });
 
+  it('is evicted by the command that this notification prints', async () => {
+    const played = await play(
+      4,
+      passive(() => undefined),
+      [command('evict')(200, 2)],
+    );
+
+    expect(secondOf(played, 'kill i-2')).toBeCloseTo(202, -1);
+  });
+
   it('is not killed beside a member that hangs', async () => {
     const played = await play(
       4,

@@ -43,7 +43,7 @@ public final class Member {
         instance.getMap("loaded").get("key");
         System.out.println("loaded");
       }
-      if (line.matches("freeze|open|maps|pause|resume")) {
+      if (line.matches("freeze|open|maps|pause")) {
         // Since 4.0.
         System.out.println(
             Class.forName("quorate.versions.Admin")

@@ -26,11 +26,6 @@ final class Admin {
     return "paused";
   }
 
-  static String resume(HazelcastInstance instance) {
-    ((HazelcastInstanceProxy) instance).getOriginal().node.getPartitionService().resumeMigration();
-    return "resumed";
-  }
-
   /** Creates two maps as an application does at startup, and uses one of them on every member. */
   static String open(HazelcastInstance instance) {
     instance.getMap("unused");
