@@ -39,8 +39,8 @@ locate_port() {
 # Sets `owner` (empty if nothing was found), `listeners`, and `pids`: the listeners and the owner's main process. If the member
 # may run but cannot be identified, `unseen` says why.
 #
-# Another application on this host may have a Hazelcast of its own. A process that ran beside the member is never taken for it:
-# SSM_Port then changes to the port of the member's own unit or container. It does so too if nothing listens there.
+# Another application on this host may have a Hazelcast of its own. If nothing listens on SSM_Port, or the listener is in
+# another service or ran beside the member, SSM_Port changes to the port of the member's own unit or container.
 find_member() {
   local port
   read_unit

@@ -117,7 +117,10 @@ export const alertsReference = (): string =>
         ],
         ['A Network or Classic Load Balancer', '[Some alerts are missing](deploy.md#compatibility)'],
         ['A group fails to start from size 0', 'Pages repeatedly'],
-        ['A reminder', `Repeats every ${ALERT_TIMES.repeatReminderMs / MINUTE_MS / 60} hours`],
+        [
+          'A reminder',
+          `Repeats every ${ALERT_TIMES.repeatReminderMs / MINUTE_MS / 60} hours; for repeated exits, once a day`,
+        ],
       ],
     ),
   ]);

@@ -34,11 +34,8 @@ export const finalCheckVerdict = (
   const passesOurProbes = known?.failingSinceMs === null;
   if (verdict === 'works' && condition === 'Zombie' && known?.shutdown !== undefined) {
     const owned = findingsOf(instanceId, rounds).flatMap(({ shutdown }) => shutdown?.partitions ?? []);
-    return owned.length === 0
-      ? 'unclear'
-      : Math.min(...owned) < (known.shutdown.partitions ?? Infinity)
-        ? 'works'
-        : 'fails';
+    if (owned.length === 0) return 'unclear';
+    return Math.min(...owned) < (known.shutdown.partitions ?? Infinity) ? 'works' : 'fails';
   }
   if (verdict === 'works' && condition === 'Zombie' && passesOurProbes) {
     const peers = peerVerdict(instanceId, rounds, others);

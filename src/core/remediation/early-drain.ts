@@ -1,8 +1,7 @@
 /**
  * Early drain: when exactly one member is failing, it is deregistered from the load balancer before its failure
  * tolerance has run out. So is a member that is shutting down, and a silent last copy or a degraded member, while its
- * remedy waits. Deregistering destroys
- * nothing, so neither the safety gate nor the rate limit applies.
+ * remedy waits. Deregistering destroys nothing, so neither the safety gate nor the rate limit applies.
  * reversible/registrations.ts makes the change and undoes it.
  */
 
