@@ -10,7 +10,8 @@
 
 import type { InstanceRef } from '../core/model/observed/identity.ts';
 import type { ExtraProbes } from '../core/model/observed/probes.ts';
-import { isOpenConnection, type MemberConnection, PATIENCE_MS } from './client/connection.ts';
+import { type MemberConnection, PATIENCE_MS } from './client/connection.ts';
+import { isOpenConnection } from './client/login.ts';
 import { createPartitionReads, type PartitionReads } from './client/partition-reads.ts';
 import type { ConnectionPool, HostPort } from './client/pool.ts';
 import { SLOW_FROM_MS } from './evaluate/latency.ts';

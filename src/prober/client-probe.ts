@@ -1,7 +1,8 @@
 /** Reads a member's state and member list over the client protocol, for members whose REST API is off (the default). */
 import type { Probe } from '../core/model/observed/probes.ts';
 import type { Endpoint } from './attempt.ts';
-import { type ConnectFailure, isOpenConnection, type MemberConnection, type StateReply } from './client/connection.ts';
+import type { MemberConnection, StateReply } from './client/connection.ts';
+import { type ConnectFailure, isOpenConnection } from './client/login.ts';
 import type { MigrationMetrics } from './client/measured.ts';
 import { outOfMemoryDetail } from './client/messages.ts';
 import type { ConnectionPool } from './client/pool.ts';

@@ -10,6 +10,7 @@ import { createEntryCounter, type EntryCounter } from './entries/counter.ts';
 import type { Canary } from './evaluate/responses.ts';
 import { runPeerCheck } from './peer-checks.ts';
 import type { ClientProbes } from './probe-member.ts';
+import { createListeners, type Listen } from './promotions.ts';
 import { createRestCanary } from './rest-canary.ts';
 import { createRestOff } from './rest-off.ts';
 import { createUnserved, type UnservedProbe } from './unserved/unserved.ts';
@@ -30,6 +31,7 @@ export interface FleetConnections {
     /** `port` is that of the member that receives the request. */
     bounds: { readonly port: number; readonly deadlineMs: number },
   ) => Promise<PeerCheck>;
+  readonly listen: Listen;
   readonly unserved: UnservedProbe;
   readonly entries: EntryCounter;
   /** Closes every connection. The process can exit without this call. */
@@ -41,6 +43,7 @@ const NONE: FleetConnections = {
   client: () => null,
   isClogged: () => false,
   crossing: async ({ via, to }) => await Promise.resolve({ via: via.instanceId, to: to.instanceId, answer: 'none' }),
+  listen: () => () => undefined,
   unserved: async () => await Promise.resolve(undefined),
   entries: async () => await Promise.resolve(undefined),
   close: () => {},
@@ -59,6 +62,7 @@ const createFleetConnections = ({ member, sessions }: Fleet): FleetConnections =
   const pool = createConnectionPool({ cluster, map });
   const questions = createPendingRequests(createRequester(pool), now);
   const restOff = createRestOff(now);
+  const listeners = createListeners(pool, cluster);
   return {
     ...NONE,
     canary: createCanary(pool),
@@ -75,7 +79,11 @@ const createFleetConnections = ({ member, sessions }: Fleet): FleetConnections =
     crossing: async (pair, { turn }, bounds) => await runPeerCheck(questions, pair, { turn, ...bounds }),
     unserved: createUnserved(pool, { cluster, map }, { member, sessions }),
     entries: createEntryCounter(pool, member),
-    close: pool.close,
+    listen: listeners.listen,
+    close: () => {
+      pool.close();
+      listeners.close();
+    },
   };
 };
 

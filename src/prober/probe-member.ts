@@ -16,6 +16,7 @@ import type { ClientProbeResult } from './client-probe.ts';
 import { isUnreadable } from './evaluate/probe-kinds.ts';
 import type { Canary, ProbeResponses } from './evaluate/responses.ts';
 import { type HealthResponses, probeHealth, probeMemberList } from './member.ts';
+import type { Listen } from './promotions.ts';
 
 /** Probes a member over the client protocol. No call rejects or exceeds its deadline. */
 export interface ClientProbes {
@@ -31,6 +32,7 @@ export interface MemberProbeOptions {
   readonly canary: (bounds: CanaryBounds) => Promise<Canary>;
   /** `null` if the prober has no client for this Hazelcast version, or the fleets file disables the client. */
   readonly client: ClientProbes | null;
+  readonly listen?: Listen;
   readonly safety: boolean;
   /** Some requests to the member may be queued behind pending canary reads. */
   readonly isClogged: boolean;
@@ -90,6 +92,7 @@ export const probeMember = async (
     isByRest || client === null
       ? await probeBackupSafety(member.version, target.endpoint, left())
       : await client.copies(target.endpoint, left().deadlineMs);
+  const readPromotions = isAnswering ? extras.listen?.(target.endpoint) : undefined;
   const [listed, told, safe] = await Promise.all([
     view === null ? probeList(target, first.client === undefined ? client : null) : { view },
     canary({
@@ -103,6 +106,7 @@ export const probeMember = async (
     }),
     safety && isAnswering ? probeBackups() : null,
   ]);
+  const promotions = readPromotions?.();
   return {
     tcp,
     health,
@@ -111,6 +115,7 @@ export const probeMember = async (
     ...listed,
     canary: told,
     safe,
+    ...(promotions && { promotions }),
   };
 };
 

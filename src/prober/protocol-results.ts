@@ -14,6 +14,7 @@ import {
   Memory,
   Milliseconds,
   Partition,
+  Promotions,
   probeOf,
   Uuid,
 } from './evaluate/responses.ts';
@@ -112,6 +113,7 @@ const Packed = v.pipe(
             isUntold: v.exactOptional(v.literal(true)),
           }),
         ),
+        promotions: v.exactOptional(Promotions),
         application: probeOf(v.null()),
         memory: v.nullable(probeOf(Memory)),
         remark: v.exactOptional(SentenceText),

@@ -73,6 +73,7 @@ const runRound = async (
   const extrasOf = (target: InstanceRef): InstanceProbeOptions => ({
     canary: async (limits) => await connections.canary(target, questions, limits),
     client: connections.client(target, questions),
+    listen: connections.listen,
     safety: questions.safety,
     isClogged: connections.isClogged(target),
     port: portOf(target),

@@ -8,10 +8,11 @@
 
 import type { Address } from '../../core/model/observed/identity.ts';
 import type { Endpoint } from '../attempt.ts';
-import { NOT_PROBED, type ProbeFailure } from '../failure.ts';
+import type { ProbeFailure } from '../failure.ts';
 import { oncePerObject } from '../recent.ts';
 import type { PendingUse } from '../sockets.ts';
 import { within } from '../within.ts';
+import { type ConnectFailure, isOpenConnection, logIn } from './login.ts';
 import {
   createMetricsReader,
   createStoredMetricsReader,
@@ -19,10 +20,7 @@ import {
   type StoredMetrics,
 } from './measured.ts';
 import {
-  type AuthRejection,
   type AuthSuccess,
-  authenticate,
-  authResultIn,
   errorIn,
   GET_CLUSTER_STATE,
   LIST_OBJECTS,
@@ -38,7 +36,7 @@ import {
   stateIn,
 } from './messages.ts';
 import { onceAtATime } from './once-at-a-time.ts';
-import { connectPeer, type Peer } from './peer.ts';
+import type { Peer } from './peer.ts';
 import { createShutdownReader } from './shutdown.ts';
 import { startStopwatch } from './stopwatch.ts';
 
@@ -104,18 +102,14 @@ export interface MemberConnection {
   /** Sends the same request as `read` for the given map, and returns whether the cluster served it. */
   readonly serviceOf: (map: string, partition: number) => Promise<Service>;
   readonly layout: () => ClusterLayout;
+  /** Whether every partition has an owner that the member lists. After a departure, that is so once all are promoted. */
+  readonly isOwned: () => boolean;
   /** The maps that exist on the member. Never rejects. */
   readonly maps: () => Promise<readonly string[]>;
   /** What closing the connection would lose. */
   readonly awaits: () => PendingUse;
   readonly close: () => void;
 }
-
-/** Why a connection could not be opened. */
-export type ConnectFailure = ProbeFailure | { readonly answer: 'unwelcome'; readonly why: AuthRejection };
-
-export const isOpenConnection = (opened: MemberConnection | ConnectFailure): opened is MemberConnection =>
-  'read' in opened;
 
 /**
  * How long a read must stay unanswered before it is reported as timed out. The end of the probe round is not enough,
@@ -124,46 +118,21 @@ export const isOpenConnection = (opened: MemberConnection | ConnectFailure): ope
  */
 export const PATIENCE_MS = 300;
 /**
- * How long to wait for a new connection to be authenticated. A healthy member responds within 100 ms (measured). A hung
- * member accepts the connection and never responds.
- */
-const CONNECT_MS = 3_000;
-/**
  * How long to wait for the member to push its member list or partition table. Both arrive within 100 ms of connecting
  * (measured), but a cluster that has never been used has no partition table to push.
  */
 const PUSH_WAIT_MS = 300;
 
-/** Never rejects. A member that uses TLS closes a plain connection without a response, so TLS is tried next. */
+/** Never rejects. */
 export const openConnection = async (
-  settings: ClientSettings,
-  endpoint: Endpoint,
-): Promise<MemberConnection | ConnectFailure> => {
-  const plain = await openOver(settings, endpoint, false);
-  if (isOpenConnection(plain) || plain.answer !== 'wrong' || plain.cause !== 'closed') return plain;
-  const secured = await openOver(settings, endpoint, true);
-  return isOpenConnection(secured) || secured.answer === 'unwelcome' || secured === NOT_PROBED ? secured : plain;
-};
-
-const openOver = async (
   { cluster, map }: ClientSettings,
   endpoint: Endpoint,
-  isSecure: boolean,
 ): Promise<MemberConnection | ConnectFailure> => {
   const pushed = createPushedLayout();
-  const peer = connectPeer(endpoint, isSecure, pushed.hear);
-  const response = await within(peer.ask(authenticate(cluster)), CONNECT_MS);
-  const authResult = response === 'late' || response === null ? null : authResultIn(response);
-  if (authResult !== null && typeof authResult === 'object') {
-    void peer.ask(SUBSCRIBE_TO_CLUSTER_VIEW);
-    return memberConnectionOf(peer, pushed, { ...authResult, map, address: endpoint.address });
-  }
-  const failure = peer.failure();
-  peer.close();
-  if (authResult !== null) return { answer: 'unwelcome', why: authResult };
-  if (response === 'late') return failure ?? { answer: 'silent', cause: 'answerTimeout' };
-  // A member responds with an error until it has joined the cluster.
-  return failure ?? { answer: 'wrong', cause: 'status', detail: 'lets no client in yet' };
+  const client = await logIn(cluster, endpoint, pushed.hear);
+  if (!isOpenConnection(client)) return client;
+  void client.peer.ask(SUBSCRIBE_TO_CLUSTER_VIEW);
+  return memberConnectionOf(client.peer, pushed, { ...client, map, address: endpoint.address });
 };
 
 type PushedLayout = ReturnType<typeof createPushedLayout>;
@@ -204,6 +173,8 @@ const partitionsByOwner = oncePerObject((owners: ClusterLayout['owners']) =>
     (partition) => owners.get(partition),
   ),
 );
+
+const uuidsOf = oncePerObject((members: ClusterLayout['members']) => new Set(members.map(({ uuid }) => uuid)));
 
 type ConnectionIdentity = AuthSuccess & Pick<ClientSettings, 'map'> & { readonly address: Address };
 
@@ -274,6 +245,13 @@ const memberConnectionOf = (
       return response === null ? 'unknown' : serviceIn(response);
     },
     layout: () => ({ ...pushed.latest(), partitionCount: partitions }),
+    isOwned: () => {
+      const { members, owners } = pushed.latest();
+      const listed = uuidsOf(members);
+      return (
+        owners.size === partitions && [...partitionsByOwner(owners).keys()].every((owner = '') => listed.has(owner))
+      );
+    },
     maps: async () => {
       const response = await peer.ask(LIST_OBJECTS);
       return response === null ? [] : mapsIn(response);

@@ -66,6 +66,22 @@ export const authResultIn = (response: ProtocolMessage): AuthSuccess | AuthRejec
 /** Subscribes to the member list and the partition table. The member pushes both, and every later change. */
 export const SUBSCRIBE_TO_CLUSTER_VIEW: Request = { type: 0x00_03_00 };
 
+/**
+ * `Client.AddPartitionLostListener`, for the partitions that this member takes over. The flag makes the listener local:
+ * a cluster-wide one is registered on every member, and so waits for a hung one.
+ */
+export const SUBSCRIBE_TO_PROMOTIONS: Request = { type: 0x00_06_00, fields: Buffer.from([1]) };
+
+export const PING: Request = { type: 0x00_0b_00 };
+
+/** Returns `null` for any other type of event. */
+export const promotionIn = (
+  event: ProtocolMessage,
+): { readonly partition: number; readonly lostBackups: number } | null =>
+  typeOf(event) === 0x00_06_02 && event[0].length >= FIELDS.event + 8
+    ? { partition: event[0].readUInt32LE(FIELDS.event), lostBackups: event[0].readUInt32LE(FIELDS.event + 4) }
+    : null;
+
 /** A member list entry. The address has the format of the member's own JSON: `[10.0.0.1]:5701`. */
 export interface ListedMember {
   readonly address: string;

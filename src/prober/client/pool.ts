@@ -2,9 +2,11 @@
  * One fleet's connection pool: long-lived connections, their candidate replacements, and backoff after failures. The
  * process's budget (sockets.ts) may close a connection between two rounds, and the next use then opens a new one.
  */
+import type { Endpoint } from '../attempt.ts';
 import { NOT_PROBED } from '../failure.ts';
 import { IDLE_MS, type KeptSocket, keepSocket } from '../sockets.ts';
-import { type ConnectFailure, isOpenConnection, type MemberConnection } from './connection.ts';
+import type { MemberConnection } from './connection.ts';
+import { type ConnectFailure, isOpenConnection } from './login.ts';
 
 /**
  * The minimum interval between two scans for idle or broken connections. Scanning on every request would cost more than
@@ -20,7 +22,7 @@ const BACKOFF_MS = { min: 1_000, max: 2_000 };
 const REJECTED_BACKOFF_MS = 30_000;
 
 /**
- * An attempt to connect ends within 6 s: 3 s without TLS and 3 s with it (connection.ts). An older one was frozen with
+ * An attempt to connect ends within 6 s: 3 s without TLS and 3 s with it (login.ts). An older one was frozen with
  * the prober between two rounds, and its failure says nothing about the member's present state.
  */
 const FROZEN_ABOVE_MS = 7_000;
@@ -28,15 +30,22 @@ const FROZEN_ABOVE_MS = 7_000;
 /** Address and port. */
 export type HostPort = `${string}:${number}`;
 
-interface PooledConnection {
-  readonly line: MemberConnection;
+export const endpointOf = (hostPort: HostPort): Endpoint => {
+  const [address = '', port] = hostPort.split(':');
+  return { address, port: Number(port) };
+};
+
+export type Poolable = Pick<MemberConnection, 'failure' | 'awaits' | 'close'>;
+
+interface PooledConnection<Line> {
+  readonly line: Line;
   readonly socket: KeptSocket;
   usedAtMs: number;
 }
 
-interface ConnectAttempt {
+interface ConnectAttempt<Line> {
   readonly startedAtMs: number;
-  readonly result: Promise<MemberConnection | ConnectFailure>;
+  readonly result: Promise<Line | ConnectFailure>;
 }
 
 interface ConnectBackoff {
@@ -45,38 +54,38 @@ interface ConnectBackoff {
   readonly because: ConnectFailure;
 }
 
-export interface ConnectionPool {
+export interface ConnectionPool<Line = MemberConnection> {
   /** Returns the pooled connection, opening one if necessary, or the reason why the last attempt failed. */
-  readonly kept: (hostPort: HostPort) => Promise<MemberConnection | ConnectFailure>;
+  readonly kept: (hostPort: HostPort) => Promise<Line | ConnectFailure>;
   /** Opens a new connection as a candidate replacement. An earlier candidate is closed. */
-  readonly fresh: (hostPort: HostPort) => Promise<MemberConnection | ConnectFailure>;
+  readonly fresh: (hostPort: HostPort) => Promise<Line | ConnectFailure>;
   /** Replaces the pooled connection with a candidate on which the member has responded. */
-  readonly promote: (hostPort: HostPort, line: MemberConnection) => void;
+  readonly promote: (hostPort: HostPort, line: Line) => void;
   readonly close: () => void;
 }
 
 /** @param open must not reject */
-export const createPool = (
-  open: (hostPort: HostPort) => Promise<MemberConnection | ConnectFailure>,
+export const createPool = <Line extends Poolable>(
+  open: (hostPort: HostPort) => Promise<Line | ConnectFailure>,
   nowMs: () => number,
-): ConnectionPool => {
-  const kept = new Map<HostPort, PooledConnection>();
-  const fresh = new Map<HostPort, PooledConnection>();
-  const opening = new Map<string, ConnectAttempt>();
+): ConnectionPool<Line> => {
+  const kept = new Map<HostPort, PooledConnection<Line>>();
+  const fresh = new Map<HostPort, PooledConnection<Line>>();
+  const opening = new Map<string, ConnectAttempt<Line>>();
   const backoffs = new Map<string, ConnectBackoff>();
 
-  const drop = (connections: Map<HostPort, PooledConnection>, hostPort: HostPort): void => {
+  const drop = (connections: Map<HostPort, PooledConnection<Line>>, hostPort: HostPort): void => {
     const pooled = connections.get(hostPort);
     connections.delete(hostPort);
     pooled?.socket.release();
     pooled?.line.close();
   };
-  const put = (connections: Map<HostPort, PooledConnection>, hostPort: HostPort, line: MemberConnection): void => {
+  const put = (connections: Map<HostPort, PooledConnection<Line>>, hostPort: HostPort, line: Line): void => {
     drop(connections, hostPort);
     const socket = keepSocket({ awaits: line.awaits, close: () => drop(connections, hostPort) });
     connections.set(hostPort, { line, socket, usedAtMs: nowMs() });
   };
-  const dropAll = (isDropped: (pooled: PooledConnection) => boolean): void => {
+  const dropAll = (isDropped: (pooled: PooledConnection<Line>) => boolean): void => {
     for (const connections of [kept, fresh]) {
       for (const [hostPort, pooled] of connections) if (isDropped(pooled)) drop(connections, hostPort);
     }
@@ -93,7 +102,7 @@ export const createPool = (
     const lengthMs = Math.min(maxMs, (backoffs.get(key)?.lengthMs ?? BACKOFF_MS.min / 2) * 2);
     backoffs.set(key, { untilMs: nowMs() + lengthMs, lengthMs, because });
   };
-  const connect = async (kind: string, hostPort: HostPort, startedAtMs: number): ConnectAttempt['result'] => {
+  const connect = async (kind: string, hostPort: HostPort, startedAtMs: number): ConnectAttempt<Line>['result'] => {
     const key = `${kind} ${hostPort}`;
     const line = await open(hostPort);
     const isSuperseded = opening.get(key)?.startedAtMs !== startedAtMs;
@@ -108,7 +117,7 @@ export const createPool = (
     }
     return line;
   };
-  const once = async (kind: string, hostPort: HostPort): Promise<MemberConnection | ConnectFailure> => {
+  const once = async (kind: string, hostPort: HostPort): Promise<Line | ConnectFailure> => {
     const key = `${kind} ${hostPort}`;
     const begun = opening.get(key);
     if (begun !== undefined && !wasFrozen(begun.startedAtMs)) return await begun.result;

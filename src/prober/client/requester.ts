@@ -1,8 +1,9 @@
 /** Sends peer checks to members, each over a connection to that member alone. */
 import type { Address } from '../../core/model/observed/identity.ts';
 import type { CanaryAbsence } from '../evaluate/responses.ts';
-import { type ClientSettings, isOpenConnection, openConnection, type ReadOutcome } from './connection.ts';
-import { type ConnectionPool, createPool } from './pool.ts';
+import { type ClientSettings, openConnection, type ReadOutcome } from './connection.ts';
+import { isOpenConnection } from './login.ts';
+import { type ConnectionPool, createPool, endpointOf } from './pool.ts';
 
 /** A peer check: one read of a key that another member owns. */
 export interface PeerCheckRequest {
@@ -34,10 +35,7 @@ export interface Requester {
 
 export const createConnectionPool = (settings: ClientSettings): ConnectionPool =>
   createPool(
-    async (hostPort) => {
-      const [address = '', port] = hostPort.split(':');
-      return await openConnection(settings, { address, port: Number(port) });
-    },
+    async (hostPort) => await openConnection(settings, endpointOf(hostPort)),
     () => performance.now(),
   );
 

@@ -1,6 +1,6 @@
 /** Reads the entry counts from the members' metrics, over the connections of the canary. */
 import type { Fleet } from '../../config/fleet.ts';
-import { isOpenConnection } from '../client/connection.ts';
+import { isOpenConnection } from '../client/login.ts';
 import { PAUSE_AFTER_ERROR_MS, type StoredMetrics } from '../client/measured.ts';
 import type { ConnectionPool, HostPort } from '../client/pool.ts';
 import { canForwardReads, type ProbedGroup } from '../unserved/unserved.ts';

@@ -18,6 +18,13 @@ export const DetailText = v.pipe(v.string(), v.regex(/^[\x20-\x7e]*$/), v.maxLen
 export const Milliseconds = v.pipe(v.number(), v.finite(), v.minValue(0));
 export const Count = v.pipe(v.number(), v.integer(), v.minValue(0));
 export const Partition = v.pipe(Count, v.maxValue(65_535));
+
+export const Promotions = v.object({
+  listenedMs: Milliseconds,
+  completeAgoMs: v.exactOptional(Milliseconds),
+  partitionCount: v.pipe(Count, v.maxValue(65_536)),
+  batches: v.array(v.object({ ageMs: Milliseconds, lostBackups: Count, partitions: v.array(Partition) })),
+});
 const Port = v.pipe(Count, v.maxValue(65_535));
 
 /** The schema of the core's `Probe`. */
@@ -195,6 +202,7 @@ export const ProbeResponses = v.object({
    * was not requested.
    */
   safe: v.nullable(probeOf(v.boolean())),
+  promotions: v.exactOptional(Promotions),
 });
 export type ProbeResponses = DataOf<typeof ProbeResponses>;
 

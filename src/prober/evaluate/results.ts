@@ -54,7 +54,7 @@ const probeResultOf = (
   known: MemberProbeHistory | undefined,
   version: MemberVersion | undefined,
 ): ProbeResult => {
-  const { canary, application, memory, safe, client } = responses;
+  const { canary, application, memory, safe, client, promotions } = responses;
   const answered = known?.answered ?? NO_PROBES_PASSED;
   const hasWorked = known?.hasWorked === true;
   const judgement = evaluateHealth(responses, answered, hasWorked, version);
@@ -88,6 +88,7 @@ const probeResultOf = (
     ...(work !== null && { work }),
     ...(latency !== undefined && { latency }),
     ...(safe !== null && { copies: backupStateOf(safe) }),
+    ...(promotions && { promotions }),
     application,
     memory,
     ...(remark !== null && { remark }),

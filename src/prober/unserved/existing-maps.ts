@@ -4,7 +4,8 @@
  * configuration final and initializes its MapStore (measured on 4.2, 5.0 and 5.7).
  */
 import type { Endpoint } from '../attempt.ts';
-import { type ClientSettings, type ClusterLayout, isOpenConnection, openConnection } from '../client/connection.ts';
+import { type ClientSettings, type ClusterLayout, openConnection } from '../client/connection.ts';
+import { isOpenConnection } from '../client/login.ts';
 import { within } from '../within.ts';
 
 /**

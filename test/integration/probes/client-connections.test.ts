@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { type ConnectFailure, isOpenConnection, type MemberConnection } from '../../../src/prober/client/connection.ts';
+import type { MemberConnection } from '../../../src/prober/client/connection.ts';
+import { type ConnectFailure, isOpenConnection } from '../../../src/prober/client/login.ts';
 import { createPool, type HostPort } from '../../../src/prober/client/pool.ts';
 import { NOT_PROBED, type ProbeFailure } from '../../../src/prober/failure.ts';
 
@@ -21,6 +22,7 @@ const setUpPool = () => {
       isShuttingDown: () => false,
       serviceOf: async () => await Promise.resolve('unknown'),
       layout: () => ({ members: [], owners: new Map(), partitionCount: 0 }),
+      isOwned: () => true,
       maps: async () => await Promise.resolve([]),
       state: async () => await Promise.resolve({ says: 'lost' }),
       silentMs: () => 0,

@@ -2,12 +2,8 @@
  * A mock member with partition threads, driven by the test's timers. As in Hazelcast, a partition's thread is the
  * partition number modulo the thread count.
  */
-import type {
-  ConnectFailure,
-  MemberConnection,
-  ReadOutcome,
-  StateReply,
-} from '../../../src/prober/client/connection.ts';
+import type { MemberConnection, ReadOutcome, StateReply } from '../../../src/prober/client/connection.ts';
+import type { ConnectFailure } from '../../../src/prober/client/login.ts';
 import { onceAtATime } from '../../../src/prober/client/once-at-a-time.ts';
 
 const HEALTHY_MS = 2;
@@ -71,6 +67,7 @@ export class ThreadedMember {
       },
       serviceOf: async () => await Promise.resolve('unknown'),
       layout: () => ({ members: [], owners: new Map(), partitionCount: 0 }),
+      isOwned: () => true,
       maps: async () => await Promise.resolve([]),
       awaits: () => 'nothing',
       close: closed.resolve,

@@ -112,6 +112,24 @@ export type ProbeVerdict =
   | { readonly says: 'unreadable'; readonly cause: string; readonly remedy: string }
   | Failure;
 
+/**
+ * What a prober has heard from one member about promotions. In a promotion, the member takes over a partition whose
+ * owner has left without handing it over.
+ */
+export interface Promotions {
+  /** For how long the prober has listened without a gap. */
+  readonly listenedMs: number;
+  /** How long ago every partition had an owner, and all earlier events had arrived. Absent: that was never so. */
+  readonly completeAgoMs?: number;
+  readonly partitionCount: number;
+  /** The promotions of the last two minutes. A map has lost the partitions if it has at most `lostBackups` backups. */
+  readonly batches: readonly {
+    readonly ageMs: number;
+    readonly lostBackups: number;
+    readonly partitions: readonly number[];
+  }[];
+}
+
 /** One prober's result for one member in one probe round. */
 export interface ProbeResult {
   /** The judgement if the process is the same as in earlier rounds. */
@@ -151,6 +169,8 @@ export interface ProbeResult {
    * `isUntold` is set if the member did not answer. The field is absent if the member was not asked.
    */
   readonly copies?: { readonly areMade: boolean; readonly ageMs: number; readonly isUntold?: true };
+  /** Absent: the prober does not listen to this member. */
+  readonly promotions?: Promotions;
   /**
    * The result of the application check. A failure does not prove that this member is at fault, because one unhealthy
    * member can fail the check on all members.
