@@ -123,8 +123,8 @@ if (json) {
     example: describeStory(found.name, shrunk.get(found.name) ?? example),
   }));
   const search = { seed, setUp, withoutFaults, curable, seconds, stories, ticks, simulatedMs, withFindings };
-  const { meanLoss, lossPages } = tally;
-  const result = { ...search, verdicts, losingMore, elbTwin, costs, meanLoss, lossPages, classes, failures };
+  const { meanLoss, lossPages, losses } = tally;
+  const result = { ...search, verdicts, losingMore, elbTwin, costs, meanLoss, lossPages, losses, classes, failures };
   console.log(JSON.stringify(result, null, 2));
 } else {
   // The worst classes come last, next to the summary.

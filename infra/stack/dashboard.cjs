@@ -42,6 +42,7 @@ const widgetsOf = (name, { alarms, logGroup }) => [
     ...orZero(name, 'NotQuorate', 'not'),
     ...orZero(name, 'QuorumAtRisk', 'risk'),
     ...orZero(name, 'UsersFailing', 'users'),
+    metric(name, 'LostPartitions', { yAxis: 'right' }),
   ]),
   graph(
     'Acts and holds',

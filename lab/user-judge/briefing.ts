@@ -27,7 +27,13 @@ export const Briefing = v.object({
     counts: v.exactOptional(v.object({ errors: v.number() })),
   }),
   data: v.nullable(
-    v.object({ state: v.string(), upToPercent: v.exactOptional(v.number()), sinceMs: v.exactOptional(v.number()) }),
+    v.object({
+      state: v.string(),
+      percent: v.exactOptional(v.number()),
+      isMeasured: v.exactOptional(v.boolean()),
+      ifOneBackup: v.exactOptional(v.boolean()),
+      sinceMs: v.exactOptional(v.number()),
+    }),
   ),
   activity: v.object({
     kind: v.string(),

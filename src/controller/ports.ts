@@ -302,6 +302,8 @@ export interface TickReport {
   /** The session replication report in this tick. `null`: it was not read, or there is none. */
   readonly carried: ReplicationReport | null;
   readonly vault: SnapshotState | null;
+  /** The partitions whose sessions the recent departures are measured to have cost. Absent: nothing is measured. */
+  readonly lostPartitions?: number;
   readonly plan: Plan;
   /**
    * The safety rule blocks of the previous tick, even if another invocation ran it. Absent if no previous tick is

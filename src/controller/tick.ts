@@ -11,6 +11,8 @@ import { isDeepStrictEqual } from 'node:util';
 import { loggedActions, withActionLog, withHostAnswers, withRequests } from '../core/alerting/action-log.ts';
 import type { Message } from '../core/alerting/message.ts';
 import { tellPeople } from '../core/alerting/notifications.ts';
+import { lostPartitionsOf } from '../core/data/lost-partitions.ts';
+import { isMeasured } from '../core/data/measurement.ts';
 import { finalCheckQuestions } from '../core/diagnosis/extra-probes.ts';
 import { finalCheckVerdict } from '../core/diagnosis/final-check.ts';
 import { requestsFailingSince } from '../core/diagnosis/request-failures.ts';
@@ -311,6 +313,7 @@ const reportOf = (
   const courier = observation.move?.courier;
   const carried = courier?.ok === true ? courier.value : null;
   const confirmedKills = confirmedKillsOf(before, state, observation.commands);
+  const { measurement } = state.summary ?? {};
   const usersFailMs = requestsFailingSince(activeGroupState(state));
   return {
     fleet,
@@ -332,6 +335,7 @@ const reportOf = (
     failover: state.failover,
     carried,
     vault: policy.vault === null ? null : state.vault,
+    ...(measurement && isMeasured(measurement) && { lostPartitions: lostPartitionsOf(measurement).lost }),
     ...(state.incident && { incident: state.incident }),
     ...(state.actionLog && { actions: state.actionLog.entries }),
     plan,

@@ -22,6 +22,7 @@ import { healthOf } from './alerting/recovery.ts';
 import { withCrashes } from './alerting/repeated-exits.ts';
 import { shadowSummaryOf, summaryOf } from './alerting/summary.ts';
 import { withDataAccount } from './data/account.ts';
+import { withMeasurement } from './data/measurement.ts';
 import { assess } from './derived/assess.ts';
 import { withCountedCopies } from './diagnosis/counted-copies.ts';
 import { diagnose } from './diagnosis/diagnose.ts';
@@ -107,6 +108,7 @@ const RECORD_KEEPERS: readonly ((diagnosed: Diagnosed, before: State) => Diagnos
   withCrashes,
   withRemedy,
   withRemedyResults,
+  withMeasurement,
   withDataAccount,
 ];
 
@@ -134,7 +136,6 @@ const withAlerts = (
   const record = { ...situation, before, learnt, state };
   const data = dataOutcomeOf(record);
   const summary = {
-    ...(data.lossCheck && { lossCheck: data.lossCheck }),
     ...summaryOf({ ...situation, state }, plan, unheld),
     ...shadowSummaryOf(situation, before),
     ...impactSummaryOf(situation, before),

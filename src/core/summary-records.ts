@@ -10,7 +10,7 @@ import { watchedRefreshOf } from './remediation/operations/refresh-hold.ts';
 import { crashLoopsOf } from './remediation/triggers/crash-loop.ts';
 
 export type SummaryRecords = StoredPolicy &
-  Pick<Summary, 'atMs' | 'holders' | 'isOutOfSync' | 'crashLoops' | 'fullHeaps' | 'refresh'>;
+  Pick<Summary, 'atMs' | 'holders' | 'isOutOfSync' | 'measurement' | 'crashLoops' | 'fullHeaps' | 'refresh'>;
 
 /** @param state the state with this tick's plan: `fullHeaps` records a replacement in the tick that begins it */
 export const summaryRecordsOf = (situation: Assessment, before: State, state: State): SummaryRecords => {

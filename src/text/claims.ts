@@ -212,32 +212,50 @@ const describeClaim = ({ state, signs = [], agoMs = 0, isRecurring, counts }: Us
 
 export interface DataClaim {
   /**
-   * `lost`: all sessions, or `upToPercent` of them at most, or an unknown part. `unknown`: they may be.
-   * `kept`: every session had a copy. `unchecked`: nothing shows that.
+   * `lost`: `percent` of the sessions, or an unknown part. `unknown`: they may be lost. `kept`: every session had a copy.
+   * `unchecked`: nothing shows that.
    */
   readonly state: 'allLost' | 'lost' | 'unknown' | 'kept' | 'unchecked' | 'unrecorded';
-  readonly upToPercent?: number;
+  readonly percent?: number;
+  /** The claim is measured, and no estimate. */
+  readonly isMeasured?: true;
+  /** Partitions have lost one backup too. Whether that has lost sessions depends on the unconfirmed backup count. */
+  readonly ifOneBackup?: true;
   /** The start of the incident, from which the loss is counted. */
   readonly sinceMs?: number;
   /** The observation on which the claim rests. */
   readonly because?: string;
 }
 
-const lossClaimOf = ({ extent, percent, detail }: DataLoss): DataClaim => {
-  if (extent === 'all') return { state: 'allLost', because: detail };
-  if (extent !== 'some') return { state: 'unknown', because: detail };
-  return { state: 'lost', because: detail, ...(percent !== undefined && { upToPercent: percent }) };
+const MERGED = '. A member that held them has merged back since, which restores its sessions and can undo logouts';
+
+const lossClaimOf = ({ extent, percent, isMeasured, detail, code, hasMerged }: DataLoss): DataClaim => {
+  const because = hasMerged ? detail + MERGED : detail;
+  if (code === 'backupCount') return { state: 'unknown', because, ifOneBackup: true };
+  if (extent !== 'some') return { state: extent === 'all' ? 'allLost' : 'unknown', because };
+  if (percent === undefined) return { state: 'lost', because };
+  return {
+    state: 'lost',
+    percent,
+    ...(isMeasured ? { because, isMeasured } : { because: `an estimate, because ${because}` }),
+  };
 };
 
 /** It claims that no session was lost only if that was checked. */
 export const dataClaimOf = ({
   loss,
   data,
+  isMeasured,
   isBackupAssumed,
   sinceMs,
-}: Partial<Pick<Incident, 'loss' | 'data' | 'isBackupAssumed' | 'sinceMs'>>): DataClaim => {
+}: Partial<Pick<Incident, 'loss' | 'data' | 'isMeasured' | 'isBackupAssumed' | 'sinceMs'>>): DataClaim => {
   if (loss !== undefined) return { ...lossClaimOf(loss), ...(sinceMs !== undefined && { sinceMs }) };
-  if (data === 'kept') return { state: 'kept', ...(isBackupAssumed && { because: 'assuming one backup' }) };
+  if (data === 'kept')
+    return {
+      state: 'kept',
+      ...(isMeasured && { isMeasured }),
+      ...(isBackupAssumed && { because: 'assuming one backup' }),
+    };
   return data === undefined
     ? { state: 'unrecorded' }
     : { state: 'unchecked', because: 'nothing shows that the members that left had backups' };
@@ -245,13 +263,13 @@ export const dataClaimOf = ({
 
 /**
  * The claim while the incident lasts. Without quorum, nobody drops a member whose host is unreachable, although it may be
- * rebooting. So an upper bound must include its sessions.
+ * rebooting. So the estimate includes its sessions.
  */
 export const currentDataClaimOf = ({ state, group, summary }: Situation): DataClaim => {
   const claim = dataClaimOf(state.incident ?? {});
   const isOpen =
     state.incident?.loss?.isPending === true && state.failover === null && impactOf(summary, 'quorum') !== undefined;
-  if (claim.upToPercent === undefined || !isOpen) return claim;
+  if (claim.percent === undefined || !isOpen) return claim;
   const isUnreached = (id: string): boolean => {
     const streaks = Object.values(group.nodes[id]?.streaks ?? {});
     // While no member can be read, none is listed by a peer, so all look dead.
@@ -264,13 +282,10 @@ export const currentDataClaimOf = ({ state, group, summary }: Situation): DataCl
       state,
       holders.filter((id) => !isUnreached(id)),
     ) ?? {};
-  return holders.some(isUnreached) && percent > claim.upToPercent
-    ? {
-        ...claim,
-        upToPercent: percent,
-        because: `${claim.because}; the figure is ${claim.upToPercent} % if the members that do not answer still run`,
-      }
-    : claim;
+  if (!holders.some(isUnreached) || percent <= claim.percent) return claim;
+  const { isMeasured: _, ...estimate } = claim;
+  const because = `an estimate that includes the members that do not answer. If they still run, it is ${claim.percent} %`;
+  return { ...estimate, percent, because };
 };
 
 /** Traffic that goes to the other group finds none of the sessions. */
@@ -279,19 +294,21 @@ export const BYPASSED_DATA: DataClaim = {
   because: 'the other group has served users without their sessions',
 };
 
-export const dataHeadline = ({ state, upToPercent }: DataClaim): Subject =>
+export const dataHeadline = ({ state, percent, isMeasured }: DataClaim): Subject =>
   (
     ({
       allLost: 'all sessions were lost',
-      lost: `${upToPercent === undefined ? 'some' : `up to ${upToPercent} % of the`} sessions were lost`,
+      lost: `${percent === undefined ? 'some' : `about ${percent} % of the`} sessions were lost`,
       unknown: 'session loss is unknown',
-      kept: 'no session loss expected',
+      kept: isMeasured ? 'no session was lost' : 'no session loss expected',
       unchecked: 'session loss was not checked',
       unrecorded: 'whether any session was lost is not recorded',
     }) as const
   )[state];
 
 export const describeDataClaim = (claim: DataClaim): string =>
+  // A measured loss is a whole sentence, with its share.
+  (claim.state === 'lost' && claim.isMeasured && claim.because) ||
   [dataHeadline(claim), claim.because ?? []].flat().join(claim.state === 'kept' ? ', ' : ': ');
 
 export const describeData = (incident: Parameters<typeof dataClaimOf>[0]): string =>

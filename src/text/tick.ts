@@ -2,7 +2,7 @@
 
 import { mainBlock } from '../core/alerting/blocks.ts';
 import { impactOf } from '../core/alerting/impact.ts';
-import { isGone } from '../core/data/account.ts';
+import { unmeasuredCountOf } from '../core/data/account.ts';
 import { latestSnapshotAgeMs } from '../core/data/snapshot.ts';
 import { outsidersOf } from '../core/diagnosis/membership.ts';
 import {
@@ -107,7 +107,7 @@ export const describeTick = (facts: TickFacts): string => {
   const outsiders = symptoms.length === 0 ? [] : describeOutsiders(facts.state);
   const unrouted = [impactOf(facts.state.summary, 'unrouted') ?? []].flat().map(describeUnrouted);
   const { summary, incident } = facts.state;
-  const gone = incident?.loss === undefined ? (summary?.holders ?? []).filter(isGone).length : 0;
+  const gone = incident?.loss === undefined ? unmeasuredCountOf(summary) : 0;
   const claim = usersClaimOf(summary);
   const users = [
     claim.state === 'unknown' ? null : describeUsers(claim),

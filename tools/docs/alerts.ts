@@ -73,7 +73,7 @@ const timesOf = (): Readonly<Record<Section, Times>> => {
     'failover-failed': atOnce,
     'sessions-lost': [
       '',
-      `At once, or after [a check](notifications.md#session-loss) of up to ${time(ALERT_TIMES.lossCheckMaxMs)}`,
+      `Once it is [measured](notifications.md#session-loss), which takes at most ${time(ALERT_TIMES.lossMeasuredMs)}`,
     ],
     'unverified-copy': atOnce,
     'blocked-actions': [

@@ -76,8 +76,8 @@ export const SEARCH_MUTATIONS: readonly SearchMutation[] = [
     name: 'false-page',
     fault: 'every departure of a member is paged as a loss of sessions',
     file: 'src/core/alerting/data-loss.ts',
-    from: 'loss: ownerlessData(tick) ?? unrestoredData(tick) ?? checked.loss,',
-    to: "loss: gone.length > 0 ? { extent: 'some', percent: 100, detail: '' } : checked.loss,",
+    from: 'loss: ownerlessData(tick) ?? unrestoredData(tick) ?? withHeardLoss(tick, estimate),',
+    to: "loss: gone.length > 0 ? { extent: 'some', percent: 100, detail: '' } : withHeardLoss(tick, estimate),",
     caughtBy: 'needless-page in a routine deployment',
   },
 ];

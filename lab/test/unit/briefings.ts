@@ -18,4 +18,4 @@ export const problem = (section: string, topic: string, more: object = {}) =>
 
 export const FAILING = { users: { state: 'failing' } } as const;
 export const STEP = { step: { text: 'look', command: 'explain' } } as const;
-export const LOST = { data: { state: 'lost', upToPercent: 33 } } as const;
+export const LOST = { data: { state: 'lost', percent: 33 } } as const;

@@ -102,6 +102,7 @@ export const metricsOf = (report: TickReport, tally: MetricsTally, isLowCost: bo
       WorkingNodes: nodes.filter((node) => node.condition === 'Healthy').length,
       CoreSize: cluster.core.length,
     }),
+    ...(report.lostPartitions !== undefined && { LostPartitions: report.lostPartitions }),
     ...Object.fromEntries(nonzero),
   };
   const every = {

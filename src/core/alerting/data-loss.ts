@@ -1,10 +1,12 @@
 /**
- * The session loss that an incident reports. It comes from the account of the data (core/data), and after a traffic
- * switch also from the report of session replication.
+ * The session loss that an incident reports. It comes from the measurement, or else from the account of the data
+ * (core/data), and after a traffic switch also from the report of session replication.
  */
 
 import { type DataAccount, dataAccountOf, FASTEST_MIGRATION_MS, isGone } from '../data/account.ts';
-import { type LostShare, lossWithOnly, probableLossOf } from '../data/loss.ts';
+import { isLeftToMeasurement, type LostShare, lossWithOnly, probableLossOf } from '../data/loss.ts';
+import { lostPartitionsOf } from '../data/lost-partitions.ts';
+import { HEARD_WITHIN_MS, isMeasured, isResultAwaited } from '../data/measurement.ts';
 import { awaitsSnapshot } from '../data/snapshot.ts';
 import { backupsOf } from '../diagnosis/backups.ts';
 import { doubtAboutCopy } from '../failover/copy-problems.ts';
@@ -14,9 +16,8 @@ import { describeBackups } from '../model/backup-count.ts';
 import { clusterHasQuorum } from '../model/diagnosis.ts';
 import { activeGroupState, type State } from '../model/state.ts';
 import type { Failover } from '../model/stored/failover.ts';
-import type { DataLoss, Holder, LossCheck } from '../model/stored/history.ts';
+import type { DataLoss, Holder } from '../model/stored/history.ts';
 import { STALE_AFTER_MS } from './balancer-counts.ts';
-import { checkLoss } from './loss-check.ts';
 import { unservedCauseOf } from './signs.ts';
 
 export type Estimate = Omit<DataLoss, 'atMs'>;
@@ -30,7 +31,6 @@ interface DataLossContext extends Assessment {
 export interface DataOutcome {
   /** A loss that became known in this tick. */
   readonly loss: Estimate | null;
-  readonly lossCheck?: LossCheck;
   /** Members have left, and nothing shows that their data had a copy. */
   readonly isUnchecked: boolean;
   /** Members have left, and their data had a copy only if the maps have Hazelcast's default backup count. */
@@ -45,19 +45,45 @@ export const dataOutcomeOf = (tick: DataLossContext): DataOutcome => {
     return { loss: lossBySwitch(tick, before.failover), isUnchecked: false, isBackupAssumed: false };
   }
   const gone = holders.filter(isGone);
-  const estimate = lossByDepartures(tick, account);
-  const isNew = estimate !== null && basisOf(account) !== basisOf(dataAccountOf(before));
-  const checked = checkLoss(tick, account, isNew ? estimate : null);
+  const isNew = !isLeftToMeasurement(account) && basisOf(account) !== basisOf(dataAccountOf(before));
+  const estimate = isNew ? lossByDepartures(tick, account) : null;
+  const isInDoubt =
+    gone.length === holders.length ||
+    followsUnwatchedChange(tick) ||
+    gone.length > (backupsOf(activeGroupState(before)).members.length > 0 ? backups.count : 0) ||
+    (!clusterHasQuorum(cluster) && holders.some(({ uuid }) => uuid === ''));
   return {
-    ...checked,
-    loss: ownerlessData(tick) ?? unrestoredData(tick) ?? checked.loss,
-    isUnchecked:
-      gone.length === holders.length ||
-      followsUnwatchedChange(tick) ||
-      gone.length > (backupsOf(activeGroupState(before)).members.length > 0 ? backups.count : 0) ||
-      (!clusterHasQuorum(cluster) && holders.some(({ uuid }) => uuid === '')),
+    loss: ownerlessData(tick) ?? unrestoredData(tick) ?? withHeardLoss(tick, estimate),
+    isUnchecked: isInDoubt && !isLeftToMeasurement(account),
     isBackupAssumed: backups.isAssumed && gone.length > 0,
   };
+};
+
+/** The loss that the probers have heard of, if that is news. Unless they have heard everything, it only raises the estimate. */
+const withHeardLoss = (tick: DataLossContext, estimate: Estimate | null): Estimate | null => {
+  const { measurement } = tick.learnt.summary ?? {};
+  const known = tick.before.incident?.loss;
+  const { lost, of, doubtful } = lostPartitionsOf(measurement);
+  if (
+    measurement === undefined ||
+    lost === 0 ||
+    (estimate === null && isResultAwaited({ ...tick, state: tick.learnt }, HEARD_WITHIN_MS))
+  )
+    return estimate;
+  const percent = Math.max(1, Math.round((100 * lost) / of));
+  const isExact = isMeasured(measurement);
+  const heard = { partitions: { lost, of }, ...(isExact && { isMeasured: isExact }) };
+  const isTold = estimate === null && known?.partitions?.lost === lost && (known.isMeasured === true || !isExact);
+  if (isTold || (!isExact && percent <= ((estimate ?? known)?.percent ?? 0))) return estimate;
+  if (lost === of && doubtful < lost) return { ...totalLossOf(tick), ...heard };
+  const count = `${isExact ? '' : 'at least '}${lost} of ${of} partitions were lost`;
+  const share = isExact ? `, about ${percent} % of the sessions` : ', and not every member was heard';
+  if (doubtful < lost) {
+    const assumption = doubtful === 0 ? '' : ', assuming one backup';
+    return { extent: 'some', percent, detail: count + share + assumption, ...heard };
+  }
+  const detail = `${count}, about ${percent} % of the sessions, unless the maps have a second backup. Their backup count is unconfirmed`;
+  return estimate ?? { extent: 'unknown', code: 'backupCount', detail, ...heard };
 };
 
 /** Whether members have just been replaced between rare ticks, which cannot show in which order the others left. */
@@ -72,6 +98,7 @@ const isUnseenLoss = ({ holders }: DataAccount): boolean =>
 
 /** What an estimate rests on. The estimate is new if this has changed. */
 const basisOf = (account: DataAccount): string => {
+  if (isLeftToMeasurement(account)) return 'measured';
   if (isUnseenLoss(account)) return 'unseen';
   const { gone, of, percent, isUpperBound } = probableLossOf(account) ?? { percent: 0 };
   if (percent === 100 && !isUpperBound) return 'total';
@@ -86,6 +113,10 @@ const lossByDepartures = (tick: DataLossContext, account: DataAccount): Estimate
   // Unreadable members do not show whether a new process has joined in time to get the data.
   const isUpperBound = share.isUpperBound || activeGroupState(tick.state).isUnreadable === true;
   if (share.percent < 100 || isUpperBound) return partialLoss(share, account);
+  return totalLossOf(tick);
+};
+
+const totalLossOf = (tick: DataLossContext): Estimate => {
   if (isOldGroupIntact(tick.state))
     return { extent: 'some', detail: 'those created since the switch; the old group still holds the earlier ones' };
   return mayRestore(tick) ? LOSS_SINCE_SNAPSHOT : TOTAL_LOSS;

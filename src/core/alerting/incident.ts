@@ -3,6 +3,7 @@
  * The record is for reporting; no action depends on it.
  */
 
+import { isMeasured } from '../data/measurement.ts';
 import { isLeaving } from '../facts/instance.ts';
 import { hasProcessJoined } from '../facts/membership.ts';
 import type { Assessment } from '../model/actions.ts';
@@ -141,14 +142,24 @@ const withData = (tick: IncidentContext, incident: Incident, data: DataOutcome):
   const found =
     (loss && withEarlierLoss(loss, incident.loss)) ?? (rank(bySplit) > rank(incident.loss) ? bySplit : null);
   // A new loss estimate replaces the recorded one if it is at least as bad. At a traffic switch it always does, because
-  // session replication shows what the new group has better than cluster membership does.
+  // session replication shows what the new group has better than cluster membership does. A measurement corrects an
+  // estimate.
   const isSmaller = (found?.percent ?? Infinity) < (incident.loss?.percent ?? 0) && incident.loss?.isPending === true;
   const isNews =
-    found !== null && (state.active !== before.active || (rank(found) >= rank(incident.loss) && !isSmaller));
+    found !== null &&
+    (state.active !== before.active ||
+      (rank(found) >= rank(incident.loss) && (!isSmaller || found.isMeasured === true)));
+  const { measurement } = tick.learnt.summary ?? {};
+  const hasMerged = measurement?.hasMerged && !before.summary?.measurement?.hasMerged;
+  const isComplete = measurement && isMeasured(measurement) && incident.failover === undefined;
+  const { loss: known, ...others } = incident;
+  const isRefuted = isComplete && measurement.partitions === undefined && known?.sinceMs !== undefined;
   return {
-    ...incident,
-    data: isUnchecked || incident.data === 'unchecked' ? 'unchecked' : 'kept',
+    ...(isRefuted ? others : incident),
+    data: !isComplete && (isUnchecked || incident.data === 'unchecked') ? 'unchecked' : 'kept',
+    ...((isComplete || incident.isMeasured) && { isMeasured: isComplete === true }),
     ...(isBackupAssumed && { isBackupAssumed }),
+    ...(hasMerged && known && { loss: { ...known, hasMerged } }),
     ...(isNews && { loss: { ...found, isPending: true, atMs: observation.nowMs } }),
   };
 };
@@ -239,7 +250,7 @@ const beginningOf = (
   return Math.min(
     nowMs,
     usersFail?.sinceMs ?? nowMs,
-    before.summary?.lossCheck?.leftAtMs ?? nowMs,
+    before.summary?.measurement?.open?.periods.at(-1)?.toMs ?? nowMs,
     // The start of the quorum loss is ignored for a group without member slots. Otherwise the incident of a group that
     // was empty overnight would be dated to the previous evening.
     seats.length > 0 ? (loss?.sinceMs ?? nowMs) : nowMs,

@@ -194,8 +194,8 @@ const ofImpact = ({ state, nowMs }: Situation, impact: Impact): Problem | null =
   if (section === undefined || isOutage(impact) || (kind === 'backups' && nowMs < notifyAtMs)) return null;
   const about = { section, topic: kind, victims: instanceIds, isRepeated: true } as const;
   // The page about members that left without their backups has said that the backups are out of sync.
-  const { sinceMs, atMs = 0 } = state.incident?.loss ?? {};
-  const isTold = kind === 'backups' && sinceMs !== undefined && atMs >= impact.sinceMs;
+  const { sinceMs, partitions, atMs = 0 } = state.incident?.loss ?? {};
+  const isTold = kind === 'backups' && (sinceMs ?? partitions) !== undefined && atMs >= impact.sinceMs;
   return nowMs >= (pageAtMs ?? Infinity)
     ? {
         ...about,
@@ -336,7 +336,8 @@ const ALL_LOST = ['all sessions', 'sessions'];
 const lostSessions = ({ state, told }: Situation): Problem | null => {
   const { incident, failover } = state;
   const loss = incident?.loss;
-  if (loss?.isPending !== true || (loss.extent === 'unknown' && !loss.isUnseen && !loss.isLikely)) return null;
+  if (loss?.isPending !== true) return null;
+  if (loss.extent === 'unknown' && !loss.isUnseen && !loss.isLikely && loss.code !== 'backupCount') return null;
   const about = { section: 'sessions-lost', topic: 'sessions', isWorse: true } as const;
   if (loss.extent === 'unknown' && !loss.isLikely) return { ...about, level: 'notice', keys: ['unseen loss'] };
   // A failover to the standby group may still restore the sessions, so a growing estimate is no news until it has switched.

@@ -1,5 +1,6 @@
 /** The one test of whether a fleet is in trouble or has recovered. The incident and its closing message both use it. */
 
+import { isAwaited } from '../data/account.ts';
 import { awaitedIdleMembers } from '../diagnosis/no-traffic.ts';
 import { awaitsTermination, remediationsOf } from '../operations.ts';
 import { isOutage } from './impact.ts';
@@ -20,7 +21,7 @@ export const healthOf = (situation: Situation, problems: readonly Problem[]): He
   const isRecovered =
     summary.isIncomplete !== true &&
     summary.signs === undefined &&
-    summary.lossCheck === undefined &&
+    summary.holders?.some(isAwaited) !== true &&
     (usersFail === undefined || (usersFail ?? symptomsSinceMs) === null) &&
     awaitedIdleMembers(state).length + awaitedReads(situation).length === 0 &&
     // An evicted instance that only drains does not count.

@@ -1,5 +1,6 @@
 /** When alerts are sent. The alerts, their messages and the generated reference all read this table. */
 
+import { MEASURED_WITHIN_MS } from '../data/measurement.ts';
 import { EXITS_WINDOW_MS } from '../diagnosis/exits.ts';
 import { TRAFFIC_DUE_MS } from '../facts/serving.ts';
 import { SOON_MS } from '../safety/names.ts';
@@ -42,12 +43,6 @@ export const ALERT_TIMES = {
   remedyWaitMs: 25_000,
   /** An eviction that is due at the end of the grace has begun by then, even if it had to wait for another. */
   leftDownMs: 10_000,
-  /** The wait of a page about lost sessions for an entry count, from the last departure: a restart, new backups and the count. */
-  lossCheckMs: 90_000,
-  /** The same wait after stops that a deregistration has announced. A count needs new backups, which can take minutes. */
-  announcedLossCheckMs: 180_000,
-  /** Further departures prolong that wait only until this long after the first, because a deployment that loses sessions goes on meanwhile. */
-  lossCheckMaxMs: 360_000,
   /** The period in which a member's silences count as repeated. */
   silencesWindowMs: 60_000,
   /** The period in which the exits of a fleet's processes count as repeated. */
@@ -70,6 +65,7 @@ export const ALERT_TIMES = {
   },
   // Earlier parts of the core use the remaining times too, so they declare them.
   blockedNotifyMs: SOON_MS,
+  lossMeasuredMs: MEASURED_WITHIN_MS,
   noTrafficNotifyMs: TRAFFIC_DUE_MS,
   unconfirmedCrashLoopPageMs: EXITS_WINDOW_MS,
 } as const;

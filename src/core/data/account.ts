@@ -1,12 +1,12 @@
 /**
  * The account of the cluster's data: which processes hold it, which are still empty, and which have left since the
- * backups were last in sync. Quorate never reads the sessions, so every statement about lost or endangered data is
- * derived from this account (loss.ts, departures.ts). The safety rules do not read it, because it is an estimate.
+ * backups were last in sync. Forecasts are derived from this account, and so is a loss that was not measured (loss.ts,
+ * departures.ts). The safety rules do not read it, because it is an estimate.
  */
 
 import { backupsOf } from '../diagnosis/backups.ts';
 import { exitsOf } from '../diagnosis/exits.ts';
-import { outsidersOf } from '../diagnosis/membership.ts';
+import { isMemberListConfirmed, outsidersOf } from '../diagnosis/membership.ts';
 import { hasServiceFailed } from '../facts/process.ts';
 import type { Diagnosed } from '../model/actions.ts';
 import { type BackupCount, backupCountOf } from '../model/backup-count.ts';
@@ -16,6 +16,7 @@ import { isSame } from '../model/observed/identity.ts';
 import { activeGroupState, type State } from '../model/state.ts';
 import type { GroupState } from '../model/stored/group.ts';
 import type { Holder, Summary } from '../model/stored/history.ts';
+import { measuredDepartureOf } from './measurement.ts';
 
 export interface DataAccount {
   /** Empty if the cluster has no member yet. */
@@ -44,6 +45,12 @@ export const FASTEST_MIGRATION_MS = 15_000;
 
 export const isGone = ({ goneAtMs }: Holder): boolean => goneAtMs !== undefined;
 
+/** How many members have left, unless the measurement has shown that all their departures lost no session. */
+export const unmeasuredCountOf = (summary: Pick<Summary, 'holders'> | undefined): number => {
+  const gone = summary?.holders?.filter(isGone) ?? [];
+  return gone.every(({ measured }) => measured === 'none') ? 0 : gone.length;
+};
+
 export const dataAccountOf = (state: State): DataAccount => {
   const group = activeGroupState(state);
   return {
@@ -54,7 +61,10 @@ export const dataAccountOf = (state: State): DataAccount => {
 };
 
 /** The part of a summary that stores the account. */
-export const storedAccount = (summary: Summary | undefined): Pick<Summary, 'holders' | 'isOutOfSync'> => ({
+export const storedAccount = (
+  summary: Summary | undefined,
+): Pick<Summary, 'holders' | 'isOutOfSync' | 'measurement'> => ({
+  ...(summary?.measurement && { measurement: summary.measurement }),
   ...(summary?.holders && { holders: summary.holders }),
   ...(summary?.isOutOfSync && { isOutOfSync: true }),
 });
@@ -81,12 +91,12 @@ const accountAfter = (tick: AccountContext): Pick<Summary, 'holders' | 'isOutOfS
   const left = [
     ...known.map((each) => withDeparture({ ...tick, wasAnyStraying }, each, known)),
     ...departedOutsiders(tick, known),
-  ];
+  ].map((each) => withMeasuredResult(tick, each));
   const isFilled =
     left.filter(({ isBackedUp }) => isBackedUp).length > known.filter(({ isBackedUp }) => isBackedUp).length;
   const holders = withJoiners(
     isFilled ? left.map(filled) : left,
-    listedHolders(activeGroupState(state)),
+    hasOutdatedList(activeGroupState(state)) ? [] : listedHolders(activeGroupState(state)),
     observation.nowMs,
   );
   const isUnchanged = holders.every((each) => !isGone(each) && each.emptySinceMs === undefined);
@@ -96,7 +106,16 @@ const accountAfter = (tick: AccountContext): Pick<Summary, 'holders' | 'isOutOfS
   const isSettled = clusterHasQuorum(cluster)
     ? isUnchanged || isConfirmed
     : isComplete && cluster.core.length > 1 && isConfirmed;
-  return isSettled ? {} : { holders, ...(isOutOfSync && { isOutOfSync }) };
+  return isSettled && !holders.some(isAwaited) ? {} : { holders, ...(isOutOfSync && { isOutOfSync }) };
+};
+
+export const isAwaited = ({ measured }: Holder): boolean => measured === 'awaited';
+
+const withMeasuredResult = (tick: AccountContext, holder: Holder): Holder => {
+  if (!isGone(holder) || (holder.measured !== undefined && !isAwaited(holder))) return holder;
+  const { measured: _, ...others } = holder;
+  const measured = measuredDepartureOf(tick, holder);
+  return { ...others, ...(measured && { measured }) };
 };
 
 /** Backups that are in sync include those of the new members. */
@@ -108,6 +127,7 @@ const filled = (holder: Holder): Holder => {
 /** A member outside the group is not probed, so it is recorded only once the cluster has stopped listing it. */
 const departedOutsiders = (tick: AccountContext, known: readonly Holder[]): readonly Holder[] => {
   const { before, state, cluster, observation } = tick;
+  if (hasOutdatedList(activeGroupState(before))) return [];
   const group = activeGroupState(state);
   // A new member can be listed before the inventory shows its instance, and a terminated one for longer than it does.
   const present = [...outsidersOf(group), ...Object.values(group.nodes).map(({ address }) => address)];
@@ -126,6 +146,10 @@ const departedOutsiders = (tick: AccountContext, known: readonly Holder[]): read
       ...(!hadTimeForBackups(tick, outsider, known) && { isAbrupt: true }),
     }));
 };
+
+/** For one tick, a restarted member has the confirmed list of its predecessor, which may name members that left long ago. */
+const hasOutdatedList = ({ core, nodes, lastTickMs }: GroupState): boolean =>
+  core.flatMap((id) => nodes[id] ?? []).some((node) => node.uuidSinceMs === lastTickMs && !isMemberListConfirmed(node));
 
 /** The processes that the cluster lists. */
 const listedHolders = ({ nodes, core }: GroupState): readonly Holder[] =>
@@ -167,10 +191,11 @@ const withDeparture = (
     );
   if (isGone(holder)) {
     const isBackedUp =
+      !isAwaited(holder) &&
       (activeGroupState(state).resync?.safeRounds ?? 0) > 0 &&
       cluster.core.length > 1 &&
       holders.every((each) => isGone(each) || cluster.core.includes(each.instanceId));
-    return { ...holder, ...(hasFailed && { isAbrupt: true, mayBeGraceful: false }), ...(isBackedUp && { isBackedUp }) };
+    return { ...holder, ...(hasFailed && { isAbrupt: true }), ...(isBackedUp && { isBackedUp }) };
   }
   const [was, node] = [before, state].map((each) => activeGroupState(each).nodes[instanceId]);
   const hasQuorum = clusterHasQuorum(cluster);
@@ -208,7 +233,6 @@ const withDeparture = (
   const isUnseen = isUnwatched && !isAbrupt && (node?.failingSinceMs ?? null) === null;
   return {
     ...departed(before, holder, holders, nowMs),
-    ...(mayBeGraceful && { mayBeGraceful }),
     ...(isAbrupt && { isAbrupt }),
     ...(isUnseen && { isUnseen }),
   };

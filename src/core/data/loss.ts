@@ -9,7 +9,7 @@ import { isSlotFilledFrom } from '../model/diagnosis.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
 import { activeGroupState, type State } from '../model/state.ts';
 import type { Holder } from '../model/stored/history.ts';
-import { type DataAccount, dataAccountOf, departed, FASTEST_MIGRATION_MS, isGone } from './account.ts';
+import { type DataAccount, dataAccountOf, departed, isGone } from './account.ts';
 
 export interface LostShare {
   /** Of the members that held the data (`of`), how many have left without new backups in between. */
@@ -39,10 +39,17 @@ export const probableLossOf = (account: DataAccount): LostShare | null => {
   const gone = account.holders
     .filter((each) => isGone(each) && !each.isUnseen && !each.isBackedUp)
     .toSorted(byDeparture);
-  if (hasCountedCopy(gone, account)) return null;
+  if (hasCountedCopy(gone, account) || gone.every(({ measured }) => measured === 'none')) return null;
   const share = shareOf(gone, account);
   const isAbrupt = gone.some((each, at) => each.isAbrupt || each.goneAtMs === gone[at - 1]?.goneAtMs);
   return share.percent > 0 && (isAbrupt || (share.percent === 100 && !share.isUpperBound)) ? share : null;
+};
+
+/** Whether the latest departures are measured, or are about to be. A loss happens when the last copy leaves. */
+export const isLeftToMeasurement = ({ holders }: DataAccount): boolean => {
+  const gone = holders.filter(isGone).toSorted(byDeparture);
+  const latest = gone.filter(({ goneAtMs }) => goneAtMs === gone.at(-1)?.goneAtMs);
+  return latest.length > 0 && latest.every(({ measured }) => measured !== undefined);
 };
 
 const byDeparture = (a: Holder, b: Holder): number => (a.goneAtMs ?? 0) - (b.goneAtMs ?? 0);
@@ -57,20 +64,6 @@ const hasCountedCopy = (gone: readonly Holder[], { holders, group }: DataAccount
   const copies = record.copies ?? (mapsLackingCopies(record).length === 0 ? record.counts?.copies : undefined);
   // A record that lacks some of the departures describes the cluster after them.
   return lost.length >= gone.length && copyRemains({ ...(copies && { copies }) }, lost) === 'yes';
-};
-
-/**
- * Whether members have failed so close together that their data had no time to move, and must have shared some. One
- * percent is under three of Hazelcast's 271 partitions, so an estimate that small may well be none.
- */
-export const isLossCertain = ({ holders, backups }: DataAccount): boolean => {
-  const failed = holders.filter((each) => isGone(each) && each.mayBeGraceful !== true && !each.isBackedUp);
-  const { goneAtMs: lastMs = 0, riskSinceMs = lastMs } = failed.toSorted(byDeparture).at(-1) ?? {};
-  const together = failed.filter(({ goneAtMs = 0 }) => riskSinceMs - goneAtMs < FASTEST_MIGRATION_MS);
-  const of = Math.max(together.length, ...together.map((each) => each.of ?? 0));
-  return (
-    holders.every(isGone) || (together.length > backups.count && lostPercent(together.length, of, backups.count) > 1)
-  );
 };
 
 /** The loss if the members that are not in `staying` never return; `null`: none. */

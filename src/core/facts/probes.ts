@@ -2,7 +2,7 @@
 
 import type { GroupFacts, ProbeSummary } from '../model/facts.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
-import { type ProbeResult, passedSelfTest, type Round } from '../model/observed/probes.ts';
+import { type ProbeResult, type Promotions, passedSelfTest, type Round } from '../model/observed/probes.ts';
 import type { MemberState } from '../model/stored/group.ts';
 import { findingsOf, isRefusal, isSilent } from './findings.ts';
 import { peerVerdict } from './peer-links.ts';
@@ -81,3 +81,9 @@ export const operatorClusterState = (rounds: readonly Round[]): string | null =>
   const states = [...reported.values()];
   return states.find((each) => 2 * states.filter((state) => state === each).length > states.length) ?? null;
 };
+
+/** What each prober has heard from the member about promotions. */
+export const promotionsOf = (
+  { rounds }: { readonly rounds: readonly Round[] },
+  id: InstanceId,
+): readonly Promotions[] => rounds.filter(passedSelfTest).flatMap(({ findings }) => findings[id]?.promotions ?? []);

@@ -21,13 +21,10 @@ const NONE_LEFT = 'no member that holds one is left';
 
 const everySession = (why: string): Forecast => ({ expected: `every session: ${why}`, expectedPercent: 100 });
 
-const shareOfSessions = (share: Pick<LostShare, 'percent' | 'isUpperBound'>, which: string): Forecast => ({
-  expected: `${describePercent(share)} of the sessions, ${which}`,
-  expectedPercent: share.percent,
+const shareOfSessions = ({ percent }: Pick<LostShare, 'percent'>, which: string): Forecast => ({
+  expected: `about ${percent} % of the sessions, ${which}`,
+  expectedPercent: percent,
 });
-
-export const describePercent = ({ percent, isUpperBound }: Pick<LostShare, 'percent' | 'isUpperBound'>): string =>
-  `${isUpperBound ? 'up to' : 'about'} ${percent} %`;
 
 /** @param path `repair` replaces the missing members, and keeps the others with their data */
 export const forecastLoss = (situation: Assessment, path: 'repair' | Failover['path']): Forecast => {
@@ -55,7 +52,7 @@ const lossSoFar = ({ incident }: State): Forecast => {
   if (incident?.loss === undefined) return NO_LOSS;
   const { percent, isPending } = incident.loss;
   return isPending === true && percent !== undefined && percent < 100
-    ? shareOfSessions({ percent, isUpperBound: false }, 'which are already lost')
+    ? shareOfSessions({ percent }, 'which are already lost')
     : NO_FURTHER_LOSS;
 };
 
@@ -73,7 +70,7 @@ const lossInStall = ({ state, cluster }: Assessment, path: 'repair' | Failover['
   const { seats } = activeGroupState(state);
   const stalled = seats.length - seats.filter(isSlotFilledFrom(cluster.core)).length;
   if (path === 'move') {
-    const unreadable = { percent: Math.round((100 * stalled) / seats.length), isUpperBound: true };
+    const unreadable = { percent: Math.round((100 * stalled) / seats.length) };
     return shareOfSessions(unreadable, 'which cannot be read from stalled members; the old group keeps running');
   }
   const share = lossWithOnly(state, cluster.core);

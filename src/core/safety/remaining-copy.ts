@@ -3,6 +3,7 @@
  * would a copy of every map entry remain on members that will stay until it has new backups?
  */
 
+import { copiedLeaversOf } from '../data/measurement.ts';
 import { backupsOf } from '../diagnosis/backups.ts';
 import { standingOf } from '../facts/instance.ts';
 import { isBeingStopped } from '../facts/operation.ts';
@@ -11,7 +12,7 @@ import { type CopyAnswer, copyRemains } from '../model/copies.ts';
 import type { MemberFacts, SyncedMember } from '../model/derived-facts.ts';
 import { instanceIn } from '../model/observation.ts';
 import { type InstanceId, isSame } from '../model/observed/identity.ts';
-import { activeGroupState } from '../model/state.ts';
+import { activeGroupState, type State } from '../model/state.ts';
 
 interface RemainingCopy {
   readonly answer: CopyAnswer;
@@ -40,6 +41,12 @@ const copiedByMsOf = ({ facts, state, policy, observation }: Assessment, member:
   // The evicted member's return makes Hazelcast plan its migrations anew, which can double their time.
   const turnMs = resyncMs === undefined ? UNMEASURED_BACKUPS_MS : Math.max(NEW_BACKUPS_MIN_MS, 2 * resyncMs);
   return observation.nowMs + departing.length * turnMs;
+};
+
+/** Whether the cluster has dropped all these members, and was measured to have kept a copy of everything. */
+const isMeasuredAsCopied = (state: State, ids: readonly InstanceId[]): boolean => {
+  const copied = copiedLeaversOf(state);
+  return ids.every((id) => copied.includes(id) && (activeGroupState(state).nodes[id]?.listedSinceMs ?? null) === null);
 };
 
 /** @param responding members that still respond, and so keep their copies although they are not reliable */
@@ -71,6 +78,9 @@ export const remainingCopy = (
   };
   const departs = (each: SyncedMember): boolean => isWorthKeeping && (departsTooSoon(each) || isUnclear(each));
   const lost = synced.filter((each) => each.name === instanceId || hasFailed(each) || departs(each));
+
+  if (isMeasuredAsCopied(state, [instanceId, ...lost.map(({ name }) => name)]))
+    return { answer: 'yes', otherLoss: null };
 
   const others = lost.filter(({ name }) => name !== instanceId);
   const other = others.find(hasFailed) ?? others[0];

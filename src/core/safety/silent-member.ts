@@ -75,6 +75,7 @@ const lastCopyReasonOf = (situation: Assessment, member: MemberFacts): string | 
   const { instanceId, membership, backups, suspicion, isResponsive, mayBeRunning } = member;
   const isCovered = backups === 'empty' || situation.facts.cluster.covered.includes(instanceId);
   if (suspicion === null || isResponsive || !mayBeRunning || (membership === 'unlisted' && isCovered)) return null;
+  if (membership === 'unlisted' && remainingCopy(situation, member).answer === 'yes') return null;
   const { seats } = activeGroupState(situation.state);
   const { majority, synced } = situation.facts.cluster;
   if (seats.length === 1 && majority.length === 0) return `${instanceId} holds the only copy of the data`;

@@ -138,7 +138,7 @@ const impactOf = (timeline: Timeline, failures: readonly Failure[]): readonly st
     lines.push(`${count(lost)} of ${plural(open, 'user')} had to log in again.`);
   } else if (incident !== null) {
     lines.push(
-      incident.loss === undefined && incident.data === 'kept'
+      incident.loss === undefined && incident.data === 'kept' && incident.isMeasured !== true
         ? 'Quorate expects no session loss, but does not count sessions.'
         : sentence(describeData(incident)),
     );

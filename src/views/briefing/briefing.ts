@@ -6,7 +6,7 @@
 import { impactOf } from '../../core/alerting/impact.ts';
 import { type Problem, type Situation, situationOf } from '../../core/alerting/problem.ts';
 import { problemsOf } from '../../core/alerting/problems.ts';
-import { isGone } from '../../core/data/account.ts';
+import { unmeasuredCountOf } from '../../core/data/account.ts';
 import type { Pause } from '../../core/model/observed/commands.ts';
 import type { State } from '../../core/model/state.ts';
 import {
@@ -57,7 +57,7 @@ export const briefingOf = (state: State, pause: Pause | null, about?: Problem): 
   const wording = problem && SECTIONS[problem.section](situation, problem);
   const activity = activityOf(situation, wording?.idle);
   const { loss } = state.incident ?? {};
-  const gone = (situation.summary.holders ?? []).filter(isGone).length;
+  const gone = unmeasuredCountOf(situation.summary);
   const because = `${gone} members have left, and backups are not confirmed since`;
   const unchecked = gone > 1 ? ({ state: 'unchecked', because } as const) : null;
   const step = stepOf(situation, problem, wording, activity) ?? stepAfterLoss(state);

@@ -25,7 +25,7 @@ export const RETIRE: Step = {
 };
 
 const riskOf = (percent: number): string =>
-  `${percent === 100 ? 'all' : `up to ${percent} %`} of the sessions go with them, unless they shut down gracefully`;
+  `${percent === 100 ? 'all' : `about ${percent} %`} of the sessions go with them, unless they shut down gracefully`;
 
 /** A stack's rolling update terminates instances by API calls, which Auto Scaling records as a user's request. */
 const actorOf = ({ summary: { scaling } }: Situation): string => {
@@ -188,7 +188,7 @@ export const CHANGES = {
       title: describeProgress(progress, summary.mode === 'act'),
       why: progress.because.length > 0 ? progress.because : diagnosesOf(situation, victims),
       ...(isCostly && {
-        risk: `up to ${percent} % of the sessions go with it, unless it shuts down gracefully`,
+        risk: `about ${percent} % of the sessions go with it, unless it shuts down gracefully`,
         riskPercent: percent,
       }),
     };

@@ -84,7 +84,7 @@ export const withoutQuorum = (situation: Situation): Wording => {
   const { state, summary } = situation;
   const share = state.incident?.loss === undefined ? lossWithOnly(state, answeringOf(situation)) : undefined;
   const risk = share
-    ? `${share.percent === 100 ? 'all' : `up to ${share.percent} % of the`} sessions are held only by the missing members`
+    ? `${share.percent === 100 ? 'all' : `about ${share.percent} % of the`} sessions are held only by the missing members`
     : 'one more failure can lose sessions';
   return {
     title: 'quorum lost',

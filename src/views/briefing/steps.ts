@@ -47,8 +47,8 @@ export const stepOf = (
 const CHECK_LOSS: Step = { text: 'check whether users were logged out', command: 'history' };
 
 /** The step if no other is due. Lost sessions stay lost, but their cause can strike again. */
-export const stepAfterLoss = ({ incident, summary }: State): Step | null => {
-  if (incident?.loss === undefined) return summary?.lossCheck === undefined ? null : CHECK_LOSS;
+export const stepAfterLoss = ({ incident }: State): Step | null => {
+  if (incident?.loss === undefined) return null;
   if (incident.loss.extent === 'unknown') return CHECK_LOSS;
   const text = incident.exits?.some(({ mayBeRequested }) => mayBeRequested !== true)
     ? "read the hosts' logs to find out what ended the processes, because that can lose sessions again"

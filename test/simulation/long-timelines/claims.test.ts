@@ -38,10 +38,10 @@ const CLAIMS: readonly (readonly [string, RegExp, (briefing: Briefing, found: Re
   ['a loss', /sessions were lost/, ({ data }) => data?.state === 'lost' || data?.state === 'allLost'],
   [
     'the size of a loss',
-    /up to (\d+) % of the sessions were lost/,
-    ({ data }, [, percent]) => data?.upToPercent === Number(percent),
+    /about (\d+) % of the sessions were lost/,
+    ({ data }, [, percent]) => data?.percent === Number(percent),
   ],
-  ['no loss', /no session loss expected/, ({ data }) => data?.state === 'kept'],
+  ['no loss', /no session loss expected|no session was lost/, ({ data }) => data?.state === 'kept'],
   [
     'a countdown',
     /evicting (\S+) in (\d+) s/,

@@ -43,10 +43,13 @@ export const lossPagesOf = ({ messages }: Played): Played['messages'] =>
 
 const isUnpagedLoss = ({ rule }: Breach): boolean => rule === 'loss-not-paged';
 
-/** A page for a loss may wait for an entry count. A story that ends during that wait is played again, beyond the wait. */
+/** A page for a loss waits for the drop of the members, at most a heartbeat timeout, and then for the measurement. */
+const LOSS_PAGED_WITHIN_MS = 60_000 + ALERT_TIMES.lossMeasuredMs;
+
+/** A story that ends during that wait is played again, beyond the wait. */
 const breachesIn = async (script: Script, { breaches, truth }: Played): Promise<readonly Breach[]> => {
   const lostAtS = Math.max(...breaches.filter(isUnpagedLoss).map(({ atS }) => atS));
-  const untilMs = T0 + lostAtS * 1_000 + ALERT_TIMES.lossCheckMaxMs;
+  const untilMs = T0 + lostAtS * 1_000 + LOSS_PAGED_WITHIN_MS;
   // A story's own code may count its calls, and so cannot run twice.
   if (untilMs <= truth.nowMs || script.adapt !== undefined || script.recorder !== undefined) return breaches;
   const longer = await drive({ ...script, untilMs });

@@ -47,6 +47,8 @@ export interface Outcome {
   readonly losesMore: boolean;
   /** The pages that say that sessions were lost. */
   readonly lossPages: number;
+  /** Whether a message has stated a measured loss. Absent: the story has logged no user out by a loss. */
+  readonly isLossMeasured?: boolean;
   /** Absent for a story without a twin. */
   readonly twins?: Twins;
   /** Set if the story's loss counts only towards a mean. */
@@ -55,6 +57,9 @@ export interface Outcome {
   /** The actions, messages and outage, as in a pinned line. */
   readonly line: string;
 }
+
+const statesMeasuredLoss = ({ briefing: { data } }: Judged['played']['messages'][number]): boolean =>
+  data?.state !== 'kept' && (data?.isMeasured ?? data?.ifOneBackup) === true;
 
 export const playStory = async (story: RandomStory): Promise<Outcome> => {
   try {
@@ -72,6 +77,7 @@ export const playStory = async (story: RandomStory): Promise<Outcome> => {
       verdict,
       losesMore,
       lossPages: lossPagesOf(played).length,
+      ...(played.users.lostShares.length > 0 && { isLossMeasured: played.messages.some(statesMeasuredLoss) }),
       ...twins,
       ...(losses && { losses }),
       findings: classify(judged),

@@ -77,7 +77,7 @@ const rateLines = ({ classes, stories, known }: Tally): readonly string[] => {
 };
 
 export const summaryLines = (tally: Tally, seconds: number): readonly string[] => {
-  const { stories, ticks, ordinary, verdicts, lossPages, meanLoss } = tally;
+  const { stories, ticks, ordinary, verdicts, lossPages, losses, meanLoss } = tally;
   const shares = Object.entries(verdicts).map(([verdict, count]) => `${percent(count, ordinary)} ${verdict}`);
   return [
     ...(ordinary > 0 ? twinLines(tally) : []),
@@ -90,6 +90,7 @@ export const summaryLines = (tally: Tally, seconds: number): readonly string[] =
           `Stories that lose more sessions than their twin: ${tally.losingMore} (${percent(tally.losingMore, ordinary)}).`,
         ]),
     ...(meanLoss.stories > 0 ? [describeMeanLoss(meanLoss)] : []),
+    `Losses that were not measured: ${losses.unmeasured} of ${losses.all} (${percent(losses.unmeasured, losses.all)}).`,
     `Pages for lost sessions although none was lost: ${lossPages.needless} of ${lossPages.all} (${percent(lossPages.needless, lossPages.all)}).`,
   ];
 };

@@ -33,6 +33,8 @@ export class Tally {
   readonly costs = { stories: 0, quorate: noCosts(), twin: noCosts(), elbTwin: noCosts() };
   /** The pages for lost sessions, and those of them in stories that lose none. */
   readonly lossPages = { all: 0, needless: 0 };
+  /** The stories that lose sessions, and those of them in which no message states a measured loss. */
+  readonly losses = { all: 0, unmeasured: 0 };
   /** The rates of an earlier search of this kind. Without them, no rate fails the search. */
   readonly known: Rates | undefined;
   readonly #losses: Losses[] = [];
@@ -51,6 +53,8 @@ export class Tally {
     if (outcome.losesMore) this.losingMore += 1;
     if (outcome.verdict !== null) this.verdicts[outcome.verdict] += 1;
     if (outcome.losses !== undefined) this.#losses.push(outcome.losses);
+    this.losses.all += Number(outcome.isLossMeasured !== undefined);
+    this.losses.unmeasured += Number(outcome.isLossMeasured === false);
     this.lossPages.all += outcome.lossPages;
     if (outcome.findings.some(({ name }) => name === 'false-loss-page')) this.lossPages.needless += outcome.lossPages;
     for (const { name, standing } of outcome.findings) {

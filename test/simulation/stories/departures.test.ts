@@ -45,8 +45,8 @@ describe('members that leave together', () => {
 
   it.each([
     ['spot-three', 'all'],
-    ['a scale-in by two with a long drain, no backup reports', 'up to 10 %'],
-    ['a scale-in by two with a long drain, shadow mode', 'up to 10 %'],
+    ['a scale-in by two with a long drain, no backup reports', 'about 10 %'],
+    ['a scale-in by two with a long drain, shadow mode', 'about 10 %'],
   ])('%s: none is stopped, and a page gives the expected loss', async (name, loss) => {
     const played = await play(name);
     const [page] = played.messages;

@@ -68,7 +68,7 @@ export const traceOf = (name: string, { reports, statuses, queries }: Played): s
     queries: timeline(queries.map(({ atMs, act }) => [atMs, nameOf(act)])),
     problem: ofStatus(({ problem }) => words(problem?.topic, ...(problem?.unhealthy ?? []), problem?.riskPercent)),
     users: ofStatus(usersIn),
-    data: ofStatus(({ data }) => words(data?.state, data?.upToPercent)),
+    data: ofStatus(({ data }) => words(data?.state, data?.percent)),
     activity: ofStatus(({ activity: { kind, evicts, forecastPercent } }) =>
       words(kind !== 'idle' && kind, evicts?.instanceId, forecastPercent),
     ),

@@ -9,6 +9,7 @@ import * as w from '../../support/core/observations.ts';
 import type { Round } from '../../support/members/evaluated.ts';
 import { Canaries, delaysOf } from './canaries.ts';
 import { seededDraw } from './draw.ts';
+import { Listeners } from './listeners.ts';
 import { hasAddress, isAnswering, isBooted, isHostUp, isWorking, type Node, OUTSIDE, replyMsOf } from './node.ts';
 import type { Truth } from './world.ts';
 
@@ -32,28 +33,28 @@ export class Probes {
   readonly #canaries = new Canaries();
   /** When each prober sent the backup question that a slow member has yet to answer. */
   readonly #backupQuestions = new Map<string, number>();
+  readonly #listeners: Listeners;
   readonly #draw: (below: number) => number;
 
   constructor(truth: Truth, seed: number) {
     this.#truth = truth;
+    this.#listeners = new Listeners(truth, seed);
     this.#draw = seededDraw(seed);
   }
 
   round(observer: string, asked: Asked): Round {
     const { ids, questions } = asked;
     if (this.#truth.lasting('blind').some((each) => each.observer === observer)) {
+      this.#listeners.end(observer);
       return { observer, failed: 'timed out' };
     }
     const nodes = this.#truth.nodes.filter((node) => ids.includes(node.instanceId));
-    const sights = nodes.map((node) => [
-      node.instanceId,
-      this.#filtered(
-        node,
-        this.#byClient(
-          this.#truth.packetLoss.received(observer, node, this.#sight(observer, node, asked), asked.deadlineMs),
-        ),
-      ),
-    ]);
+    const sights = nodes.map((node) => {
+      const sent = this.#sight(observer, node, asked);
+      const received = this.#truth.packetLoss.received(observer, node, sent, asked.deadlineMs);
+      const heard = this.#listeners.read(observer, node, received.health.answer === 'ok');
+      return [node.instanceId, { ...this.#filtered(node, this.#byClient(received)), ...heard }];
+    });
     return {
       observer,
       // A prober can always reach the load balancer, which has a node in every zone, including an isolated one.

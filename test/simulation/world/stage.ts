@@ -360,7 +360,8 @@ export class Stage {
         report: async (report) => {
           this.reports.push(report);
           this.onCall.receive(report, truth.nowMs);
-          const isQuiet = isCalm(report) && !this.#awaitsMetrics() && this.state?.summary?.lossCheck === undefined;
+          const isQuiet =
+            isCalm(report) && !this.#awaitsMetrics() && this.state?.summary?.measurement?.open === undefined;
           this.#calmTicks?.noteTick(isQuiet);
           if (this.onCall.isIncidentOpen || !isQuiet || truth.isUnfolding || this.#awaitsUndo())
             this.#calmSinceMs = Math.max(this.#calmSinceMs, report.atMs);

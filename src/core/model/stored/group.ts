@@ -69,7 +69,7 @@ const Resync = v.looseObject({
 });
 export type Resync = DataOf<typeof Resync>;
 
-export const CountedMap = v.looseObject({ name: v.string(), owned: Count, backupCount: Count });
+const CountedMap = v.looseObject({ name: v.string(), owned: Count, backupCount: Count });
 
 /** The latest count of the maps' entries on all members (diagnosis/counted-copies.ts). */
 const CountedEntries = v.looseObject({

@@ -9,8 +9,8 @@ import { StoredPolicy } from '../stored-policy.ts';
 import { Degrading, LostHandshakes } from './degraded.ts';
 import { WatchedRefresh } from './departures.ts';
 import { type DataOf, OptionalTrue } from './fields.ts';
-import { CountedMap } from './group.ts';
 import { ProcessEnd } from './host-record.ts';
+import { Measurement } from './measurement.ts';
 
 const Ms = v.number();
 const MsOrNull = v.nullable(Ms);
@@ -49,8 +49,8 @@ const Holder = v.looseObject({
    * Nothing shows that the process left in an orderly way, as in a deployment.
    */
   isAbrupt: v.exactOptional(v.literal(true)),
-  /** The process ended without a sign of a failure, so it may have handed its data over. */
-  mayBeGraceful: v.exactOptional(v.boolean()),
+  /** What its departure cost the sessions: `none`, `loss`, or `awaited`. Absent: it was not measured. */
+  measured: v.exactOptional(v.string()),
 });
 export type Holder = DataOf<typeof Holder>;
 const Holders = v.array(Holder);
@@ -59,13 +59,21 @@ const Holders = v.array(Holder);
 const DataLoss = v.looseObject({
   /** How many sessions were lost: `all`, `some` or `unknown`. */
   extent: v.string(),
-  /** The estimated share of the sessions. Absent: there is no estimate. */
+  /** The share of the sessions. It is an estimate, unless `isMeasured` is set. Absent: there is no figure. */
   percent: v.exactOptional(v.number()),
+  /** The lost partitions that the probers have heard of. With `isMeasured`, there are no others. */
+  partitions: v.exactOptional(v.looseObject({ lost: v.number(), of: v.number() })),
+  isMeasured: OptionalTrue,
+  /** A member that had left with some of the sessions has merged into the cluster again. */
+  hasMerged: OptionalTrue,
   /** When the first of the members left whose departure `percent` is based on, and what the incident had lost before. */
   sinceMs: v.exactOptional(Ms),
   earlierPercent: v.exactOptional(v.number()),
   detail: v.string(),
-  /** `snapshot`: a failover can still restore the older sessions. `loneMember`: users reached a member that ran alone. */
+  /**
+   * `snapshot`: a failover can still restore the older sessions. `loneMember`: users reached a member that ran alone.
+   * `backupCount`: the sessions were lost unless their maps have a second backup.
+   */
   code: v.exactOptional(v.string()),
   /**
    * Every member was replaced or restarted between two checks. Nothing else shows that this happened, so the loss is
@@ -79,17 +87,6 @@ const DataLoss = v.looseObject({
   atMs: Ms,
 });
 export type DataLoss = DataOf<typeof DataLoss>;
-
-/** An estimated loss that waits for the next entry count (alerting/loss-check.ts). */
-const LossCheck = v.looseObject({
-  estimate: v.omit(DataLoss, ['atMs']),
-  /** The maps as they were before the first member left. */
-  maps: v.array(CountedMap),
-  /** When the last member left. */
-  leftAtMs: Ms,
-  untilMs: Ms,
-});
-export type LossCheck = DataOf<typeof LossCheck>;
 
 /** What announced departures put at risk (data/departures.ts). */
 const Departures = v.looseObject({
@@ -287,7 +284,7 @@ export const Summary = v.looseObject({
   holders: v.exactOptional(Holders),
   /** The members' last answer was that backups are not in sync. Present only with `holders`. */
   isOutOfSync: v.exactOptional(v.literal(true)),
-  lossCheck: v.exactOptional(LossCheck),
+  measurement: v.exactOptional(Measurement),
   departures: v.exactOptional(Departures),
   /** A copy of `Inventory.scaling`. */
   scaling: v.exactOptional(
@@ -426,6 +423,8 @@ export const Incident = v.looseObject({
    * otherwise `unchecked`. The field is absent if no outcome was recorded.
    */
   data: v.exactOptional(v.string()),
+  /** Every departure was measured, so the outcome `kept` is no estimate. */
+  isMeasured: v.exactOptional(v.boolean()),
   /** The outcome `kept` rests on Hazelcast's default backup count, because the real one was unknown. */
   isBackupAssumed: v.exactOptional(v.literal(true)),
   /** The load balancer has sent requests to a member that ran apart from the cluster. */

@@ -27,7 +27,7 @@ describe('the backup count', () => {
 
   it('of 0 is a warning in the notice of a graceful replacement', async () => {
     const { messages } = await play(0.2, { backupCount: 0 }, [command('replace')(0, 2)]);
-    expect(messages[0]?.text).toContain('up to 33 % of the sessions go with it');
+    expect(messages[0]?.text).toContain('about 33 % of the sessions go with it');
   });
 
   it('of 2 lets two members crash without a page', async () => {
@@ -37,7 +37,7 @@ describe('the backup count', () => {
 
   it('is called an assumption where it is unknown', async () => {
     const { messages } = await play(1.1, { ...AS_INIT, hidesBackupCount: true }, [hang(2)]);
-    expect(messages.at(-1)?.text).toContain('Sessions: no session loss expected, assuming one backup.');
+    expect(messages.at(-1)?.text).toContain('Sessions: no session was lost, assuming one backup.');
   });
 });
 

@@ -105,7 +105,7 @@ it.each<Row>([
 });
 
 describe('a fleet', () => {
-  const lossCheck = { estimate: { extent: 'some', detail: '' }, maps: [], leftAtMs: T0, untilMs: T0 + 60_000 };
+  const holders = [{ instanceId: 'i-3', uuid: 'u', goneAtMs: T0, measured: 'awaited' }];
   const group = { usersFail: { sinceMs: T0 - 60_000, ripeAtMs: T0 } };
   const told = { topics: ['launch'] };
 
@@ -127,7 +127,7 @@ describe('a fleet', () => {
       'unsettled',
       { group: { unreadSinceMs: { targets: T0 - 1_000 } }, told: { atMs: T0 } },
     ],
-    ['that waits for an entry count', 'unsettled', { summary: { lossCheck } }],
+    ['whose loss is being measured', 'unsettled', { summary: { holders } }],
     ['with an eviction before its final check', 'unsettled', { evictions: [{ ...EVICTION, confirmedAtMs: null }] }],
     ['whose evicted instance only drains', 'recovered', { evictions: [{ ...EVICTION, evictedAtMs: T0 }] }],
     ['that is scaling out', 'recovered', { summary: { isShort: true } }],

@@ -5,7 +5,7 @@ import { type DataOutcome, dataOutcomeOf, type Estimate } from '../../../../src/
 import { withFacts } from '../../../../src/core/derived/assess.ts';
 import type { ReplicationReport } from '../../../../src/core/model/observed/failover.ts';
 import type { UnservedData } from '../../../../src/core/model/observed/probes.ts';
-import { activeGroupState, withGroupState } from '../../../../src/core/model/state.ts';
+import { withGroupState } from '../../../../src/core/model/state.ts';
 import { type Failover, toForwardPhase } from '../../../../src/core/model/stored/failover.ts';
 import type { ClusterCondition, GroupState } from '../../../../src/core/model/stored/group.ts';
 import type { Holder, Summary } from '../../../../src/core/model/stored/history.ts';
@@ -156,36 +156,5 @@ describe('the loss at a traffic switch', () => {
     ],
   ])('if %s: %s', (_, expected, earlier) => {
     expect(shown(outcomeOf(state({ active: 'green' }), all(copying(), earlier)).loss)).toBe(expected);
-  });
-});
-
-describe('an estimated loss that awaits an entry count', () => {
-  const sessions = { name: 'sessions', owned: 10_000, backupCount: 1 };
-  const check = { estimate: { extent: 'some', detail: '' }, maps: [sessions], leftAtMs: T0 - 5_000, untilMs: T0 + 1 };
-  const { counts: _, ...backups } = activeGroupState(situation.state).backups!;
-  const counted = (map: typeof sessions, atMs = T0): Change =>
-    group({ backups: { ...backups, counts: { atMs, times: 1, copies: 2, short: [], largest: [map] } } });
-
-  it.each<Row>([
-    ['there is no count yet', 'waits', all()],
-    ['its time is up', 'is reported', summary({ lossCheck: { ...check, untilMs: T0 } })],
-    [
-      'the map is too small to tell',
-      'is reported',
-      summary({ lossCheck: { ...check, maps: [{ ...sessions, owned: 100 }] } }),
-    ],
-    ['one member is left', 'is reported', core(1)],
-    ['one member has crashed', 'waits', holders({}, {}, ABRUPT)],
-    ['two have crashed together', 'is reported', holders({}, ABRUPT, ABRUPT)],
-    ['they have crashed a minute apart', 'waits', holders({}, { ...ABRUPT, goneAtMs: T0 - 60_000 }, ABRUPT)],
-    ['the count predates the departure', 'waits', counted(sessions, T0 - 9_000)],
-    ['a failover begins', 'is reported', state({ failover: failoverTo() })],
-    ['another loss is being reported', 'is reported', pendingLoss('some')],
-    ['the map is unchanged', 'is dropped', counted(sessions)],
-    ['the map has shrunk', 'is reported', counted({ ...sessions, owned: 9_900 })],
-    ['only another map has that size', 'is reported', counted({ ...sessions, name: 'cache' })],
-  ])('if %s, %s', (__, expected, change) => {
-    const { loss, lossCheck } = outcomeOf(change, all(group({ backups }), summary({ lossCheck: check })));
-    expect(loss === null ? (lossCheck ? 'waits' : 'is dropped') : 'is reported').toBe(expected);
   });
 });

@@ -81,12 +81,12 @@ describe('the departure of a member', () => {
   const crash = state({ exits: [{ instanceId: 'i-3', atMs: T0, isConfirmed: true }] });
 
   it.each<[string, string, Change, Change]>([
-    ['that stops', 'mayBeGraceful', stops, all()],
+    ['that stops', 'orderly', stops, all()],
     ['that crashes', 'isAbrupt', all(stops, crash), all()],
-    ['whose instance is stopped', 'mayBeGraceful', thirdInstance({ ec2State: 'stopped' }), all()],
+    ['whose instance is stopped', 'orderly', thirdInstance({ ec2State: 'stopped' }), all()],
     [
       'that crashed a minute before it stops',
-      'mayBeGraceful',
+      'orderly',
       stops,
       state({ exits: [{ instanceId: 'i-3', atMs: T0 - 60_000, isConfirmed: true }] }),
     ],
@@ -98,7 +98,7 @@ describe('the departure of a member', () => {
     ],
     ['that is being evicted', 'isAbrupt', stops, evicting(3)],
     ['that was silent for 5 s', 'isAbrupt', stops, memory(3, { streaks: { 'probe-a': SILENCE } })],
-    ['that the cluster drops', 'mayBeGraceful', memory(3, { listedSinceMs: null }), all()],
+    ['that the cluster drops', 'orderly', memory(3, { listedSinceMs: null }), all()],
     [
       'that is only unlisted without quorum',
       'none',
@@ -106,25 +106,21 @@ describe('the departure of a member', () => {
       all(),
     ],
     ['during a failover', 'isAbrupt', stops, state({ failover: failoverTo() })],
-    ['that is found restarted', 'mayBeGraceful', newUuid, all()],
+    ['that is found restarted', 'orderly', newUuid, all()],
     ['that is found restarted without quorum', 'isAbrupt', all(newUuid, cluster('QuorumLost')), all()],
-    ['while backups are out of sync', 'mayBeGraceful isAbrupt', stops, outOfSync],
-    ['while another member fails', 'mayBeGraceful isAbrupt', stops, failing(2)],
-    ['after it has failed its own checks', 'mayBeGraceful', stops, failing(3)],
-    ['long after a failing member has left', 'mayBeGraceful', stops, all(failing(2), holders({}, GONE, {}))],
-    ['right after another', 'mayBeGraceful isAbrupt', stops, recent],
-    ['right after another, as rare ticks see it,', 'mayBeGraceful isUnseen', newUuid, all(rareTicks, recent)],
-    [
-      'between rare ticks, while backups are out of sync,',
-      'mayBeGraceful isAbrupt',
-      newUuid,
-      all(rareTicks, outOfSync),
-    ],
-    ['that a rare tick sees failing', 'mayBeGraceful', all(stops, failing(3)), rareTicks],
+    ['while backups are out of sync', 'isAbrupt', stops, outOfSync],
+    ['while another member fails', 'isAbrupt', stops, failing(2)],
+    ['after it has failed its own checks', 'orderly', stops, failing(3)],
+    ['long after a failing member has left', 'orderly', stops, all(failing(2), holders({}, GONE, {}))],
+    ['right after another', 'isAbrupt', stops, recent],
+    ['right after another, as rare ticks see it,', 'isUnseen', newUuid, all(rareTicks, recent)],
+    ['between rare ticks, while backups are out of sync,', 'isAbrupt', newUuid, all(rareTicks, outOfSync)],
+    ['that a rare tick sees failing', 'orderly', all(stops, failing(3)), rareTicks],
   ])('%s is recorded as: %s', (_, expected, now, earlier) => {
     const third = holdersAfter(now, earlier).find((each) => each.instanceId === 'i-3');
     expect(
-      (['mayBeGraceful', 'isAbrupt', 'isUnseen'] as const).filter((mark) => third?.[mark]).join(' ') || 'none',
+      (['isAbrupt', 'isUnseen'] as const).filter((mark) => third?.[mark]).join(' ') ||
+        (third?.goneAtMs === undefined ? 'none' : 'orderly'),
     ).toBe(expected);
   });
 

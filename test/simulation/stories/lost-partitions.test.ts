@@ -1,0 +1,110 @@
+/** What Quorate says that departures have cost, compared with what they have cost. */
+import { describe, expect, it } from 'vitest';
+import { judge, lossPagesOf } from '../search/findings.ts';
+import { ordinaryStory, type Settings } from '../search/stories.ts';
+import type { Played } from '../world/drive.ts';
+import { at, type Trouble } from '../world/faults.ts';
+import { FAULTS, processFault, serviceFault } from './faults.ts';
+import { actionsOf } from './play.ts';
+
+const play = async (minutes: number, fleet: Settings, ...troubles: readonly Trouble[]) => {
+  const { script } = ordinaryStory('', { placesByZone: false, ...fleet }, troubles);
+  const { played } = await judge({ ...script, untilMs: at(60 * minutes) });
+  expect([played.wrongs, played.breaches]).toEqual([[], []]);
+  return played;
+};
+const lostPartitionsOf = ({ users }: Played) => Math.round(271 * (users.lostShares.at(-1)?.share ?? 0));
+const twoCrashes = [FAULTS.crash(2, 20), FAULTS.crash(3, 21)];
+const pause = (lastsMs: number) => processFault({ kind: 'pause', lastsMs });
+const blind = (observer: string, atS: number): Trouble => ({ at: at(atS), what: 'blind', observer, lastsMs: 6_000 });
+
+describe('a loss is measured, and pages once within seconds', () => {
+  it.each<[string, Settings, readonly Trouble[]]>([
+    ['two of five crash', { nodes: 5 }, twoCrashes],
+    ['in shadow mode', { nodes: 5, policy: { mode: 'shadow' } }, twoCrashes],
+    ['one prober gets a new sandbox', { nodes: 5 }, [...twoCrashes, blind('probe-a', 17)]],
+    ['the cluster drops two of three', { heartbeatMs: 20_000 }, [FAULTS.hang(2, 5), FAULTS.hang(3, 5)]],
+    [
+      'Quorate has not seen the first of two crashes',
+      { resyncMs: 90_000, restartsAlways: true, startAtMs: at(30) },
+      [FAULTS.crash(2, 10), FAULTS.crash(3, 50)],
+    ],
+  ])('if %s', async (_, fleet, troubles) => {
+    const played = await play(2, fleet, ...troubles);
+    const [page] = lossPagesOf(played);
+    expect(page?.text).toContain(`: ${lostPartitionsOf(played)} of 271 partitions were lost, about `);
+    expect(page!.atMs - played.users.lostShares.at(-1)!.atMs).toBeLessThan(8_000);
+    expect(played.messages.filter(({ briefing }) => briefing.problem?.topic === 'sessions').length).toBeLessThan(2);
+    expect(played.reports.at(-1)?.lostPartitions).toBe(lostPartitionsOf(played));
+  });
+});
+
+it('a loss that comes with the loss of quorum is part of that page', async () => {
+  const played = await play(2, {}, ...twoCrashes);
+  expect(played.messages.filter(({ kind }) => kind === 'page')).toMatchObject([
+    { subject: 'api needs you: quorum lost; about 33 % of the sessions were lost' },
+  ]);
+});
+
+describe('a loss that is not measured is called an estimate', () => {
+  it.each<[string, Settings, readonly Trouble[]]>([
+    ['the members have no listeners', { reportsBackups: false }, []],
+    ['both probers begin too late', {}, [blind('probe-a', 17), blind('probe-b', 17)]],
+  ])('if %s', async (_, fleet, troubles) => {
+    const played = await play(2, { nodes: 5, ...fleet }, ...twoCrashes, ...troubles);
+    expect(lossPagesOf(played)[0]?.text).toContain('about 10 % of the sessions were lost: an estimate, because');
+    expect(played.reports.at(-1)?.lostPartitions).toBeUndefined();
+  });
+});
+
+it.each<[string, Settings, readonly Trouble[]]>([
+  ['one member crashes', {}, [FAULTS.crash(2, 20)]],
+  ['two crash beside two backups', { nodes: 5, backupCount: 2 }, twoCrashes],
+  [
+    'two stop gracefully at once',
+    { nodes: 5, stopsGracefully: true },
+    [2, 3].map((n) => serviceFault('stop', 5_000)(n, 20)),
+  ],
+  [
+    'a member runs apart, and has lost partitions itself',
+    { heartbeatMs: 9_000, policy: { mode: 'shadow' } },
+    [pause(15_000)(2, 5)],
+  ],
+])('no partition is lost if %s', async (_, fleet, troubles) => {
+  const played = await play(1, fleet, ...troubles);
+  expect([played.reports.at(-1)?.lostPartitions, played.state?.incident?.loss?.percent]).toEqual([0, undefined]);
+});
+
+it('a loss that a second backup would cover gets a notification while the backup count is unknown', async () => {
+  const restart = serviceFault('restart', 0);
+  const played = await play(2, { backupCount: 2, hidesBackupCount: true }, restart(2, 30), restart(3, 30));
+  const message = played.messages.find(({ briefing }) => briefing.data?.ifOneBackup);
+  expect(lossPagesOf(played)).toEqual([]);
+  expect(message).toMatchObject({
+    kind: 'notice',
+    text: expect.stringContaining('unless the maps have a second backup'),
+  });
+});
+
+it('the closing message says that the members have merged back', async () => {
+  const fleet = { nodes: 5, heartbeatMs: 9_000, policy: { mode: 'shadow' } } as const;
+  const played = await play(3, fleet, pause(30_000)(2, 5), pause(30_000)(3, 5));
+  expect(played.messages.at(-1)).toMatchObject({ kind: 'closing', text: expect.stringContaining('has merged back') });
+});
+
+describe('two members that the cluster has dropped', () => {
+  // Among 18 members, the second shares a partition with every other but one.
+  const [SPARE, SHARING] = [13, 3];
+  const fleet = { nodes: 18, heartbeatMs: 9_000, policy: { prefer: 'data' } } as const;
+  const hangs = (other: number) => [FAULTS.hang(2, 70), FAULTS.hang(other, 70)];
+
+  it.each<[string, boolean, Settings, number]>([
+    ['no partition was lost', true, {}, SPARE],
+    ['that is so, but the copies are unconfirmed', false, { hidesEntryCounts: true }, SPARE],
+    ['a partition was lost', false, {}, SHARING],
+  ])('are evicted without a wait if %s: %s', async (_, isEvicted, more, other) => {
+    const played = await play(2, { ...fleet, ...more }, ...hangs(other));
+    expect(lostPartitionsOf(played) > 0).toBe(other === SHARING);
+    expect(actionsOf(played, 'kill').length).toBe(isEvicted ? 2 : 0);
+  });
+});
