@@ -38,7 +38,10 @@ interface HostCommand {
 }
 
 /** A command to the member's own host. */
-interface OwnHostCommand extends HostCommand, Pick<HostQuery, 'port'> {}
+interface OwnHostCommand extends HostCommand, Pick<HostQuery, 'port'> {
+  /** The member's group, if that may not be the active one. */
+  readonly side?: GroupColor;
+}
 
 interface PeerCommand extends HostCommand {
   readonly hosts: readonly InstanceId[];
@@ -71,6 +74,13 @@ export type MemberAction =
    * stop that had the same fencing token.
    */
   | (OwnHostCommand & { readonly kind: 'start' })
+  /**
+   * Asks the host to suspend the member's process and to reset its connections, so that the peers drop it while it keeps
+   * its data. With `isRenewal`, the host only checks and restores a quarantine that it has begun.
+   */
+  | (OwnHostCommand & { readonly kind: 'quarantine'; readonly startedBeforeMs: number; readonly isRenewal?: true })
+  /** Reverts `quarantine`, so that Hazelcast merges the member. */
+  | (OwnHostCommand & { readonly kind: 'release' })
   /** Asks the peers' hosts to block the victim's address until `untilMs`, or until the fence is lifted. */
   | (PeerCommand & { readonly kind: 'fence'; readonly otherAddresses?: readonly Address[]; readonly untilMs: number })
   /** Reverts `fence`. */
@@ -87,9 +97,9 @@ export type MemberAction =
   /** Restores the group's desired capacity after `exitStandby`. */
   | { readonly kind: 'resize'; readonly target: InstanceRef; readonly desired: number }
   /** Terminates the instance through Auto Scaling. `shrink` also lowers the desired capacity, for an unneeded spare. */
-  | { readonly kind: 'replace'; readonly target: InstanceRef; readonly shrink: boolean }
+  | { readonly kind: 'replace'; readonly target: InstanceRef; readonly shrink: boolean; readonly side?: GroupColor }
   /** Forces an EC2 termination, skipping the OS shutdown. */
-  | { readonly kind: 'terminate'; readonly target: InstanceRef };
+  | { readonly kind: 'terminate'; readonly target: InstanceRef; readonly side?: GroupColor };
 
 /** An action on a whole group, mostly for a failover or its rollback. Each one is safe to repeat. */
 export type GroupAction =

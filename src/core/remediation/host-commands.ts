@@ -15,3 +15,13 @@ export const TOO_LATE = 11;
 /** Why a command failed, for people. The state row stores this, so its length is bounded. */
 export const describeFailure = ({ detail, exitCode }: Extract<CommandStatus, { status: 'failed' }>): string =>
   `${detail.slice(0, 120)}${exitCode === TOO_LATE ? " (check the host's clock and its SSM agent)" : ''}`;
+
+/** The exit codes of infra/host/quarantine-member.sh. */
+export const QUARANTINE_EXITS = {
+  /** Something had resumed the process, and the host has suspended it again. */
+  resumed: 30,
+  /** The process has ended. */
+  ended: 31,
+  /** The process runs, and a person has ended its quarantine on the host. */
+  lifted: 32,
+} as const;
