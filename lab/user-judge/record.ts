@@ -73,7 +73,7 @@ export const givenCommands = (
     };
   });
 
-const ON_HOST = ['kill', 'killIfSilent', 'stop', 'start'];
+const ON_HOST = ['kill', 'killIfSilent', 'stop', 'start', 'quarantine', 'release'];
 const TERMINATIONS = ['replace', 'terminate', 'dismiss'];
 export const ON_MEMBERS = [...ON_HOST, 'fence', ...TERMINATIONS];
 export const ON_GROUPS = ['scale', 'switch'];

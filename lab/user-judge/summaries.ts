@@ -37,7 +37,7 @@ type View = Pick<UserView, 'messages' | 'originMs' | 'truth' | 'rareTickMs'>;
 /** A failure is dated from a probe, and shows in a tick. A killed process takes some seconds to end, too. */
 const SEEN_WITHIN_MS = 15_000;
 const ENDING = ['kill', 'stop', 'replace', 'terminate', 'dismiss'];
-const REMOVING = ['kill', 'killIfSilent', 'fence', 'replace', 'terminate', 'dismiss'];
+const REMOVING = ['kill', 'killIfSilent', 'quarantine', 'fence', 'replace', 'terminate', 'dismiss'];
 
 const idsIn = (text: string): readonly string[] => text.match(/\bi-[\da-f]+\b/g) ?? [];
 

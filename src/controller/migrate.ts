@@ -3,18 +3,21 @@
  * validated. Every step leaves what this version writes unchanged. A field that only needs a default has it in its schema instead.
  */
 import * as v from 'valibot';
-import { RESTART_MEMBER, RETAINED_GROUP, withCiMarks } from './previous-release.ts';
+import { RELEASE_MEMBER, RESTART_MEMBER, RETAINED_GROUP, withCiMarks } from './previous-release.ts';
 import { at, inTurn, matching, type Rewrite, without } from './rewrite.ts';
 
 const Absent = v.optional(v.never());
 
-/** Up to 0.8, and for now also in this version, `restart` and `retire` are stored as a `replace` of a placeholder. */
+/** Up to 0.8, and for now also in this version, `restart`, `release` and `retire` are stored as a `replace` of a placeholder. */
 export const migrateCommand: Rewrite = inTurn(
-  matching({ instanceId: v.literal(RESTART_MEMBER), member: v.string() }, ({ member, ...command }) => ({
-    ...command,
-    kind: 'restart',
-    instanceId: member,
-  })),
+  matching(
+    { instanceId: v.picklist([RESTART_MEMBER, RELEASE_MEMBER]), member: v.string() },
+    ({ member, ...command }) => ({
+      ...command,
+      kind: command.instanceId === RESTART_MEMBER ? 'restart' : 'release',
+      instanceId: member,
+    }),
+  ),
   matching({ instanceId: v.literal(RETAINED_GROUP) }, (command) => ({ ...command, kind: 'retire', instanceId: null })),
 );
 

@@ -19,6 +19,7 @@ import type { Fallible } from '../core/model/observed/fallible.ts';
 import { type GroupColor, oppositeGroup } from '../core/model/observed/identity.ts';
 import { INVENTORY_MAX_AGE_MS, type Inventory } from '../core/model/observed/inventory.ts';
 import type { Round } from '../core/model/observed/probes.ts';
+import { withoutQuarantined } from '../core/model/quarantines.ts';
 import { activeGroupState, type State } from '../core/model/state.ts';
 import type { FailoverPhase } from '../core/model/stored/failover.ts';
 import { GONE_AFTER_MS, type GroupState } from '../core/model/stored/group.ts';
@@ -69,7 +70,7 @@ export const observe = async (context: ObserveContext, stored: State): Promise<O
   const questions = questionsFor(activeGroupState(state), inventory, startedAtMs, policy);
   const { probeDeadlineMs } = policy;
   const [rounds, firstResults, move, vault] = await Promise.all([
-    cache.look(context, state.active, targetsOf(inventory, activeGroupState(state)), {
+    cache.look(context, state.active, targetsOf(withoutQuarantined(inventory, state), activeGroupState(state)), {
       probeDeadlineMs,
       questions,
       before: activeGroupState(state),
@@ -186,7 +187,7 @@ const probeOtherGroup = async (
 ): Promise<readonly Round[]> => {
   const side = oppositeGroup(state.active);
   const otherGroup = state.sides[side];
-  const targets = targetsOf(inventory, otherGroup);
+  const targets = targetsOf(withoutQuarantined(inventory, state), otherGroup);
   // A round without members would only repeat the probers' self-test.
   if (targets.length === 0) return [];
   const questions = questionsFor(otherGroup, inventory, startedAtMs);

@@ -104,7 +104,15 @@ const refusalForMemberAction = (
   return refusal ?? (isDisruptive(action, state) ? refusalForProtected(inventory, [action.target]) : null);
 };
 
-const DISRUPTIVE_ACTIONS: readonly Action['kind'][] = ['kill', 'stop', 'start', 'enterStandby', 'replace', 'terminate'];
+const DISRUPTIVE_ACTIONS: readonly Action['kind'][] = [
+  'kill',
+  'stop',
+  'start',
+  'release',
+  'enterStandby',
+  'replace',
+  'terminate',
+];
 
 /**
  * Whether the action disrupts a member. A fence is not treated as disruptive once some host has applied it: it must
@@ -113,7 +121,7 @@ const DISRUPTIVE_ACTIONS: readonly Action['kind'][] = ['kill', 'stop', 'start', 
 const isDisruptive = (action: MemberAction | HostQuery, { fences }: State): boolean =>
   action.kind === 'fence'
     ? fences.every(({ fence, hosts }) => fence !== action.fence || hosts.every(({ status }) => status !== 'done'))
-    : DISRUPTIVE_ACTIONS.includes(action.kind);
+    : DISRUPTIVE_ACTIONS.includes(action.kind) || (action.kind === 'quarantine' && action.isRenewal !== true);
 
 /**
  * Refuses an action on an instance that is tagged as protected. An operator may have added the tag since the tick read

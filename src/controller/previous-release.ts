@@ -6,9 +6,10 @@ import type { OperatorCommand, Pause } from '../core/model/observed/commands.ts'
 import type { State } from '../core/model/state.ts';
 import type { GroupState, MemberState } from '../core/model/stored/group.ts';
 
-/** The placeholders for an instance id in the commands `retire` and `restart`. */
+/** The placeholders for an instance id in the commands `retire`, `restart` and `release`. */
 export const RETAINED_GROUP = 'retained-group';
 export const RESTART_MEMBER = 'restart-member';
+export const RELEASE_MEMBER = 'release-member';
 
 interface Command {
   readonly kind: string;
@@ -18,10 +19,15 @@ interface Command {
 const retireAsReplace = <Given extends Command>(command: Given): Given =>
   command.kind === 'retire' ? { ...command, kind: 'replace', instanceId: RETAINED_GROUP } : command;
 
-/** The previous release refuses a row with the kinds `restart` and `retire`. It knows both as a `replace` of a placeholder. */
+/** The previous release refuses a row with the kinds `restart`, `release` and `retire`. It takes them for a `replace` of a placeholder. */
 export const commandForPrevious = <Given extends Command>(command: Given): Given =>
-  command.kind === 'restart'
-    ? { ...command, kind: 'replace', instanceId: RESTART_MEMBER, member: command.instanceId }
+  command.kind === 'restart' || command.kind === 'release'
+    ? {
+        ...command,
+        kind: 'replace',
+        instanceId: command.kind === 'restart' ? RESTART_MEMBER : RELEASE_MEMBER,
+        member: command.instanceId,
+      }
     : retireAsReplace(command);
 
 /** The previous release requires these fields in a deregistered member's record, and takes no decision on them. */

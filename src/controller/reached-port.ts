@@ -6,8 +6,7 @@ import type { Action } from '../core/model/actions.ts';
 import { activeGroupState, type State } from '../core/model/state.ts';
 
 export const withReachedPort = <T extends Action>(action: T, state: State): T => {
-  if (action.kind !== 'kill' && action.kind !== 'stop' && action.kind !== 'start' && action.kind !== 'ask')
-    return action;
+  if (!['kill', 'stop', 'start', 'ask', 'quarantine'].includes(action.kind) || !('target' in action)) return action;
   const answered = activeGroupState(state).nodes[action.target.instanceId]?.answered;
   const isReached = answered?.health === true || answered?.client === true;
   return isReached ? { ...action, port: answered.port ?? 0 } : action;

@@ -25,12 +25,14 @@ import { instanceIn } from './model/observation.ts';
 import type { OperatorCommand } from './model/observed/commands.ts';
 import { type InstanceId, isSame } from './model/observed/identity.ts';
 import { isDetached } from './model/observed/inventory.ts';
+import { inPhase, quarantineOf, quarantinesOf, withQuarantine } from './model/quarantines.ts';
 import { describeOversize, OVERSIZE_REMEDY } from './model/size-limits.ts';
 import { activeGroupState, type OperatorCommandRecord, type State } from './model/state.ts';
 import type { Summary } from './model/stored/history.ts';
 import { beginEviction } from './remediation/operations/eviction.ts';
 import { beginGracefulReplacement, blocksGracefulReplacement } from './remediation/operations/replacement.ts';
 import { beginPlannedRestart, isHostFit } from './remediation/operations/restart-begin.ts';
+import { blocksQuarantineCommand } from './remediation/quarantine/ending.ts';
 import { blocksDestruction } from './safety/gate.ts';
 import { describeBlock, ruleName, ruleOf, willPass } from './safety/names.ts';
 import { blocksWhileBusy } from './safety/one-at-a-time.ts';
@@ -64,8 +66,17 @@ export const decideOperatorCommand = (tick: PlanContext): PlanAndState | null =>
   const node = nodes.find(isSame({ instanceId }));
   const holds = blocksMemberCommand(tick, order, instanceId);
   if (awaitsBlocks(tick, order, holds)) return null;
-  if (node === undefined || holds.length > 0) return refusedBy(tick, order, holds);
   const orderId = order.id;
+  const quarantine = quarantineOf(state, instanceId);
+  if (quarantine !== undefined && holds.length === 0) {
+    const ending = inPhase(
+      { ...quarantine, orderId },
+      order.kind === 'release' ? 'release' : 'kill',
+      observation.nowMs,
+    );
+    return idlePlan(tick, withQuarantine(accepted(tick, order, order.kind).state, ending));
+  }
+  if (node === undefined || holds.length > 0) return refusedBy(tick, order, holds);
   const next = accepted(tick, order, order.kind);
   const eviction = state.evictions.find(isSame(node));
   // An eviction that the gate (safety/gate.ts) has blocked continues, because a command overrides the gate.
@@ -105,9 +116,9 @@ export const acceptedCommands = (tick: PlanContext): NonNullable<Summary['accept
     ({ suspicion, condition, slow }) => suspicion !== null || condition !== 'Healthy' || slow !== undefined,
   );
   const acceptedFor = (kind: OperatorCommand['kind']): readonly InstanceId[] =>
-    troubled
-      .filter((node) => blocksMemberCommand(tick, { kind }, node.instanceId).length === 0)
-      .map(({ instanceId }) => instanceId);
+    [...new Set([...troubled, ...quarantinesOf(tick.state)].map(({ instanceId }) => instanceId))].filter(
+      (instanceId) => blocksMemberCommand(tick, { kind }, instanceId).length === 0,
+    );
   const failover = blocksFleetCommand(tick, 'failover', chooseRecoveryPath(tick, 'order')).length === 0;
   return { evict: acceptedFor('evict'), replace: acceptedFor('replace'), failover };
 };
@@ -180,6 +191,9 @@ const blocksMemberCommand = (
   instanceId: InstanceId,
 ): readonly SafetyBlock[] => {
   const { state, nodes } = tick;
+  const quarantine = quarantineOf(state, instanceId);
+  if (quarantine !== undefined) return blocksQuarantineCommand(tick, kind, quarantine);
+  if (kind === 'release') return [blockedBy('I1', `${instanceId} is not in quarantine`, instanceId)];
   const node = nodes.find(isSame({ instanceId }));
   const blocksKill = (purpose: 'eviction' | 'nextStep'): readonly SafetyBlock[] =>
     blocksFor(tick, { kind: 'kill', purpose, instanceId, isCommanded: true });

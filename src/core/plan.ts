@@ -1,6 +1,6 @@
 /**
  * Chooses the next actions from the diagnosis. `planFleet` and `planMember` list the stages in their order of priority.
- * The remedies for failing applications advance before them. Fences, snapshots, suspensions and deregistrations are
+ * The remedies for failing applications advance before them. Fences, quarantines, snapshots, suspensions and deregistrations are
  * maintained alongside.
  */
 
@@ -28,6 +28,7 @@ import {
 } from './model/actions.ts';
 import { inFlightOf } from './model/evictions.ts';
 import type { RemedyIntent } from './model/intent.ts';
+import { quarantinesOf } from './model/quarantines.ts';
 import { type Failover, PHASES_ALLOWING_EVICTION } from './model/stored/failover.ts';
 import { advanceApplicationRemedies } from './remediation/application/sequence.ts';
 import { trackRestarts } from './remediation/deregistered.ts';
@@ -46,6 +47,7 @@ import {
   followMajorityKills,
   followWitnessedKills,
 } from './remediation/operations/witnessed-kill.ts';
+import { planQuarantines } from './remediation/quarantine/upkeep.ts';
 import { planRegistrations } from './remediation/reversible/registrations.ts';
 import { planSuspensions } from './remediation/reversible/suspensions.ts';
 import { planTakeover } from './remediation/takeover.ts';
@@ -136,8 +138,8 @@ const planAll = (seen: PlanContext): PlanAndState => {
   const stages = [withBackOff, withRetained, planSessionSnapshot, withReversibleChanges];
   const planned = stages.reduce((each, stage) => stage(tick, each), planFleet(tick));
   // An eviction that ends in this tick no longer needs its fence.
-  const { evictions } = planned.state;
-  const acts = kept.filter((each) => each.kind !== 'fence' || evictions.some(({ fence }) => fence === each.fence));
+  const owners = [...planned.state.evictions, ...quarantinesOf(planned.state)];
+  const acts = kept.filter((each) => each.kind !== 'fence' || owners.some(({ fence }) => fence === each.fence));
   return withUpkeep(planned, { state: planned.state, acts, reason: "update the peers' firewall rules", holds: blocks });
 };
 
@@ -156,7 +158,7 @@ const withReversibleChanges = (tick: PlanContext, given: PlanAndState): PlanAndS
     ? given
     : UPKEEP.reduce((planned, planOf) => withUpkeep(planned, planOf(tick, planned)), given);
 
-const UPKEEP = [planRestarts, planRegistrations, planSuspensions, planTakeover];
+const UPKEEP = [planQuarantines, planRestarts, planRegistrations, planSuspensions, planTakeover];
 
 /** Adds maintenance actions to any plan, so that a host that does not respond cannot delay the next eviction step. */
 const withUpkeep = ({ plan }: PlanAndState, { state, acts, reason, holds = [] }: Upkeep): PlanAndState => {

@@ -16,6 +16,7 @@ import { withOutcome } from './remediation/operations/fence.ts';
 import { withHandoverOutcome } from './remediation/operations/handover.ts';
 import { withReplacementOutcome } from './remediation/operations/replacement.ts';
 import { withWitnessedOutcome } from './remediation/operations/witnessed-kill.ts';
+import { withQuarantineOutcome } from './remediation/quarantine/upkeep.ts';
 import { withRegistrationOutcomes } from './remediation/reversible/registrations.ts';
 import { withScheduleOutcome } from './remediation/reversible/suspension-records.ts';
 import { withKill } from './safety/limits.ts';
@@ -87,10 +88,13 @@ const afterActions = (
   });
   const updated = outcomes.reduce(
     (next, outcome) =>
-      [withScheduleOutcome, withHandoverOutcome, withRestartOutcome, withWitnessedOutcome].reduce(
-        (each, apply) => apply(each, outcome),
-        next,
-      ),
+      [
+        withScheduleOutcome,
+        withHandoverOutcome,
+        withRestartOutcome,
+        withWitnessedOutcome,
+        withQuarantineOutcome,
+      ].reduce((each, apply) => apply(each, outcome), next),
     withRegistrationOutcomes({ ...state, fences, retirement, failover, evictions }, outcomes),
   );
   return evictions.reduce<State>((next, eviction) => withKill(policy, next, eviction, nowMs), updated);

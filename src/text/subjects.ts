@@ -56,6 +56,7 @@ export const INDEXED_PHRASES = [
   'sessions were lost',
   'session loss',
   'session was lost',
+  'quarantine',
   'without a verified copy',
   'cannot see the cluster',
   'evicting',

@@ -16,7 +16,7 @@ export interface SessionVolume {
   readonly bytes: number | null;
 }
 
-export interface CopySettings extends Pick<Policy, 'copyDeadlineMs' | 'prefer' | 'vault'> {
+export interface CopySettings extends Pick<Policy, 'copyDeadlineMs' | 'vault'> {
   readonly entriesPerS: number;
 }
 
@@ -48,13 +48,12 @@ export const volumeOf = ({ maps, bytes }: ReplicationCheck): SessionVolume | nul
 };
 
 export const forecastCopy = (volume: SessionVolume, settings: CopySettings): CopyForecast => {
-  const { copyDeadlineMs, prefer, vault } = settings;
-  const wait = prefer === 'data' ? 'until it is complete' : `for at most ${seconds(copyDeadlineMs)}`;
+  const { copyDeadlineMs, vault } = settings;
   const restore = vault === null ? '' : `, a snapshot restore ${roughly(restoreMsOf(volume, settings))}`;
   const duration = `copying ${describeVolume(volume)} takes ${roughly(copyMsOf(volume, settings))}${restore}`;
   const tooMany = describeTooManyEntries(volume.entries);
   return {
-    duration: `${duration}; after a loss of quorum, users wait for the copy ${wait}`,
+    duration: `${duration}; after a loss of quorum, users wait for the copy for at most ${seconds(copyDeadlineMs)}`,
     problems:
       tooMany === null
         ? [lateCopy(volume, settings), lateSnapshot(volume, settings)].filter((each) => each !== null)
@@ -84,11 +83,10 @@ const rateRemedy = (volume: SessionVolume, withinMs: number): string | null => {
 };
 
 const lateCopy = (volume: SessionVolume, settings: CopySettings): SizeProblem | null => {
-  const { copyDeadlineMs, prefer, vault } = settings;
+  const { copyDeadlineMs, vault } = settings;
   const copyMs = copyMsOf(volume, settings);
   const neededMs = vault === null ? copyMs : restoreMsOf(volume, settings);
-  // With `prefer: data`, the deadline ends only a restore.
-  const isCopyCut = prefer !== 'data' && copyMs > copyDeadlineMs;
+  const isCopyCut = copyMs > copyDeadlineMs;
   if (!isCopyCut && (vault === null || neededMs <= copyDeadlineMs)) return null;
   const what = isCopyCut ? `the copy takes ${roughly(copyMs)}` : `a restore takes ${roughly(neededMs)}`;
   const rate = rateRemedy(volume, copyDeadlineMs - (neededMs - copyMs));

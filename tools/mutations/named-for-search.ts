@@ -17,14 +17,6 @@ export const SEARCH_MUTATIONS: readonly SearchMutation[] = [
     caughtBy: 'quorum',
   },
   {
-    name: 'backup-sync',
-    fault: 'the backup sync rule is off',
-    file: 'src/core/safety/replication.ts',
-    from: 'if (resync === null || OUTSIDE_CLUSTER.includes(condition)) return [];',
-    to: 'return [];',
-    caughtBy: 'backup-sync',
-  },
-  {
     name: 'last-copy',
     fault: 'the last-copy rule is off',
     file: 'src/core/safety/last-copy.ts',

@@ -22,6 +22,8 @@ const SPARED = 27;
 
 export const LOGGED_ACTIONS: readonly string[] = [
   'kill',
+  'quarantine',
+  'release',
   'stop',
   'start',
   'fence',
@@ -49,7 +51,7 @@ export const loggedActions = (
   const count = (): number => known.count + entries.length - known.entries.length;
   for (const [index, act] of acts.entries()) {
     const ending = outcome === null ? UNRECORDED : endingOf(outcomes[index]);
-    if (ending === null || !LOGGED_ACTIONS.includes(act.kind)) continue;
+    if (ending === null || !LOGGED_ACTIONS.includes(act.kind) || 'isRenewal' in act) continue;
     const target = 'target' in act ? act.target.instanceId : 'node' in act ? act.node.instanceId : act.side;
     const entry: ActionEntry = {
       number: count() + 1,

@@ -4,6 +4,7 @@ import type { Action } from '../model/actions.ts';
 import type { Diagnosis } from '../model/diagnosis.ts';
 import type { Observation } from '../model/observation.ts';
 import { oppositeGroup } from '../model/observed/identity.ts';
+import { quarantineOf } from '../model/quarantines.ts';
 import { isPlannedRestart, restartsInProgress } from '../model/restarts.ts';
 import type { OperatorCommandRecord, State } from '../model/state.ts';
 import { type ActionEntry, isRequest, type Request } from '../model/stored/action-log.ts';
@@ -42,7 +43,9 @@ export const originOf = (
     operations.find((each) => ownsMember(each, act, target)) ??
     operations.find((each) => each.kind === 'failover' && (act.kind !== 'replace' || each.record.path === 'rebuild'));
   const { orderId, because, ...origin } =
-    ofRetainedGroup(tick, act) ?? (owner ? ofOperation(state, owner, act, earlier) : withoutOperation(act));
+    ofRetainedGroup(tick, act) ??
+    ofQuarantine(tick, act, target) ??
+    (owner ? ofOperation(state, owner, act, earlier) : withoutOperation(act));
   // A later step would otherwise give the effect of the first as its reason.
   const diagnosis =
     earlier?.fence === origin.fence ? earlier.because : nodes.find(({ instanceId }) => instanceId === target)?.because;
@@ -70,6 +73,7 @@ const REQUESTED: Readonly<Record<OperatorCommandRecord['kind'], string>> = {
   abort: 'rollback',
   restart: 'restart',
   retire: 'retirement',
+  release: 'release',
 };
 
 /** The commands that were decided in this tick, and not refused. */
@@ -151,6 +155,18 @@ const ofFailover = ({ orders }: State, failover: Failover): Origin => {
   return failover.phase === 'undo'
     ? { fence, orderId: failover.abortedFor === null ? null : abortId, because: `the ${name} was rolled back` }
     : { fence, orderId, because: orderId === null ? `${name}: ${because}` : name };
+};
+
+const ofQuarantine = ({ state }: PlannedTick, act: Action, target: string): Origin | null => {
+  const record = quarantineOf(state, target);
+  if (record === undefined || (record.phase === 'held' && act.kind !== 'quarantine')) return null;
+  const { fence, orderId, phase, because, breach } = record;
+  if (phase === 'asked') return { fence, orderId: null, because };
+  return {
+    fence,
+    orderId,
+    because: breach?.kind === 'ended' ? 'its process ended in quarantine' : 'end of its quarantine',
+  };
 };
 
 const ofRetainedGroup = ({ before, state }: PlannedTick, act: Action): Origin | null => {

@@ -10,6 +10,7 @@ import type { Assessment } from '../model/actions.ts';
 import { clusterHasQuorum, isEvictable, NO_QUORUM_CONDITIONS } from '../model/diagnosis.ts';
 import { instanceIn } from '../model/observation.ts';
 import { type InstanceId, isSame } from '../model/observed/identity.ts';
+import { quarantineOf } from '../model/quarantines.ts';
 import { isPlannedRestart, isUnfinished, restartOf, restartsInProgress } from '../model/restarts.ts';
 import { activeGroupState, type State } from '../model/state.ts';
 import { type Failover, reasonToUndo } from '../model/stored/failover.ts';
@@ -337,7 +338,9 @@ const withMemberOutcome = (tick: IncidentContext, member: Affected): Affected =>
     // The final check confirms an eviction between two ticks, just before the kill.
     return { ...member, fate: 'evicted', fateAtMs: Math.max(member.sinceMs, eviction.confirmedAtMs) };
   }
-  if (isDownOnPurpose(state, member)) return member;
+  const quarantine = quarantineOf(state, member.instanceId);
+  if (quarantine?.needsDecision === true && quarantine.phase !== 'asked') return turned('quarantined');
+  if (member.fate === 'quarantined' || isDownOnPurpose(state, member)) return member;
   const instance = instanceIn(observation, member.instanceId);
   const isGone =
     instance === undefined ? activeGroupState(learnt).nodes[member.instanceId] === undefined : isLeaving(instance);
@@ -364,7 +367,7 @@ const withShadowEvictionTimes = (tick: IncidentContext, members: readonly Affect
   const nodes = tick.nodes.filter(({ instanceId }) => !isDue(instanceId));
   const { plan } = planNext({ ...tick, state: learnt, nodes, policy: { ...policy, mode: 'act' } });
   const victims = (plan.kind === 'act' ? plan.acts : []).flatMap((act) =>
-    act.kind === 'kill' || act.kind === 'fence' ? [act.target] : [],
+    act.kind === 'kill' || act.kind === 'fence' || act.kind === 'quarantine' ? [act.target] : [],
   );
   return members.map((each) =>
     each.dueAtMs === undefined && victims.some(isSame(each)) ? { ...each, dueAtMs: observation.nowMs } : each,

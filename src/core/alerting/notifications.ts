@@ -4,6 +4,7 @@
  */
 
 import type { OperatorCommand, Pause } from '../model/observed/commands.ts';
+import { awaitsDecision, quarantinesOf, withQuarantines } from '../model/quarantines.ts';
 import type { State } from '../model/state.ts';
 import type { Incident, NotificationState } from '../model/stored/history.ts';
 import { listActions, tellOfActions } from './action-news.ts';
@@ -165,15 +166,16 @@ const messageOf = (
   sinceMs: number,
 ): Message => ({ moment, topic: problems[0]?.topic ?? 'over', problems, sinceMs, state, pause });
 
-/** Clears the outage and the pending session loss, so that they do not start the next episode's messages. */
+/** Clears the outage, the pending session loss and the quarantines' page, so that they do not start the next episode's messages. */
 const afterClosing = (state: State): State => {
   const { summary, incident } = state;
   const without = <T extends object, K extends keyof T>(from: T, key: K): Omit<T, K> => {
     const { [key]: _, ...rest } = from;
     return rest;
   };
+  const told = quarantinesOf(state).map((each) => (awaitsDecision(each) ? { ...each, isTold: true as const } : each));
   return {
-    ...state,
+    ...withQuarantines(state, told),
     ...(summary && { summary: without(summary, 'outage') }),
     ...(incident?.loss && { incident: { ...incident, loss: without(incident.loss, 'isPending') } }),
   };

@@ -53,6 +53,7 @@ export type Section =
   | 'large-refresh-batches'
   | 'failover-failed'
   | 'sessions-lost'
+  | 'quarantine'
   | 'unverified-copy'
   | 'blocked-actions'
   | 'progress-messages'

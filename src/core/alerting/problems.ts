@@ -22,6 +22,7 @@ import { doMostKeepFailing, GAP_MS, isPageOverdue, MOST_FAIL } from './outage.ts
 import { isRemediating, stuckRestartsOf } from './planned-restart.ts';
 import { type Problem, rankOf, type Section, type Situation } from './problem.ts';
 import { progressOf } from './progress.ts';
+import { isQuarantinePageNear, quarantineProblemsOf } from './quarantine-problems.ts';
 import { remindersOf } from './reminders.ts';
 import { ALERT_TIMES } from './times.ts';
 
@@ -47,10 +48,12 @@ export const problemsOf = (situation: Situation): readonly Problem[] => {
   return [
     ...impacts.filter(({ kind }) => kind === 'unrouted').map((each) => ofImpact(situation, each)),
     ...failoverProblemsOf(situation),
+    ...quarantineProblemsOf(situation),
     quorum,
     ...departureProblemsOf(situation),
     ...(quorum?.level === 'page' ? [failing?.level === 'notice' ? failing : null] : symptoms),
-    quorum?.level === 'quiet' ? null : lostSessions(situation),
+    // A loss is part of the page for lost quorum or for a quarantine, if one follows within seconds.
+    quorum?.level === 'quiet' || isQuarantinePageNear(situation) ? null : lostSessions(situation),
     progress,
     ...remindersOf(situation),
   ]

@@ -10,10 +10,12 @@ import { type Problem, rankOf, type Situation } from './problem.ts';
 
 export const healthOf = (situation: Situation, problems: readonly Problem[]): Health => {
   const { state, group, summary, told, nowMs } = situation;
-  // Lost sessions stay lost, and an outage's problem outlasts its last failure.
+  // Lost sessions stay lost, a quarantine waits for a person, and an outage's problem outlasts its last failure.
   const isOutageOver = summary.outage?.seenAtMs !== nowMs;
   const isPast = ({ section, topic }: Problem): boolean =>
-    section === 'sessions-lost' || (isOutageOver && topic === 'users' && summary.impacts?.some(isOutage) === true);
+    section === 'sessions-lost' ||
+    section === 'quarantine' ||
+    (isOutageOver && topic === 'users' && summary.impacts?.some(isOutage) === true);
   if (problems.some((each) => rankOf(each.level) >= rankOf('notice') && !isPast(each))) return 'troubled';
   if (!isOutageOver || summary.impacts?.some((each) => !isOutage(each)) === true) return 'unsettled';
   if (summary.isScaledToZero === true) return 'recovered';

@@ -1,5 +1,6 @@
 /** The states that can wait for an operator, and are easy to miss. They belong to no incident, and page nobody. */
 
+import { awaitsDecision, quarantinesOf } from '../model/quarantines.ts';
 import { impactOf } from './impact.ts';
 import type { Problem, Section, Situation } from './problem.ts';
 import { repeatedExitsOf } from './repeated-exits.ts';
@@ -12,6 +13,8 @@ interface Reminder {
   readonly applies: (situation: Situation) => boolean;
   /** The time until its first message; `null`: none is due for now. */
   readonly firstMs: (situation: Situation) => number | null;
+  /** The interval of the further messages, if it is not the usual one. */
+  readonly everyMs?: number;
   /** For a state that comes and goes: the least time between two messages, even if it has ended in between. */
   readonly apartMs?: number;
 }
@@ -37,6 +40,13 @@ const REMINDERS: readonly Reminder[] = [
     applies: ({ state: { retained }, summary }) =>
       retained !== undefined && retained.retiring === undefined && impactOf(summary, 'unrouted') === undefined,
     firstMs: () => ALERT_TIMES.firstReminderMs.retained,
+  },
+  {
+    topic: 'quarantine',
+    section: 'quarantine',
+    applies: ({ state }) => quarantinesOf(state).some(awaitsDecision),
+    firstMs: () => ALERT_TIMES.quarantineReminderMs,
+    everyMs: ALERT_TIMES.quarantineReminderMs,
   },
   {
     // Each message of an incident mentions a suspension too, so this is for one that outlasts those messages.
@@ -74,8 +84,10 @@ const problemOf = ({ topic, section = 'reminders' }: Reminder): Problem => ({
   keys: [],
 });
 
-export const reminderIntervalOf = (topic: string): number =>
-  REMINDERS.find((each) => each.topic === topic)?.apartMs ?? ALERT_TIMES.repeatReminderMs;
+export const reminderIntervalOf = (topic: string): number => {
+  const { apartMs, everyMs } = REMINDERS.find((each) => each.topic === topic) ?? {};
+  return apartMs ?? everyMs ?? ALERT_TIMES.repeatReminderMs;
+};
 
 export const remindersOf = (situation: Situation): readonly Problem[] =>
   REMINDERS.filter(({ applies }) => applies(situation)).map(problemOf);

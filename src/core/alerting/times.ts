@@ -35,7 +35,7 @@ export const ALERT_TIMES = {
   unreadPageMs: 180_000,
   /** Blocks of a tick or two are normal, when an AWS call was throttled or a member missed a probe. */
   blockedPageMs: 10_000,
-  /** The wait for a silent last copy pages sooner, because data is destroyed when it ends. A peer's missed probe is over by then. */
+  /** The wait for a silent last copy pages sooner, because users are logged out when it ends. A peer's missed probe is over by then. */
   lastCopyPageMs: 3_000,
   /** A page waits this long for a new eviction, whose kill should end the outage, so that nobody is woken needlessly. */
   killWaitMs: 6_000,
@@ -57,6 +57,7 @@ export const ALERT_TIMES = {
    */
   incidentQuietMs: 300_000,
   repeatReminderMs: 240 * MINUTE_MS,
+  quarantineReminderMs: 24 * 60 * MINUTE_MS,
   firstReminderMs: {
     paused: 30 * MINUTE_MS,
     retained: 15 * MINUTE_MS,

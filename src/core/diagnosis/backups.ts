@@ -78,9 +78,7 @@ const workingSince = (
  * runs only from the last report that they are still being made.
  */
 export const isBackupWaitOver = (policy: Policy, group: GroupState, sinceMs: number, nowMs: number): boolean =>
-  group.resync === null ||
-  (policy.prefer === 'mitigation' &&
-    nowMs >= Math.max(sinceMs, backupsOf(group).askingSinceMs ?? 0) + policy.safetyDeadlineMs);
+  group.resync === null || nowMs >= Math.max(sinceMs, backupsOf(group).askingSinceMs ?? 0) + policy.safetyDeadlineMs;
 
 /**
  * Whether the last loss of a member was made good by `atMs`, although nothing confirms that. Members that cannot report

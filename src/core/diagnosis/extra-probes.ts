@@ -8,6 +8,7 @@ import type { Fallible } from '../model/observed/fallible.ts';
 import { type InstanceId, type InstanceRef, isSame } from '../model/observed/identity.ts';
 import type { Inventory } from '../model/observed/inventory.ts';
 import type { ExtraProbes } from '../model/observed/probes.ts';
+import { quarantinesOf } from '../model/quarantines.ts';
 import { activeGroupState, type State } from '../model/state.ts';
 import { type FailoverPhase, PREPARING_PHASES } from '../model/stored/failover.ts';
 import type { GroupState } from '../model/stored/group.ts';
@@ -37,6 +38,7 @@ export const failoverReadsFor = (state: State, orders: readonly OperatorCommand[
     move:
       failover !== null ||
       state.retained !== undefined ||
+      quarantinesOf(state).some(({ side }) => side !== state.active) ||
       isLost ||
       isRoutingDue ||
       orders.some((each) => isPendingFailoverCommand(each, decided)),
@@ -117,7 +119,7 @@ interface OpenCommand {
 export const openCommands = (state: State): readonly OpenCommand[] => [
   // Fences come first, because a slow SSM may answer only the first reads of a tick.
   ...openFenceCommands(state.fences),
-  ...[...operationsOf(state), ...(state.asked ?? [])].flatMap(({ commandId, instanceId }) =>
+  ...[...operationsOf(state), ...quarantinesOf(state), ...(state.asked ?? [])].flatMap(({ commandId, instanceId }) =>
     commandId === null || instanceId === null ? [] : [{ commandId, instanceIds: [instanceId] }],
   ),
 ];

@@ -61,10 +61,10 @@ export const unprobedMembers = (nodes: GroupState['nodes'], { outside = [] }: In
  */
 export const missingNodes = (
   { nodes }: GroupState,
-  { instances, unread = [], outside = [], readAtMs }: Inventory,
+  { instances, quarantined = [], unread = [], outside = [], readAtMs }: Inventory,
   listed: ReadonlySet<Address>,
 ): readonly (readonly [InstanceId, MemberState])[] => {
-  const present = new Set(instances.map(({ instanceId }) => instanceId));
+  const present = new Set([...instances, ...quarantined].map(({ instanceId }) => instanceId));
   return Object.entries(nodes)
     .filter(([id]) => !present.has(id))
     .map(([id, node]) => {

@@ -2,6 +2,7 @@
 
 import { awaitsRepeat } from '../facts/serving.ts';
 import type { Assessment } from '../model/actions.ts';
+import { awaitsDecision, quarantinesOf } from '../model/quarantines.ts';
 import { activeGroupState } from '../model/state.ts';
 import { hasRecentFailures } from '../model/stored/group.ts';
 import { operationsOf } from '../operations.ts';
@@ -27,6 +28,7 @@ export const nextCheck = (situation: Assessment): number => {
     // The suspension of an instance refresh does not need fast ticks: it lasts minutes, and nothing in it is timed to
     // the second.
     operationsOf(state).some(({ kind }) => kind !== 'refreshHold') ||
+    quarantinesOf(state).some((each) => !awaitsDecision(each) && each.phase !== 'terminate') ||
     state.fences.length > 0;
   if (suspicions.length === 0 && !isBusy) return startedAtMs + policy.tickEveryMs;
   const fastTickAtMs = Math.max(nowMs, startedAtMs + policy.suspectTickEveryMs);

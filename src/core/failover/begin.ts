@@ -81,7 +81,7 @@ export const planQuorumLoss = (tick: PlanContext): PlanAndState | null => {
   const unreadSinceMs = Math.max(standbyUnreadSinceMs ?? observation.nowMs, confirmedAtMs);
   const waits = isUnread && observation.nowMs < unreadSinceMs + STANDBY_READ_RETRY_MS;
   const read = isUnread ? withLoss(state, { standbyUnreadSinceMs: unreadSinceMs }) : state;
-  const lastCopy = policy.failover === 'act' ? blocksFailoverOfLastCopy(tick, way.path) : [];
+  const lastCopy = policy.failover === 'act' ? blocksFailoverOfLastCopy(tick) : [];
   const blocks = [...holds, ...lastCopy, ...way.against];
   if (lastCopy.length > 0) return blockedPlan(tick, withLoss(read, { dueAtMs: observation.nowMs }), blocks);
   if (holds.length > 0 || waits) return blockedPlan(tick, read, blocks);

@@ -49,12 +49,12 @@ export const isOldGroupServing = ({ facts, nodes }: PlanContext): boolean =>
 
 /**
  * Whether a failover after a loss of quorum gives up on session replication, because the worker has reported no
- * progress although it was started again. With `prefer: data` it never gives up for this reason.
+ * progress although it was started again.
  */
 export const isReplicationAbandoned = (tick: PlanContext, { begunBy, courier, phase }: Failover): boolean => {
   const { policy } = tick;
   const { nowMs } = tick.observation;
-  if (begunBy !== 'loss' || policy.prefer === 'data' || courier?.silence === undefined) return false;
+  if (begunBy !== 'loss' || courier?.silence === undefined) return false;
   const { sinceMs, retries } = courier.silence;
   // A request that AWS refused leaves `heardAtMs` at 0, and has started no worker.
   const isOverdue = courier.heardAtMs > 0 && nowMs - courier.heardAtMs >= RETRY_PATIENCE_MS;

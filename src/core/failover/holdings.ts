@@ -37,13 +37,6 @@ export const withOldMembers = (situation: Assessment, failover: Failover): Failo
 const isMissing = (member: MemberState | undefined): boolean => typeof member?.missingSinceMs === 'number';
 
 /**
- * Whether an operator has accepted the loss of the sessions that cannot be copied. With `prefer: data`, the command
- * `failover` after a loss of quorum gives up only the members that it must kill to copy the others' backups.
- */
-const isLossAccepted = ({ policy }: Pick<Assessment, 'policy'>, { isForced, begunBy }: Failover): boolean =>
-  isForced === true && !(policy.prefer === 'data' && begunBy === 'loss');
-
-/**
  * Describes what may exist only in the old group; empty if the group may be retired.
  *
  * @param old the old group; `null` while it cannot be read
@@ -56,7 +49,7 @@ export const holdingsOf = (
   const isVerified = isCopyVerified(situation, failover);
   const { maps } = reportOf(situation.observation, failover) ?? {};
   const unnamed = maps === undefined ? null : describeUnnamed(maps);
-  const isAccepted = isLossAccepted(situation, failover);
+  const isAccepted = failover.isForced === true;
   // A failover that an earlier version has switched has no record, so every member counts.
   const { healthy = [], uncopied = Object.keys(situation.state.sides[failover.from].nodes) } =
     failover.oldMembers ?? {};

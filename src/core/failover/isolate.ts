@@ -11,7 +11,9 @@ import {
   withOverride,
 } from '../model/actions.ts';
 import type { Failover } from '../model/stored/failover.ts';
+import { ANSWERED_WITHIN_MS } from '../remediation/quarantine/step.ts';
 import { withKilledMembers } from '../remediation/reversible/registrations.ts';
+import { lastCopyWaitEndOf } from '../safety/silent-member.ts';
 import { mayStallSurvivors } from '../safety/stale-member.ts';
 import { mayHoldUncopied } from '../safety/uncopied.ts';
 import { describeUncopied } from './holdings.ts';
@@ -35,11 +37,9 @@ export const withKills = (...[tick, failover, acts]: Step): Step => {
   return [withKilledMembers(tick, victims), { ...failover, isolatedAtMs: nowMs }, [...acts, ...kills]];
 };
 
-/** After a loss of quorum with `prefer: mitigation`, the kills do not wait for the phase `isolate`, because requests do. */
+/** After a loss of quorum, the kills do not wait for the phase `isolate`, because requests do. */
 export const withUrgentKills = (...[tick, failover, acts]: Step): Step =>
-  failover.begunBy === 'loss' && tick.policy.prefer === 'mitigation'
-    ? withKills(tick, failover, acts)
-    : [tick, failover, acts];
+  failover.begunBy === 'loss' ? withKills(tick, failover, acts) : [tick, failover, acts];
 
 /** Returns to the phase `isolate` if the failover has passed it, because members that were spared may be killed now. */
 export const backToIsolate = (failover: Failover, nowMs: number): Failover =>
@@ -88,22 +88,23 @@ export const isWaitingForKills = (tick: PlanContext, failover: Failover): boolea
 const DROPPED_WITHIN_MS = 330_000;
 
 /**
- * The wait for Hazelcast to drop the members that may not be killed; empty if there is none. A member that responds
- * wrongly sends heartbeats and is never dropped, so only `prefer: data` waits for it, in case it recovers.
+ * The wait for the cluster to drop the members that may not be killed; empty if there is none. A member that responds
+ * wrongly sends heartbeats, so only its quarantine is awaited.
  */
 export const blocksUntilDropped = (tick: PlanContext, failover: Failover): readonly SafetyBlock[] => {
-  const { policy, nodes, cluster, observation } = tick;
+  const { nodes, cluster, observation } = tick;
   if (failover.isForced === true || cluster.core.length === 0) return [];
-  const endOf = ({ suspicion }: Member): number => {
-    const sinceMs = suspicion?.sinceMs ?? -Infinity;
-    if (policy.prefer === 'data') return sinceMs + policy.copyDeadlineMs;
-    return suspicion?.evidence === 'silence' ? sinceMs + DROPPED_WITHIN_MS : -Infinity;
-  };
+  const endOf = ({ suspicion, facts }: Member): number =>
+    suspicion?.evidence === 'silence'
+      ? suspicion.sinceMs + DROPPED_WITHIN_MS
+      : lastCopyWaitEndOf(tick, facts) + ANSWERED_WITHIN_MS;
   const awaited = nodes
-    .filter(({ facts }) => facts.isListed && !facts.isResponsive && mayHoldUncopied(tick, facts))
+    .filter(
+      ({ facts }) => facts.isListed && facts.suspicion !== null && !facts.isResponsive && mayHoldUncopied(tick, facts),
+    )
     .filter((node) => observation.nowMs < endOf(node));
   if (awaited.length === 0) return [];
   const entries = describeUncopied(awaited.map(({ instanceId }) => instanceId));
-  const reason = `a kill may destroy ${entries}, so the failover waits for Hazelcast's heartbeat timeout`;
+  const reason = `a kill may destroy ${entries}, so the failover waits until the cluster has dropped them`;
   return [withOverride(blockedBy('I13', reason, null, Math.max(...awaited.map(endOf))), 'failover')];
 };

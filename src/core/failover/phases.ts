@@ -281,9 +281,7 @@ const copy = (tick: PlanContext, failover: Failover): PlanAndState => {
   if (isCopyLate(tick, failover, policy.copyDeadlineMs)) {
     const why = `the sessions were not copied after ${seconds(policy.copyDeadlineMs)} without progress`;
     if (failover.begunBy !== 'loss') return beginUndo(tick, failover, why);
-    // With `prefer: data` an advancing copy is still awaited, and only the members without a last copy are killed.
-    const isAwaited = policy.prefer === 'data' && !isLate(tick, sinceLastAdvance(failover), policy.levelDeadlineMs);
-    return nextPhase(tick, failover, isAwaited ? 'isolate' : 'verify');
+    return nextPhase(tick, failover, 'verify');
   }
   return planFailoverActions(...withUrgentKills(...continueReplication(tick, failover)), 'copying the sessions');
 };
@@ -326,11 +324,7 @@ const catchUp = (tick: PlanContext, failover: Failover): PlanAndState => {
       const { detail = '' } = reportOf(tick.observation, failover) ?? {};
       return beginUndo(tick, failover, `session replication did not catch up in time${detail && ` (${detail})`}`);
     }
-    // With `prefer: data`, only a first pass that has stalled ends the wait, as it does in the phase `copy`.
-    const isStalled =
-      reportOf(tick.observation, failover)?.passes === 0 &&
-      isLate(tick, sinceLastAdvance(failover), policy.copyDeadlineMs);
-    if (policy.prefer === 'mitigation' || isStalled) return nextPhase(tick, failover, 'verify');
+    return nextPhase(tick, failover, 'verify');
   }
   return planFailoverActions(...withUrgentKills(...continueReplication(tick, failover)), 'copying the sessions');
 };
@@ -344,7 +338,7 @@ const restoreSnapshot = (tick: PlanContext, failover: Failover): PlanAndState =>
   const { policy, observation } = tick;
   const report = reportOf(observation, failover);
   const isFailing = report?.phase === 'failed' && isLate(tick, sinceLastAdvance(failover), RESTORE_RETRY_MS);
-  const isStalled = policy.prefer !== 'data' && isLate(tick, sinceLastAdvance(failover), policy.levelDeadlineMs);
+  const isStalled = isLate(tick, sinceLastAdvance(failover), policy.levelDeadlineMs);
   const isOverdue = isStalled || isLate(tick, failover, policy.copyDeadlineMs);
   const isOver = report?.phase === 'ended' || hasReplicationCaughtUp(tick, failover);
   if (isOver || isFailing || isReplicationAbandoned(tick, failover) || isOverdue) {

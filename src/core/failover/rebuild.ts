@@ -1,5 +1,5 @@
 /**
- * Rebuilds the cluster in place. All failed members are replaced at once, and Auto Scaling's health checks are suspended
+ * Rebuilds the cluster in place. All failed members are replaced at once, or quarantined if they may hold a last copy, and Auto Scaling's health checks are suspended
  * until the new instances have had time to boot. The new members join any healthy members that remain.
  *
  *   replace -> (no failed member is left) -> form -> (quorum) -> settle: resume health checks
@@ -20,6 +20,7 @@ import {
 import { clusterHasQuorum, type Diagnosis } from '../model/diagnosis.ts';
 import { instanceIn } from '../model/observation.ts';
 import { targetOf } from '../model/observed/identity.ts';
+import { quarantineOf } from '../model/quarantines.ts';
 import { activeGroupState } from '../model/state.ts';
 import type { Failover } from '../model/stored/failover.ts';
 import { withKilledMembers } from '../remediation/reversible/registrations.ts';
@@ -102,12 +103,12 @@ const replaceableFailedMembers = ({ nodes, observation }: PlanContext): readonly
 const FAILED_CONDITIONS: readonly Diagnosis['condition'][] = ['Zombie', 'Stuck', 'Dead'];
 
 /**
- * The actions that remove a failed member. Unless it is `Dead`, it is killed as well as replaced, because it blocks its
- * peers for as long as they list it. The replacement does not wait for the kill.
+ * The actions that remove a failed member. It is killed as well as replaced if it blocks its
+ * peers, or if the instance's shutdown could resume it from a quarantine. The replacement does not wait for the kill.
  */
 const removalActions = (tick: PlanContext, node: Diagnosis, failover: Failover): readonly Action[] => {
   const target = targetOf(node);
   const replace: Action = { kind: 'replace', target, shrink: false };
-  if (node.condition === 'Dead') return [replace];
+  if (node.condition === 'Dead' && quarantineOf(tick.state, node.instanceId) === undefined) return [replace];
   return [killActionFor(tick, node, failover), replace];
 };

@@ -17,8 +17,10 @@ import {
 import { inventoryOf } from '../model/observation.ts';
 import { isSame } from '../model/observed/identity.ts';
 import { type Inventory, isDetached, isInForeignStandby } from '../model/observed/inventory.ts';
+import { inPhase, quarantinesOf, withQuarantines } from '../model/quarantines.ts';
 import { type State, withCommandResult } from '../model/state.ts';
 import type { Retained } from '../model/stored/failover.ts';
+import type { Quarantine } from '../model/stored/quarantine.ts';
 import { blocksFor } from '../safety/permit.ts';
 import { SCALE_IN_WAIT_MS, terminateLeftoverInstances } from './old-group.ts';
 
@@ -33,8 +35,11 @@ export const blocksRetiringGroup = (tick: PlanContext): readonly SafetyBlock[] =
 export const beginRetiringGroup = (tick: PlanContext, orderId: string): PlanAndState => {
   const { state, observation } = tick;
   const retiring = { orderId, sinceMs: observation.nowMs };
+  const isHeld = ({ side, phase }: Quarantine): boolean =>
+    side === state.retained?.side && ['asked', 'held'].includes(phase);
+  const ending = quarantinesOf(state).map((each) => (isHeld(each) ? inPhase(each, 'kill', observation.nowMs) : each));
   return idlePlan(tick, {
-    ...state,
+    ...withQuarantines(state, ending),
     ...(state.retained && { retained: { ...state.retained, retiring } }),
   });
 };
@@ -59,6 +64,8 @@ export const maintainRetainedGroup = (tick: PlanContext, state: State): Upkeep =
     const instances = group.value.instances.filter(isRunning).length;
     return { ...idle, state: { ...state, retained: { ...retained, instances } } };
   }
+  // The shutdown of an instance could resume a quarantined member, so those are killed first.
+  if (quarantinesOf(state).some(({ side, phase }) => side === retained.side && phase === 'kill')) return idle;
   const { nowMs } = tick.observation;
   const isLingering = nowMs - retained.retiring.sinceMs >= SCALE_IN_WAIT_MS;
   const acts = scaleInActions(group.value, retained, isLingering);

@@ -163,8 +163,8 @@ export const verifyNewGroup = (tick: PlanContext, failover: Failover, facts: Gro
 };
 
 const problemWithSessions = (tick: PlanContext, failover: Failover): string | null => {
-  // With `prefer: mitigation` after a loss of quorum, or with no readable member left, replication is not awaited.
-  const mayLag = (failover.begunBy === 'loss' && tick.policy.prefer === 'mitigation') || isAllGone(tick);
+  // After a loss of quorum, or with no readable member left, replication is not awaited.
+  const mayLag = failover.begunBy === 'loss' || isAllGone(tick);
   const isUpToDate = mayLag || !isReplicationRequested(failover) || hasReplicationCaughtUp(tick, failover);
   return isUpToDate ? null : 'session replication has not caught up';
 };

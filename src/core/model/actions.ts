@@ -218,9 +218,9 @@ export interface SafetyBlock {
   /**
    * Identifies special causes. `kept`: the instance is protected by the tag `quorate:keep-until`. `detached`: an
    * operator has taken the instance out of the group. `awaited`: a last copy gets time to return. `syncing`:
-   * all members are healthy, and their backups are getting back in sync.
+   * all members are healthy, and their backups are getting back in sync. `quarantined`: the member is in quarantine.
    */
-  readonly code?: 'kept' | 'detached' | 'awaited' | 'syncing';
+  readonly code?: 'kept' | 'detached' | 'awaited' | 'syncing' | 'quarantined';
   /** The session loss that `reason` forecasts. */
   readonly expectedPercent?: number;
 }

@@ -14,6 +14,7 @@ import { type DataOf, Integer, Ms } from './stored/fields.ts';
 import { EMPTY_GROUP_STATE, type GroupState } from './stored/group.ts';
 import { Incident, NotificationState, Summary } from './stored/history.ts';
 import { Crash, Exit, HostRecord } from './stored/host-record.ts';
+import { Quarantine } from './stored/quarantine.ts';
 import { Restart, Silences, WitnessedKill } from './stored/restart.ts';
 import { DeregisteredMember, HealthCheckSuspension } from './stored/reversible-changes.ts';
 
@@ -79,6 +80,8 @@ export const StoredFleetState = v.looseObject({
   backupCount: v.exactOptional(v.looseObject({ count: Integer, atMs: Ms, isGraceful: v.exactOptional(v.boolean()) })),
   handover: v.exactOptional(Handover),
   refreshHold: v.exactOptional(RefreshHold),
+  /** The members that are suspended on their hosts, because they may hold a last copy. Absent: none. */
+  quarantines: v.exactOptional(v.array(Quarantine)),
   fences: v.optional(v.array(Fence), []),
   failover: v.optional(v.nullable(Failover), null),
   retained: v.exactOptional(Retained),

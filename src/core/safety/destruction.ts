@@ -4,13 +4,14 @@ import { isUnnoticed } from '../facts/instance.ts';
 import type { Action, Assessment } from '../model/actions.ts';
 import { instanceIn, inventoryOf } from '../model/observation.ts';
 import { type GroupColor, type InstanceId, isSame } from '../model/observed/identity.ts';
+import { quarantineOf } from '../model/quarantines.ts';
 import { isRestarting, restartOf } from '../model/restarts.ts';
 import type { State } from '../model/state.ts';
 import { causeOf, completesRemedy } from '../model/stored/eviction.ts';
 import { type Failover, PHASES_ALLOWING_EVICTION } from '../model/stored/failover.ts';
 import { isOverridden } from './gate.ts';
 
-export type MemberKind = 'kill' | 'fence' | 'stop' | 'replace' | 'terminate';
+export type MemberKind = 'kill' | 'fence' | 'stop' | 'replace' | 'terminate' | 'quarantine';
 
 /**
  * Why a destructive action on a member is taken.
@@ -26,6 +27,7 @@ export type MemberKind = 'kill' | 'fence' | 'stop' | 'replace' | 'terminate';
  * - `degraded`: a degraded member is stopped, or killed because its stop hangs.
  * - `network`: a member is evicted because it loses packets, or is one end of a cut link.
  * - `majority`: members that hang together are killed, to be restarted on their hosts.
+ * - `quarantine`: a member is isolated with its data, or is removed at the end of that.
  */
 export type Purpose =
   | 'eviction'
@@ -38,7 +40,8 @@ export type Purpose =
   | 'restart'
   | 'degraded'
   | 'network'
-  | 'majority';
+  | 'majority'
+  | 'quarantine';
 
 interface MemberDestruction {
   readonly kind: MemberKind;
@@ -68,6 +71,11 @@ export const destructionOf = (situation: Assessment, planned: State, act: Action
       // Completing or renewing an existing fence needs no new permission, because a fence on only some of the peers
       // would split the cluster (docs/adr/0006).
       return state.fences.some(({ fence }) => fence === act.fence)
+        ? null
+        : onMember(state, planned, act.kind, act.target.instanceId);
+    case 'quarantine':
+      // A quarantine that has begun is completed and renewed.
+      return quarantineOf(state, act.target.instanceId)
         ? null
         : onMember(state, planned, act.kind, act.target.instanceId);
     case 'replace': {
@@ -100,6 +108,7 @@ export const destructionOf = (situation: Assessment, planned: State, act: Action
     case 'markHealthy':
     case 'preview':
     case 'register':
+    case 'release':
     case 'resize':
     case 'restore':
     case 'start':
@@ -124,6 +133,10 @@ export const purposeIn = ({ path }: Failover): Purpose => (path === 'move' ? 'fa
 
 const purposeOf = (before: State, planned: State, kind: MemberKind, instanceId: InstanceId): Purpose | null => {
   const { failover, retirement } = planned;
+  const { phase } = quarantineOf(planned, instanceId) ?? {};
+  // While the record only holds the member, an eviction or a failover that ends it passes its own rules.
+  if (phase === 'asked' ? kind === 'quarantine' || kind === 'fence' : phase !== undefined && phase !== 'held')
+    return 'quarantine';
   if (failover !== null && !PHASES_ALLOWING_EVICTION.includes(failover.phase)) return purposeIn(failover);
   const eviction = planned.evictions.find(isSame({ instanceId }));
   if (eviction === undefined && kind === 'kill' && planned.witnessedKill?.instanceId === instanceId) return 'eviction';

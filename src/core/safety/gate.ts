@@ -4,7 +4,7 @@
  *   the member is            it may be killed, fenced or terminated when
  *   responsive               another member has a copy of its data (last-copy.ts), and the last kill helped (remedy.ts)
  *   without a process        its host reports that the service has failed, or its startup grace is over (restart-grace.ts)
- *   silent, out of memory    it cannot hand its data over, so always, unless `prefer: data` keeps it (silent-member.ts)
+ *   silent, out of memory    it cannot hand its data over, so always, unless it may return with a last copy (silent-member.ts)
  *
  * So a wrong diagnosis costs at most one responsive member, and no data that has a synchronous backup. An operator's command overrides
  * the gate. permit.ts says which actions must pass it.
@@ -18,7 +18,7 @@ import { causeOf } from '../model/stored/eviction.ts';
 import { isSyncing, lastCopyRisk } from './last-copy.ts';
 import { failedRemedy } from './remedy.ts';
 import { blocksDuringRestart } from './restart-grace.ts';
-import { blocksForPreferredData } from './silent-member.ts';
+import { blocksSilentLastCopy } from './silent-member.ts';
 
 /**
  * The blocks with which the gate protects this member now; empty if there are none, or if an operator's command
@@ -32,8 +32,10 @@ export const blocksDestruction = (situation: Assessment, instanceId: InstanceId)
 
 export const blocksByGate = (situation: Assessment, member: MemberFacts): readonly SafetyBlock[] => {
   const { instanceId } = member;
-  if (!member.isResponsive)
-    return [...blocksDuringRestart(situation, member), ...blocksForPreferredData(situation, member)];
+  // A member that responds can be in quarantine while its host has not received the command.
+  const silent = blocksSilentLastCopy(situation, member);
+  if (!member.isResponsive) return [...blocksDuringRestart(situation, member), ...silent];
+  if (silent.length > 0) return silent;
   const futile = failedRemedy(situation, member);
   const risk = lastCopyRisk(situation, member);
   return [

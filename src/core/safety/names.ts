@@ -48,7 +48,7 @@ export const SOON_MS = 60_000;
 
 type TimedBlock = { readonly rail: string; readonly untilMs: number | null; readonly code?: string };
 
-/** Whether the block is routine, or expires soon. The wait for a silent last copy is neither: data is destroyed when it ends. */
+/** Whether the block is routine, or expires soon. The wait for a silent last copy is neither: users are logged out when it ends. */
 export const isBrief = (block: TimedBlock, nowMs: number): boolean =>
   ruleOf(block).isGrace === true ||
   (block.untilMs !== null && block.untilMs - nowMs <= SOON_MS && block.code !== 'awaited');

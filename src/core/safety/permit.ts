@@ -34,12 +34,13 @@ import { blocksLastTarget } from './last-target.ts';
 import { blocksOverRateLimit } from './limits.ts';
 import { blocksKept, blocksReplacement, blocksSetAside, blocksSharedInstance } from './operator-intent.ts';
 import { blocksForeignTarget } from './ownership.ts';
+import { blocksDoubtfulQuarantine, blocksTooManyQuarantines } from './quarantine.ts';
 import { blocksQuorumLoss, type Removal } from './quorum.ts';
 import { blocksDuringReplication } from './replication.ts';
 import { blocksUselessKill } from './restart-grace.ts';
 import { blocksAnyAction } from './rules.ts';
-import { blocksForPreferredData, blocksSilentLastCopy, blocksUntilRechecked } from './silent-member.ts';
-import { blocksDroppedMember, mayStallSurvivors } from './stale-member.ts';
+import { blocksSilentLastCopy, blocksUntilRechecked } from './silent-member.ts';
+import { blocksStoppingMember } from './stale-member.ts';
 import { blocksWithoutSurvivingCopy } from './surviving-copy.ts';
 import { blocksUncopied } from './uncopied.ts';
 
@@ -90,17 +91,9 @@ const gateInFailover = unlessCommanded((situation, member) => {
 });
 /** A failover to the standby group ends no member that may hold entries which cannot be copied (last copy, I13). */
 const copiedElsewhere = unlessCommanded(blocksUncopied);
-/**
- * Skips a rule for the kill of a dropped member that may be stalling the others, and whose host reports its process as
- * still running (docs/adr/0019). The restart grace (I15) protects members that may be rebooting, which this one is not.
- */
-const unlessStalling =
-  (rule: Rule): Rule =>
-  (situation, member, removal) =>
-    mayStallSurvivors(situation, member) ? [] : rule(situation, member, removal);
 /** The gate without the restart grace (I15), for a spare that has not started yet or a member that Quorate has stopped. */
 const gateWithoutGrace = unlessCommanded((situation, member) =>
-  member.isResponsive ? blocksByGate(situation, member) : blocksForPreferredData(situation, member),
+  member.isResponsive ? blocksByGate(situation, member) : blocksSilentLastCopy(situation, member),
 );
 
 /** The rules that every removal of a member must pass before it begins, including a graceful one. */
@@ -117,8 +110,7 @@ const EVICTION: readonly Rule[] = [
   notSetAside,
   unlessCommanded(blocksUnfenceableGhost), // quorum protection (I3)
   unlessCommanded(blocksUselessKill), // operator control (I5): the process is gone, and a replacement is blocked
-  unlessCommanded(blocksDroppedMember), // last copy (I13)
-  unlessCommanded(blocksSilentLastCopy), // last copy (I13): several members fail together
+  unlessCommanded(blocksStoppingMember), // last copy (I13)
   rechecked,
   gate,
 ];
@@ -153,8 +145,19 @@ const DEGRADED: readonly Rule[] = [
 /** A process that has closed its port during Quorate's own stop is not restarting, so it gets no restart grace (I15). */
 const HUNG_STOP: readonly Rule[] = [owned, ...UNDER_WAY, gateWithoutGrace];
 const MAJORITY: readonly Rule[] = [blocksOverRateLimit, owned, notKept, blocksWithoutSurvivingCopy];
-const ISOLATION: readonly Rule[] = [owned, notKept, rechecked, unlessStalling(gateInFailover)];
 const IN_FAILOVER: readonly Rule[] = [owned, notKept, rechecked, gateInFailover];
+/** A quarantine destroys nothing, so it needs neither quorum nor a copy. */
+const QUARANTINE: readonly Rule[] = [
+  blocksDoubtfulQuarantine, // insufficient evidence (I2), the rule for two members (I3), remedy check (I14)
+  blocksOverRateLimit,
+  blocksTooManyQuarantines, // rate limit (I9)
+  owned,
+  notKept,
+  notSetAside,
+  rechecked,
+];
+/** The instance may be in Standby, where it is not diagnosed. The controller checks its tags just before the action. */
+const QUARANTINE_END: readonly Rule[] = [];
 
 /**
  * The rules for each kind of action, by its purpose. An action is refused if its purpose is not listed for its kind. In
@@ -165,20 +168,30 @@ const MEMBER_RULES: Readonly<Record<MemberKind, Partial<Record<Purpose, readonly
   kill: {
     eviction: EVICTION,
     nextStep: NEXT_STEP,
-    failover: [...ISOLATION, unlessStalling(copiedElsewhere)],
-    rebuild: ISOLATION,
+    failover: [...IN_FAILOVER, copiedElsewhere],
+    rebuild: IN_FAILOVER,
     replacement: [gate],
     degraded: HUNG_STOP,
     network: DEGRADED,
     majority: MAJORITY,
+    quarantine: QUARANTINE_END,
   },
-  fence: { eviction: EVICTION, nextStep: NEXT_STEP, replacement: [gate], degraded: HUNG_STOP, network: DEGRADED },
+  quarantine: { quarantine: QUARANTINE },
+  fence: {
+    eviction: EVICTION,
+    nextStep: NEXT_STEP,
+    replacement: [gate],
+    degraded: HUNG_STOP,
+    network: DEGRADED,
+    quarantine: [blocksUnjudgedCluster, blocksQuorumLoss, owned, notKept],
+  },
   // A graceful stop must pass the gate too, because systemd turns it into a kill when its own timeout expires.
   stop: {
     replacement: [owned, notKept, gate],
     handover: [owned, notKept, blocksHandover, blocksByGate],
     restart: RESTART,
     degraded: DEGRADED,
+    quarantine: QUARANTINE_END,
   },
   replace: {
     nextStep: [...NEXT_STEP, groupUndisturbed],
@@ -188,8 +201,9 @@ const MEMBER_RULES: Readonly<Record<MemberKind, Partial<Record<Purpose, readonly
     handover: [owned, notKept, gateWithoutGrace],
     // No rule applies, because EC2 has already terminated the instance.
     takeover: [],
+    quarantine: QUARANTINE_END,
   },
-  terminate: { nextStep: [...NEXT_STEP, groupUndisturbed] },
+  terminate: { nextStep: [...NEXT_STEP, groupUndisturbed], quarantine: QUARANTINE_END },
 };
 
 /** The rules for destructive actions on a whole group. No operator's command overrides them. */
@@ -261,9 +275,12 @@ export const withPermit = (tick: PlanContext, planned: PlanAndState): PlanAndSta
     ...blocksSeveralResponsive(
       tick,
       planned,
-      // A member counts as responsive until its tolerance has ended, and no host kills it before that.
+      // A member counts as responsive until its tolerance has ended, and no host kills it before that. A quarantine keeps its data.
       onMembers
-        .filter(({ destruction }) => !('purpose' in destruction && destruction.purpose === 'majority'))
+        .filter(
+          ({ destruction }) =>
+            !('purpose' in destruction && ['majority', 'quarantine'].includes(destruction.purpose ?? '')),
+        )
         .map(({ act }) => act),
     ),
   ]);

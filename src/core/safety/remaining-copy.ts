@@ -32,11 +32,11 @@ const UNMEASURED_BACKUPS_MS = 90_000;
  * The time up to which a departing member's copies are lost with those of `member`. Hazelcast makes no backups while a
  * member fails, so only that member's eviction lets the departing ones hand their copies to one that stays, in turn.
  */
-const copiedByMsOf = ({ facts, state, policy, observation }: Assessment, member: MemberFacts): number => {
+const copiedByMsOf = ({ facts, state, observation }: Assessment, member: MemberFacts): number => {
   const others = [...facts.members.values()].filter((each) => each !== member);
   const departing = others.filter(({ departsAtMs }) => departsAtMs !== null);
   const doesAnyStay = others.some(({ isReliable, departsAtMs }) => isReliable && departsAtMs === null);
-  if (member.isHealthy || !doesAnyStay || policy.prefer === 'data') return Infinity;
+  if (member.isHealthy || !doesAnyStay) return Infinity;
   const { resyncMs } = backupsOf(activeGroupState(state));
   // The evicted member's return makes Hazelcast plan its migrations anew, which can double their time.
   const turnMs = resyncMs === undefined ? UNMEASURED_BACKUPS_MS : Math.max(NEW_BACKUPS_MIN_MS, 2 * resyncMs);

@@ -8,6 +8,7 @@ import type { Assessment, Diagnosed } from '../model/actions.ts';
 import type { MemberFacts } from '../model/derived-facts.ts';
 import { type Diagnosis, isEvictable } from '../model/diagnosis.ts';
 import { type InstanceId, isSame } from '../model/observed/identity.ts';
+import { quarantinesOf } from '../model/quarantines.ts';
 import type { State } from '../model/state.ts';
 
 /** A symptom has gone when no member has had it for this long. It equals the quiet time that ends an incident. */
@@ -25,7 +26,7 @@ export const failedRemedy = ({ state }: Assessment, node: Diagnosis | MemberFact
   const remedy = remediesOf(state).find(({ symptom }) => symptom === symptomOf(node));
   if (remedy === undefined || isSame(node)(remedy)) return null;
   const follows = remedy.symptom === 'stall' ? 'follows the data' : 'moves from member to member';
-  return `${node.instanceId} ${node.suspicion?.cause}, after ${remedy.instanceId} was killed for the same symptom. The fault ${follows}, so another kill would not help`;
+  return `${node.instanceId} ${node.suspicion?.cause}, after ${remedy.instanceId} was removed for the same symptom. The fault ${follows}, so another kill would not help`;
 };
 
 /** Whether the symptom for which this member was killed has appeared on another. */
@@ -48,8 +49,15 @@ export const withRemedy = (situation: Diagnosed): Diagnosed => {
       ? [{ fence, instanceId, symptom, seenAtMs: observation.nowMs }]
       : [];
   });
-  const known = remediesOf(situation.state).filter(({ symptom }) => symptom !== killed?.symptom);
-  const all = killed === undefined ? known : [killed, ...known];
+  // A stall follows the data of a quarantined member just as well.
+  const [quarantined] = quarantinesOf(state).flatMap(({ fence, instanceId, symptom, startedAtMs }) =>
+    symptom !== undefined && fence > (last?.fence ?? 0) && observation.nowMs - startedAtMs < SYMPTOM_GONE_AFTER_MS
+      ? [{ fence, instanceId, symptom, seenAtMs: observation.nowMs }]
+      : [],
+  );
+  const latest = killed ?? quarantined;
+  const known = remediesOf(situation.state).filter(({ symptom }) => symptom !== latest?.symptom);
+  const all = latest === undefined ? known : [latest, ...known];
   if (all.length === 0) return situation;
   const [remedy, earlierRemedy] = all.flatMap((each) => unlessGone(situation, each));
   return {

@@ -1,6 +1,6 @@
 /**
  * The backup-sync rule (I4): after the loss of a member, the next kill waits until backups are in sync again, unless a
- * counted copy remains. With `prefer: mitigation` the wait has a deadline, and is skipped for a member that cannot hand
+ * counted copy remains. The wait has a deadline, and is skipped for a member that cannot hand
  * its data over. The last-copy rule (last-copy.ts, silent-member.ts) applies as well.
  */
 
@@ -18,11 +18,11 @@ export const blocksDuringReplication = (situation: Assessment, member: MemberFac
     activeGroupState(state).resync ?? (facts.cluster.hasUnconfirmedLoss ? { sinceMs: observation.nowMs } : null);
   const evidence = suspicion?.evidence;
   const cannotHandOver = evidence === 'silence' || evidence === 'stuck' || isCutOff;
-  if (cannotHandOver && policy.prefer === 'mitigation') return [];
+  if (cannotHandOver) return [];
   if (resync === null || OUTSIDE_CLUSTER.includes(condition)) return [];
   if (remainingCopy(situation, member).answer === 'yes') return [];
-  const untilMs = policy.prefer === 'data' ? null : resync.sinceMs + policy.safetyDeadlineMs;
-  if (untilMs !== null && observation.nowMs >= untilMs) return [];
+  const untilMs = resync.sinceMs + policy.safetyDeadlineMs;
+  if (observation.nowMs >= untilMs) return [];
   const reason = 'backups are still re-replicating';
   return [blockedBy('I4', reason, instanceId, untilMs)];
 };

@@ -1,8 +1,10 @@
 /** The rules for an unresponsive member that may hold the last copy of some data. It cannot hand that data over, but it may come back. */
+import { copiedLeaversOf } from '../data/measurement.ts';
 import { isResyncAssumed } from '../diagnosis/backups.ts';
 import { type Assessment, blockedBy, blockedUnlessEvicted, type SafetyBlock, withOverride } from '../model/actions.ts';
 import type { MemberFacts } from '../model/derived-facts.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
+import { quarantineOf } from '../model/quarantines.ts';
 import { activeGroupState, type State } from '../model/state.ts';
 import { lastCopyRisk } from './last-copy.ts';
 import { remainingCopy } from './remaining-copy.ts';
@@ -47,82 +49,92 @@ export const withRechecksDue = (situation: Assessment, planned: State): State =>
 };
 
 /**
- * Why an unresponsive member is worth waiting for, and until when. It has not failed alone. Its symptom does not
- * matter: wrong responses suggest a lack of memory, but do not prove it.
+ * Why an unresponsive member may hold the only copy of some data: it has not failed alone. Its symptom does not matter,
+ * because wrong responses suggest a lack of memory, but do not prove it.
  * `null`: it cannot return, or a copy remains without it.
  */
-const waitFor = (
-  situation: Assessment,
-  member: MemberFacts,
-): { readonly reason: string; readonly untilMs: number } | null => {
-  const { instanceId, suspicion, isResponsive, mayBeRunning } = member;
-  if (suspicion === null || isResponsive || !mayBeRunning) return null;
-  const { answer, otherLoss } = remainingCopy(situation, member);
-  // The backup record is empty until backups were first confirmed in sync.
-  const failing = [...situation.facts.members.values()].find(
-    (other) => other !== member && other.membership !== 'unlisted' && !other.isReliable,
-  );
-  const risk = otherLoss ?? (failing && `${failing.instanceId} is not healthy either`);
-  const isAlone = !failing && isResyncAssumed(situation.policy, activeGroupState(situation.state), suspicion.sinceMs);
-  if (answer === 'yes' || risk === undefined || isAlone) return null;
-  const symptom = suspicion.evidence === 'silence' ? 'is silent' : 'responds wrongly';
-  const reason = `${instanceId} ${symptom} and may hold the only copy of some data (${risk})`;
-  return { reason, untilMs: suspicion.sinceMs + situation.policy.lastCopyWaitMs };
-};
-
-/** Why an unresponsive member may hold a last copy, also once the cluster has dropped it and made new backups. */
 const lastCopyReasonOf = (situation: Assessment, member: MemberFacts): string | null => {
-  const { instanceId, membership, backups, suspicion, isResponsive, mayBeRunning } = member;
-  const isCovered = backups === 'empty' || situation.facts.cluster.covered.includes(instanceId);
-  if (suspicion === null || isResponsive || !mayBeRunning || (membership === 'unlisted' && isCovered)) return null;
-  if (membership === 'unlisted' && remainingCopy(situation, member).answer === 'yes') return null;
-  const { seats } = activeGroupState(situation.state);
-  const { majority, synced } = situation.facts.cluster;
-  if (seats.length === 1 && majority.length === 0) return `${instanceId} holds the only copy of the data`;
-  if (synced.length === 0) return `${instanceId} may hold the only copy of some data (backups were never confirmed)`;
-  return membership === 'unlisted' && backups === 'unsynced'
-    ? `${instanceId} may hold the only copy of some data (it left the cluster while another member had failed)`
-    : (waitFor(situation, member)?.reason ?? null);
+  const { policy, state, facts } = situation;
+  const { instanceId, membership, backups, suspicion, isResponsive, mayBeRunning, droppedBy } = member;
+  const { majority, synced, covered, expected } = facts.cluster;
+  const isOut = membership === 'unlisted';
+  if (suspicion === null || isResponsive || !mayBeRunning) return null;
+  if (isOut && (backups === 'empty' || covered.includes(instanceId))) return null;
+  if (expected.length === 1 && majority.length === 0) return `${instanceId} holds the only copy of the data`;
+  // The members that have dropped this one may miss probes only because of it (docs/adr/0019).
+  const { answer, otherLoss } = remainingCopy(situation, member, droppedBy);
+  if (answer === 'yes') return null;
+  const failing = [...facts.members.values()].find(
+    (each) =>
+      each !== member && each.membership !== 'unlisted' && !each.isReliable && !droppedBy.includes(each.instanceId),
+  );
+  const symptom = suspicion.evidence === 'silence' ? 'is silent' : 'responds wrongly';
+  const because = (risk: string): string =>
+    `${instanceId} ${symptom} and may hold the only copy of some data (${risk})`;
+  // The backup record is empty until backups were first confirmed in sync.
+  if (synced.length === 0 && policy.prefer === 'data') return because('backups were never confirmed');
+  if (
+    synced.length === 0 &&
+    expected.some((id) => id === null || ![instanceId, ...majority, ...droppedBy].includes(id))
+  )
+    return because('another member is missing');
+  if (isOut && backups === 'unsynced') return because('it left the cluster while another member had failed');
+  const risk = otherLoss ?? (failing && `${failing.instanceId} is not healthy either`);
+  const isAlone = !failing && isResyncAssumed(policy, activeGroupState(state), suspicion.sinceMs);
+  return risk === undefined || isAlone ? null : because(risk);
 };
 
-/** With `prefer: data`, only a person ends such a member. The gate applies this to every action. */
-export const blocksForPreferredData = (situation: Assessment, member: MemberFacts): readonly SafetyBlock[] => {
-  const reason = situation.policy.prefer === 'data' ? lastCopyReasonOf(situation, member) : null;
-  return reason === null
-    ? []
-    : [blockedUnlessEvicted('I13', `${reason}, and the fleets file says prefer: data`, member.instanceId)];
+/** Members that keep recovering prolong the wait for a last copy to at most this multiple of `lastCopyWait`. */
+const WAITS_MAX = 3;
+
+/** When a failed member has had its time to return. The recovery of another member suggests that this one follows. */
+export const lastCopyWaitEndOf = ({ policy, state, facts }: Assessment, { suspicion }: MemberFacts): number => {
+  const { nodes } = activeGroupState(state);
+  const sinceMs = suspicion?.sinceMs ?? Infinity;
+  const recoveries = facts.cluster.majority.flatMap((id) => {
+    const { worksSinceMs = null, uuidSinceMs = 0 } = nodes[id] ?? {};
+    return worksSinceMs !== null && uuidSinceMs < sinceMs ? worksSinceMs : [];
+  });
+  return Math.min(
+    Math.max(sinceMs, ...recoveries) + policy.lastCopyWaitMs,
+    sinceMs + WAITS_MAX * policy.lastCopyWaitMs,
+  );
 };
+
+/** Whether the cluster was measured to have kept a copy of everything that the member holds. */
+export const isMeasuredHarmless = ({ state }: Assessment, instanceId: InstanceId): boolean =>
+  copiedLeaversOf(state).includes(instanceId);
 
 /**
- * The last-copy rule (I13) for the eviction of an unresponsive member, with `prefer: mitigation`. A member that
- * Hazelcast has dropped gets its startup grace instead (restart-grace.ts).
+ * The last-copy rule (I13) for an unresponsive member: only a person ends it. The gate applies this to every action.
+ * Once its wait is over, the member is quarantined instead.
  */
 export const blocksSilentLastCopy = (situation: Assessment, member: MemberFacts): readonly SafetyBlock[] => {
-  const { policy, facts, observation } = situation;
-  const wait = member.membership === 'unlisted' || policy.prefer === 'data' ? null : waitFor(situation, member);
-  // Without quorum, no eviction would follow the wait.
-  return wait !== null && observation.nowMs < wait.untilMs && facts.cluster.canServe
-    ? [{ ...blockedUnlessEvicted('I13', wait.reason, member.instanceId, wait.untilMs), code: 'awaited' }]
-    : [];
+  const { instanceId } = member;
+  const reason = lastCopyReasonOf(situation, member);
+  const isHeld = member.mayBeRunning && (reason !== null || !isMeasuredHarmless(situation, instanceId));
+  if (isHeld && quarantineOf(situation.state, instanceId) !== undefined)
+    return [{ ...blockedUnlessEvicted('I13', `${instanceId} is in quarantine`, instanceId), code: 'quarantined' }];
+  if (reason === null) return [];
+  const untilMs = lastCopyWaitEndOf(situation, member);
+  // Without a healthy member, no quarantine follows the wait.
+  return situation.observation.nowMs < untilMs && situation.facts.cluster.majority.length > 0
+    ? [{ ...blockedUnlessEvicted('I13', reason, instanceId, untilMs), code: 'awaited' }]
+    : [blockedUnlessEvicted('I13', reason, instanceId)];
 };
 
-/**
- * The same wait for an automatic failover or rebuild, which gives up all failed members at once. That includes those
- * that Hazelcast has dropped, because they merge their data when they return. A rebuild destroys them, so with
- * `prefer: data` it waits for a person.
- */
-export const blocksFailoverOfLastCopy = (situation: Assessment, path: 'move' | 'rebuild'): readonly SafetyBlock[] => {
-  const [kept] = situation.nodes.flatMap(({ facts }) => blocksForPreferredData(situation, facts));
-  if (kept !== undefined && path === 'rebuild')
-    return [withOverride(blockedBy('I13', `${kept.reason}, so the rebuild needs your approval`), 'failover')];
+/** The same wait for an automatic failover or rebuild, which gives up on all failed members at once. */
+export const blocksFailoverOfLastCopy = (situation: Assessment): readonly SafetyBlock[] => {
   const [last] = situation.nodes
-    .flatMap(({ facts }) => waitFor(situation, facts) ?? [])
+    .filter(({ instanceId }) => quarantineOf(situation.state, instanceId) === undefined)
+    .map(({ facts }) => ({ reason: lastCopyReasonOf(situation, facts), untilMs: lastCopyWaitEndOf(situation, facts) }))
+    .filter(({ reason }) => reason !== null)
     .toSorted((a, b) => b.untilMs - a.untilMs);
   return last === undefined || situation.observation.nowMs >= last.untilMs
     ? []
     : [withOverride(blockedBy('I13', `${last.reason}, so the recovery waits`, null, last.untilMs), 'failover')];
 };
 
-/** Whether the member is within its wait for a last copy. */
+/** Whether the member is within its wait for a last copy, while the others have quorum. */
 export const isAwaitedLastCopy = (situation: Assessment, member: MemberFacts): boolean =>
-  blocksSilentLastCopy(situation, member).some(({ code }) => code === 'awaited');
+  situation.facts.cluster.canServe && blocksSilentLastCopy(situation, member).some(({ code }) => code === 'awaited');

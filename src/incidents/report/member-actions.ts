@@ -3,7 +3,7 @@ import { type ActionEntry, isRequest } from '../../core/model/stored/action-log.
 import type { Period } from '../recording/segments.ts';
 import type { Timeline } from './model.ts';
 
-export const ISOLATIONS: readonly string[] = ['kill', 'killIfSilent', 'fence'];
+export const ISOLATIONS: readonly string[] = ['kill', 'killIfSilent', 'quarantine', 'fence'];
 export const TERMINATIONS: readonly string[] = ['replace', 'terminate', 'dismiss'];
 
 /**

@@ -159,7 +159,7 @@ const blockStepOf = (situation: Situation): Step => {
   const step =
     code === 'awaited'
       ? {
-          text: 'bring the member back without a restart, or it is evicted when the wait ends. To give it longer',
+          text: 'bring the member back without a restart, or it is quarantined when the wait ends. To give it longer',
           command: shell`keep ${instanceId ?? ''} --for 30m --reason "..."`,
         }
       : SEE_WAIT;

@@ -8,6 +8,13 @@ import { APPLICATIONS } from './application-rows.ts';
 import { CHANGES } from './change-rows.ts';
 import { MEMBERS } from './member-rows.ts';
 import { OUTAGES } from './outage-rows.ts';
+import { QUARANTINES } from './quarantine-rows.ts';
 import type { Row } from './row.ts';
 
-export const SECTIONS: Readonly<Record<Section, Row>> = { ...OUTAGES, ...APPLICATIONS, ...MEMBERS, ...CHANGES };
+export const SECTIONS: Readonly<Record<Section, Row>> = {
+  ...OUTAGES,
+  ...APPLICATIONS,
+  ...MEMBERS,
+  ...CHANGES,
+  ...QUARANTINES,
+};

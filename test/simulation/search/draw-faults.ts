@@ -122,7 +122,7 @@ const rareFault: fc.Arbitrary<Trouble> = fc.oneof(
   weighted(
     2,
     fc.oneof(
-      fc.record({ at, what: is('command'), kind: is('evict', 'replace', 'restart'), node }),
+      fc.record({ at, what: is('command'), kind: is('evict', 'replace', 'restart', 'release'), node }),
       fc.record({ at, what: is('command'), kind: is('failover', 'move', 'abort', 'retire') }),
     ),
   ),

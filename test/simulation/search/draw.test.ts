@@ -52,7 +52,7 @@ describe('the search draws', () => {
 
   it('every command', () => {
     expect(new Set(drawn('command').map(({ kind }) => kind))).toEqual(
-      all<Of<'command'>['kind']>()('evict', 'replace', 'restart', 'failover', 'move', 'abort', 'retire'),
+      all<Of<'command'>['kind']>()('evict', 'replace', 'restart', 'failover', 'move', 'abort', 'retire', 'release'),
     );
   });
 

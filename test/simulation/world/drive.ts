@@ -48,7 +48,7 @@ export interface Script extends Story {
 export interface Played {
   readonly truth: Truth;
   readonly acts: readonly Done[];
-  /** The read-only queries to hosts. */
+  /** The read-only queries to hosts, and the renewals of quarantines. */
   readonly queries: readonly Done[];
   readonly reports: readonly TickReport[];
   /** The harmful actions, in order of time. */
@@ -108,7 +108,10 @@ const play = async (script: Script): Promise<Played> => {
       truth.heal();
       stage.isHealed = true;
     }
-    if (stage.isHealed) stage.evictFencedMember();
+    if (stage.isHealed) {
+      stage.evictFencedMember();
+      stage.evictQuarantinedMembers();
+    }
     const untilMs = Math.min(script.untilMs, begunMs + INVOCATION_MS);
     try {
       await stage.invoke(deps, { fleet: 'api', policy, id: `invocation-${n}`, untilMs });

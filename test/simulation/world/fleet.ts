@@ -92,6 +92,8 @@ export interface Fleet extends Size {
   readonly seed: number;
   /** When the controller first probes the fleet, which has been healthy for an hour. */
   readonly startAtMs: number;
+  /** The hosts have no firewall tool. */
+  readonly cannotQuarantine?: boolean;
   /** The members report whether their backups are in sync. Hazelcast 2.x does not. */
   readonly reportsBackups: boolean;
   /** The members' REST API is off, so the probers read them over the client protocol. */

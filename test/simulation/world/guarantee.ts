@@ -3,11 +3,12 @@
  *
  *   last copy      no action destroys the last copy of a partition that a responsive member holds
  *   one kill       one root cause leads to the kill of at most one responsive member
- *   prefer data    with `prefer: data`, the same holds for a member that has failed but may return, also towards Auto Scaling
+ *   may return     the same holds for a member that has failed but may return, also towards Auto Scaling
  *   uncopied       the same holds for a failover to the standby group, which also ends no map that nobody has named
  *   restart grace  a member that reboots or restarts is not terminated within its startup grace period
  */
 import type { Action } from '../../../src/core/model/actions.ts';
+import type { State } from '../../../src/core/model/state.ts';
 import { type Failover, PHASES_BEFORE_SWITCH } from '../../../src/core/model/stored/failover.ts';
 import type { Partition } from './data.ts';
 import { type Violation, violation } from './harm.ts';
@@ -43,7 +44,10 @@ export class Guarantee {
   }
 
   /** Call this before the action is performed. @returns each broken invariant, with the member concerned */
-  check(act: Action, failover: Failover | null = null): readonly (Violation & { readonly member: Node })[] {
+  check(act: Action, record: State | null = null): readonly (Violation & { readonly member: Node })[] {
+    const failover = record?.failover ?? null;
+    // The fence of a quarantine isolates the member, and does not end it.
+    if (act.kind === 'fence' && record?.quarantines?.some(({ fence }) => fence === act.fence)) return [];
     // A fence is checked only when it is first applied. Renewals are always allowed, because a fenced member must never
     // rejoin.
     if (act.kind === 'fence' && this.#fences.has(act.fence)) return [];
@@ -62,7 +66,7 @@ export class Guarantee {
     const about = (node: Node, found: Violation | null) => found && { ...found, member: { ...node } };
     const broken = [
       ...responsive.map((node) => about(node, this.#lastCopy(node, doomed))),
-      ...[...doomed, ...this.#leftToAutoScaling(act)].map((node) => about(node, this.#preferredData(node, doomed))),
+      ...[...doomed, ...this.#leftToAutoScaling(act)].map((node) => about(node, this.#returningCopy(node, doomed))),
       ...doomed.map((node) => about(node, this.#uncopied(node, doomed, failover))),
       // A group that no longer receives traffic is retired as a whole, so only its data is checked.
       ...responsive.map((node) => (isRetired(node) ? null : about(node, this.#oneKill(node)))),
@@ -117,11 +121,11 @@ export class Guarantee {
   }
 
   /** Without backups, even a single failure has the last copy. */
-  #preferredData(node: Node, doomed: readonly Node[]): Violation | null {
+  #returningCopy(node: Node, doomed: readonly Node[]): Violation | null {
     const truth = this.#truth;
-    const applies = truth.policy.prefer === 'data' && truth.fleet.backupCount !== 0 && this.#mayReturn(node);
+    const applies = truth.fleet.backupCount !== 0 && this.#mayReturn(node);
     return applies && this.#lastCopy(node, [...doomed, node]) !== null
-      ? violation('prefer-data', `${node.instanceId} may return, and no responsive member has a copy of all its data`)
+      ? violation('may-return', `${node.instanceId} may return, and no responsive member has a copy of all its data`)
       : null;
   }
 
@@ -129,17 +133,13 @@ export class Guarantee {
     return node.process !== 'dead' && !node.isExhausted && !isGoneForGood(node) && !this.#truth.isResponsive(node);
   }
 
-  /** The kill of a dropped member is excused while a remaining one has just missed probes (docs/adr/0019). */
   #uncopied(node: Node, doomed: readonly Node[], failover: Failover | null): Violation | null {
     const truth = this.#truth;
     if (failover?.path !== 'move' || node.side !== failover.from) return null;
     const isRetired = node.side !== truth.active;
     if (isRetired && truth.isResponsive(node) && truth.sessions.hasUnnamedData)
       return violation('uncopied', `${node.instanceId} holds a map that nobody has named`);
-    const { members } = truth.groups[node.side].data;
-    const sinceMs = truth.nowMs - truth.policy.stableAfterMs - UNSEEN_MS;
-    const mayStall = !members.includes(node) && members.some(({ silentAtMs }) => silentAtMs >= sinceMs);
-    const applies = isRetired || (PHASES_BEFORE_SWITCH.includes(failover.phase) && !mayStall);
+    const applies = isRetired || PHASES_BEFORE_SWITCH.includes(failover.phase);
     return applies && this.#mayReturn(node) && this.#lastCopy(node, [...doomed, node]) !== null
       ? violation('uncopied', `${node.instanceId} may return, and holds entries that were not copied`)
       : null;

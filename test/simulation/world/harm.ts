@@ -6,7 +6,8 @@ import type { Node } from './node.ts';
 export type HarmRule =
   // guarantee.ts
   | 'last-copy'
-  | 'prefer-data'
+  | 'may-return'
+  | 'early-successor'
   | 'uncopied'
   | 'one-kill'
   | 'restart-grace'

@@ -2,6 +2,8 @@
 
 import type { Action } from '../../../src/core/model/actions.ts';
 import { MIN_MEMBERS_FOR_QUORUM, quorumOf } from '../../../src/core/model/diagnosis.ts';
+import { isSame } from '../../../src/core/model/observed/identity.ts';
+import { quarantineOf } from '../../../src/core/model/quarantines.ts';
 import { isUnfinished } from '../../../src/core/model/restarts.ts';
 import { activeGroupState, type State } from '../../../src/core/model/state.ts';
 import { witnessedKillsOf } from '../../../src/core/model/witnessed-kills.ts';
@@ -58,6 +60,8 @@ export const harmOf = (truth: Truth, act: Action, record: State | null, remedies
     return violation('foreign-target', 'is no member of the group any more');
   const overruled = overruledForMember(truth, act, target, record);
   if (overruled !== null) return overruled;
+  const quarantine = record && quarantineOf(record, target.instanceId);
+  if (quarantine && !record.evictions.some(isSame(quarantine))) return harmInQuarantine(truth, act, target, record);
   const unjustified = act.kind === 'stop' ? remedies.admitStop(target) : null;
   const wrongStop = isAutomaticStop(act, record) ? (unjustified ?? minority(truth, target, record)) : null;
   if (wrongStop !== null) return wrongStop;
@@ -148,7 +152,7 @@ const harmToMember = (truth: Truth, act: Action, target: Node, record: State | n
   if (booting !== null) return booting;
   if (eviction.confirmedAtMs === null) {
     const wrong = impatience(truth, target) ?? minority(truth, target, record);
-    return wrong ?? crossing(truth, target, record) ?? duringResync(truth, target);
+    return wrong ?? crossing(truth, target, record);
   }
   // A final check stays valid for `FORWARD_MS`, so the eviction may continue for that long after the member has
   // recovered.
@@ -290,20 +294,24 @@ const minority = (truth: Truth, victim: Node, record: State | null): Violation |
   return left.length < needed ? violation('quorum', `leaves ${left.length} of ${seats} members (I3)`) : null;
 };
 
-/**
- * Checks the backup-sync rule (I4): with `prefer: data`, no member is evicted while the backups of a lost one are being
- * rebuilt. With `mitigation`, the rule exempts every member that its peers cannot reach, which all evictable ones of
- * this world can appear to be.
- */
-const duringResync = (truth: Truth, victim: Node): Violation | null => {
-  const { data } = truth.groups[victim.side];
-  if (truth.policy.prefer !== 'data' || data.isInSync || !data.members.includes(victim) || !victim.hasJoined)
-    return null;
-  const lost = data.departures.find(
-    ({ node, atMs, unsyncedSinceMs }) =>
-      unsyncedSinceMs === data.unsyncedSinceMs && !data.members.includes(node) && truth.nowMs - atMs >= UNSEEN_MS,
-  );
-  return lost ? violation('backup-sync', `the backups of ${lost.node.instanceId} are not rebuilt yet (I4)`) : null;
+/** Only a member that has had its wait is quarantined. guarantee.ts checks that nothing but a person then ends it. */
+const harmInQuarantine = (truth: Truth, act: Action, node: Node, record: State): Violation | null => {
+  const { nowMs, policy, groups } = truth;
+  const isFenced = groups[node.side].firewalls.rejects(node, nowMs);
+  if (act.kind === 'fence' && isFenced) return null;
+  const paused = duringPause(truth);
+  if (paused !== null) return paused;
+  if (act.kind === 'release')
+    return truth.wasCommanded(node, 'release') ? null : violation('no-record', 'is released without a command');
+  if (act.kind === 'enterStandby' && node.quarantine === null && node.process !== 'dead')
+    return violation('early-successor', 'is not isolated, so its successor may join it');
+  const isFirst = (act.kind === 'quarantine' && act.isRenewal !== true) || act.kind === 'fence';
+  if (!isFirst || node.quarantine !== null || isFenced || truth.wasCommanded(node, 'release')) return null;
+  if (servesFor(truth, node) > UNSEEN_MS)
+    return violation('healthy-member', `has served for ${servesFor(truth, node)} ms`);
+  const isDue =
+    !truth.isListed(node) || truth.wasLossy(node, 0) || isPersistentlyUnhealthy(node, policy.lastCopyWaitMs, nowMs);
+  return isDue || record.failover?.isForced ? null : violation('tolerance', 'has not had its wait for a last copy');
 };
 
 /** A new instance that is still booting gets at least the grace period that the team has set on the group. */

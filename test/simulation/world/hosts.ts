@@ -5,6 +5,7 @@ import type { CommandStatus } from '../../../src/core/model/observed/commands.ts
 import { seededDraw } from './draw.ts';
 import type { Fleet, Size } from './fleet.ts';
 import { hasAddress, isHostUp, isStopped, isWorking, NEVER, type Node } from './node.ts';
+import { quarantine, release } from './quarantine.ts';
 import { advanceShutdown } from './shutdown.ts';
 import type { Truth } from './world.ts';
 
@@ -20,10 +21,14 @@ const NEWER_PROCESS = 14;
 
 const STILL_RUNNING: CommandStatus = { status: 'failed', detail: 'failed: pid 7 still runs', exitCode: 20 };
 
-export type HostAct = HostQuery | Extract<MemberAction, { kind: 'kill' | 'stop' | 'start' | 'fence' | 'lift' }>;
+const ENDED: CommandStatus = { status: 'failed', detail: 'the process has ended', exitCode: 31 };
+
+export type HostAct =
+  | HostQuery
+  | Extract<MemberAction, { kind: 'kill' | 'stop' | 'start' | 'fence' | 'lift' | 'quarantine' | 'release' }>;
 
 export const isForHosts = (act: Action): act is HostAct =>
-  ['ask', 'kill', 'stop', 'start', 'fence', 'lift'].includes(act.kind);
+  ['ask', 'kill', 'stop', 'start', 'fence', 'lift', 'quarantine', 'release'].includes(act.kind);
 
 interface Command {
   readonly commandId: string;
@@ -90,6 +95,8 @@ export class Hosts {
   readonly refusals = new Map<Node, number>();
   /** The members that every host refuses to fence. */
   readonly unfenceable = new Set<Node>();
+  /** When the process that each host has quarantined was spawned. */
+  readonly #quarantined = new Map<Node, number>();
   /** The numbers of the refused fences, by command. */
   readonly #refusedFences = new Map<string, ReadonlySet<number>>();
   readonly #truth: Truth;
@@ -188,9 +195,19 @@ export class Hosts {
       return refused.length === 0 ? succeeded('done') : { status: 'failed', detail, exitCode: 14 };
     }
     const isRunning = nowMs >= node.spawnedAtMs;
-    if (act.kind === 'kill' && isRunning && node.spawnedAtMs > act.startedBeforeMs) {
+    if (act.kind === 'release' || (act.kind === 'quarantine' && act.isRenewal))
+      return this.#onQuarantined(command, nowMs);
+    if ((act.kind === 'kill' || act.kind === 'quarantine') && isRunning && node.spawnedAtMs > act.startedBeforeMs) {
       const detail = `refused: pid 7 started ${node.spawnedAtMs - act.startedBeforeMs} ms after the member misbehaved, it is another process`;
       return { status: 'failed', detail, exitCode: NEWER_PROCESS };
+    }
+    if (act.kind === 'quarantine') {
+      if (!isRunning) return ENDED;
+      if (this.#truth.fleet.cannotQuarantine)
+        return { status: 'failed', detail: 'refused: no firewall tool', exitCode: 33 };
+      this.#quarantined.set(node, node.spawnedAtMs);
+      if (!isUseless) quarantine(group, node, nowMs);
+      return succeeded('quarantined pid 7');
     }
     if (act.kind === 'start') {
       if (isRunning || nowMs >= node.returnsFromMs) return succeeded('already running');
@@ -206,6 +223,17 @@ export class Hosts {
     }
     group.kill(node, nowMs);
     return succeeded(isRunning ? 'killed pid 7' : 'already gone');
+  }
+
+  #onQuarantined({ node, act }: Command, nowMs: number): CommandStatus {
+    const group = this.#truth.groups[node.side];
+    if (this.#quarantined.get(node) !== node.spawnedAtMs) return ENDED;
+    const wasResumed = node.quarantine === null;
+    if (act.kind === 'release') release(node, nowMs);
+    else quarantine(group, node, nowMs);
+    return act.kind === 'quarantine' && wasResumed
+      ? { status: 'failed', detail: 'resumed', exitCode: 30 }
+      : succeeded('done');
   }
 
   statusOf(commandId: string, node: Node, nowMs: number): CommandStatus {

@@ -88,6 +88,8 @@ export interface Node {
    * start command.
    */
   isMasked: boolean;
+  /** The host holds the process suspended. `pauseUntilMs` is when it would have gone on by itself. */
+  quarantine: Pick<Node, 'process' | 'pauseUntilMs'> | null;
   lifecycle: string;
   /** When Auto Scaling began to terminate the instance. */
   terminatingSinceMs: number;
@@ -150,6 +152,7 @@ export const launched = (launch: Launch, bootMs: number): Node => {
     stoppedAtMs: NEVER,
     failedAtMs: -NEVER,
     isMasked: false,
+    quarantine: null,
     lifecycle: 'InService',
     terminatingSinceMs: NEVER,
     terminatedAtMs: NEVER,
@@ -176,8 +179,10 @@ export const isHostUp = (node: Node, nowMs: number): boolean =>
 export const isGoneForGood = ({ hostGone, offlineUntilMs }: Node): boolean => hostGone && offlineUntilMs === NEVER;
 
 /** Whether the process has ended or will end without serving its data again. A pause ends, but a hang does not. */
-export const cannotReturn = (node: Node): boolean =>
-  node.terminatedAtMs !== NEVER || isGoneForGood(node) || (node.process === 'hung' && node.pauseUntilMs === NEVER);
+export const cannotReturn = (node: Node): boolean => {
+  const { process, pauseUntilMs } = node.quarantine ?? node;
+  return node.terminatedAtMs !== NEVER || isGoneForGood(node) || (process === 'hung' && pauseUntilMs === NEVER);
+};
 
 export const isPoweredOff = ({ poweredOff }: Node, nowMs: number): boolean =>
   poweredOff !== null && nowMs < poweredOff.toMs;

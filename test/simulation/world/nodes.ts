@@ -144,13 +144,9 @@ export class Nodes {
 
   /** The members that a new member discovers, which excludes those beyond a network partition. */
   #members(nowMs: number): readonly Node[] {
-    return this.all.filter(
-      (node) =>
-        node.hasJoined &&
-        hasAddress(node, nowMs) &&
-        node.process !== 'dead' &&
-        node.process !== 'island' &&
-        node.zone !== this.#cut?.zone,
+    return this.#joined(nowMs).filter(
+      ({ process, quarantine, zone }) =>
+        process !== 'dead' && process !== 'island' && quarantine === null && zone !== this.#cut?.zone,
     );
   }
 
@@ -232,7 +228,7 @@ export class Nodes {
   #waitsForMaster(node: Node, nowMs: number): boolean {
     const viewer = this.#viewer(nowMs);
     const [master] = viewer === undefined ? [] : this.listOf(viewer, nowMs);
-    return master !== node && master?.process === 'hung';
+    return master !== node && master?.process === 'hung' && master.quarantine === null;
   }
 
   /** Returns any member of the cluster that serves users, whose member list then stands for that cluster. */
@@ -296,6 +292,7 @@ export class Nodes {
   }
 
   #die(node: Node, unit: Node['unit'], nowMs: number): void {
+    node.quarantine = null;
     node.strains = [];
     node.waves = null;
     turn(node, 'dead', nowMs);
@@ -311,6 +308,10 @@ export class Nodes {
     node.spawnedAtMs = NEVER;
     node.bootedAtMs = NEVER;
     this.data.lose(node, nowMs, unit === 'failed' ? 'crashed' : 'ended');
+    this.closeConnections(node, nowMs);
+  }
+
+  closeConnections(node: Node, nowMs: number): void {
     if (this.#waitsForMaster(node, nowMs)) this.#undropped.add(node);
     else this.#lists.drop(node, nowMs + BREAK_MS + this.closeDelayMs(node));
   }
@@ -539,6 +540,7 @@ export class Nodes {
     this.shortage.untilMs = -NEVER;
     for (const node of this.all.filter((each) => hasAddress(each, nowMs))) {
       node.hostGone = false;
+      if (node.quarantine !== null) continue;
       node.pauseUntilMs = 0;
       node.waves = null;
       node.strains = [];

@@ -4,6 +4,7 @@ import { saveBackupReading } from '../../../src/controller/backup-reading.ts';
 import { runLoop } from '../../../src/controller/loop.ts';
 import type { Deps, TickReport } from '../../../src/controller/ports.ts';
 import type { Action, ActionResult } from '../../../src/core/model/actions.ts';
+import { awaitsDecision } from '../../../src/core/model/quarantines.ts';
 import { isSame } from '../../../src/core/model/observed/identity.ts';
 import type { State } from '../../../src/core/model/state.ts';
 import { instanceOf } from '../../support/core/observations.ts';
@@ -175,6 +176,12 @@ export class Stage {
     if (node !== undefined) this.truth.command({ what: 'command', kind: 'evict', at: this.truth.nowMs, node: 0 }, node);
   }
 
+  /** Operators give up the members that wait for their decision. */
+  evictQuarantinedMembers(): void {
+    for (const { instanceId } of (this.state?.quarantines ?? []).filter(awaitsDecision))
+      this.truth.command({ what: 'command', kind: 'evict', at: this.truth.nowMs, node: 0 }, this.truth.find(instanceId)!);
+  }
+
   /** Ends the running invocation, and runs the later ones with another version of the controller. */
   deploy(loop: typeof runLoop): void {
     this.#loop = loop;
@@ -244,9 +251,9 @@ export class Stage {
         wasFailingUsers: this.truth.failsApplication(node, 'users'),
       });
       const own = wrong === null ? [] : [{ ...wrong, ...(target && about(target)) }];
-      for (const each of [...this.#guarantee.check(act, this.state?.failover ?? null), ...own])
+      for (const each of [...this.#guarantee.check(act, this.state), ...own])
         this.harms.push({ ...each, atMs: startedAtMs, act });
-      this.acts.push({ atMs: startedAtMs, act });
+      ('isRenewal' in act ? this.queries : this.acts).push({ atMs: startedAtMs, act });
     }
     const results = await this.#call(acts);
     for (const [index, act] of acts.entries()) {

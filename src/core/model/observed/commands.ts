@@ -21,8 +21,18 @@ export type CommandResult = CommandStatus & {
  * The kinds of operator command. `failover` switches to the standby group, or rebuilds the cluster in place, without
  * waiting for the tolerance. `move` is a planned switchover of a healthy cluster, which kills no member. `abort` rolls
  * back the failover or switchover in progress. `retire` shuts down the group that a failover has kept running.
+ * `release` lets a quarantined member merge.
  */
-export const OperatorCommandKind = v.picklist(['evict', 'replace', 'restart', 'failover', 'move', 'abort', 'retire']);
+export const OperatorCommandKind = v.picklist([
+  'evict',
+  'replace',
+  'restart',
+  'failover',
+  'move',
+  'abort',
+  'retire',
+  'release',
+]);
 
 /** An operator's command. The loop checks it against the safety rules, and decides it once for each `id`. */
 export const OperatorCommand = v.looseObject({

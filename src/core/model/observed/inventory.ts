@@ -172,6 +172,8 @@ export interface Inventory {
    */
   readonly departed: readonly InstanceId[];
   readonly instances: readonly Instance[];
+  /** The instances that model/quarantines.ts has taken out of `instances`. Absent: none. */
+  readonly quarantined?: readonly Instance[];
   /**
    * Instances that Auto Scaling lists but EC2 does not describe, perhaps only because they are new. This does not show
    * that they are gone. The field is absent if there are none.

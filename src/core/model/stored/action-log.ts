@@ -12,7 +12,7 @@ export const ActionEntry = v.looseObject({
   /** A fleet's entries are numbered from 1, so a gap shows that some were left out. */
   number: Integer,
   atMs: v.pipe(Ms, v.minValue(0), v.maxValue(8.64e15)),
-  /** `kill`, `killIfSilent`, `stop`, `start`, `fence`, `replace`, `terminate`, `dismiss`, `scale`, `switch` or `request`. */
+  /** `kill`, `killIfSilent`, `quarantine`, `release`, `stop`, `start`, `fence`, `replace`, `terminate`, `dismiss`, `scale`, `switch` or `request`. */
   action: v.string(),
   /** An instance id, or `blue` or `green` for an action on a group. */
   target: v.string(),

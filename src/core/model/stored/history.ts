@@ -341,7 +341,7 @@ const Affected = v.looseObject({
   condition: v.string(),
   because: v.string(),
   sinceMs: Ms,
-  /** The outcome: `sick` (still unhealthy), `recovered` by itself, `evicted` by Quorate, or `taken` out by others. */
+  /** The outcome: `sick` (still unhealthy), `recovered` by itself, `evicted` or `quarantined` by Quorate, or `taken` out by others. */
   fate: v.string(),
   fateAtMs: Ms,
   /** The member was degraded at this time, so its failures since `sinceMs` are one. */

@@ -41,7 +41,7 @@ import { peerIds, peersOf } from '../../safety/fence-peers.ts';
 import { blocksDestruction } from '../../safety/gate.ts';
 import { blocksEvictionUnderWay, blocksFor } from '../../safety/permit.ts';
 import { symptomOf } from '../../safety/remedy.ts';
-import { blocksDroppedMember } from '../../safety/stale-member.ts';
+import { blocksStoppingMember } from '../../safety/stale-member.ts';
 import { withSparedMember } from '../reversible/registrations.ts';
 import {
   type EvictionContext,
@@ -416,7 +416,7 @@ const resume = (tick: PlanContext, eviction: Eviction): PlanAndState => {
  */
 const isProtected = (tick: PlanContext, eviction: Eviction, { instanceId, facts }: Member): boolean =>
   causeOf(eviction) !== 'command' &&
-  [...blocksDestruction(tick, instanceId), ...blocksDroppedMember(tick, facts)].length > 0;
+  [...blocksDestruction(tick, instanceId), ...blocksStoppingMember(tick, facts)].length > 0;
 
 /** Ends the eviction. The member is registered again when it is healthy and in the cluster. */
 const awaitRejoin = (tick: PlanContext, eviction: Eviction, node: Member): PlanAndState =>

@@ -23,6 +23,7 @@ import type { Action, ActionOutcome, Assessment, PlanContext } from '../../model
 import type { CommandResult, CommandStatus } from '../../model/observed/commands.ts';
 import { type Address, type InstanceId, targetOf } from '../../model/observed/identity.ts';
 import type { Instance, Inventory } from '../../model/observed/inventory.ts';
+import { quarantinesOf } from '../../model/quarantines.ts';
 import { activeGroupState } from '../../model/state.ts';
 import { type Eviction, evictionStepOf, type Fence, type FencedHost } from '../../model/stored/eviction.ts';
 import { type Peers, peerIds, requiredPeers } from '../../safety/fence-peers.ts';
@@ -42,7 +43,7 @@ interface FenceContext extends Pick<Assessment, 'policy'> {
  * until its own host rejects the address.
  */
 export const beginFence = (
-  { fence, instanceId, address }: Eviction,
+  { fence, instanceId, address }: Pick<Eviction, 'fence' | 'instanceId' | 'address'>,
   { policy, peers, instance, nowMs, isGone }: FenceContext,
 ): Fence => {
   const needed = requiredPeers(peers);
@@ -238,9 +239,13 @@ const maintainFence = (tick: PlanContext, asked: Fence, inventory: Inventory): F
     isHealthy: tick.facts.members.get(asked.instanceId)?.isHealthy === true,
   };
   const before = withResults(asked, commands);
-  const isNeeded = state.evictions.some(
-    (each) => isNeededFor(each, before, victim) || (each.fence === asked.fence && hasUnrecordedFence(tick, each)),
-  );
+  // A member stays fenced until its own host has confirmed its quarantine.
+  const isAwaited = quarantinesOf(state).some(({ fence, phase }) => fence === asked.fence && phase !== 'held');
+  const isNeeded =
+    isAwaited ||
+    state.evictions.some(
+      (each) => isNeededFor(each, before, victim) || (each.fence === asked.fence && hasUnrecordedFence(tick, each)),
+    );
   const isLifting = !isNeeded || before.hosts.some((host) => host.wanted === 'lift');
   // Shadow mode has no permission to send commands, and the opt-in tag rule (I11) forbids acting on an instance outside
   // the group.

@@ -18,6 +18,7 @@ import type { Action, ActionOutcome, Member, PlanAndState, PlanContext, Upkeep }
 import { clusterHasQuorum } from '../../model/diagnosis.ts';
 import { instanceIn, inventoryOf } from '../../model/observation.ts';
 import { type InstanceRef, isSame, targetOf } from '../../model/observed/identity.ts';
+import { quarantineOf, quarantinesOf } from '../../model/quarantines.ts';
 import { unfinishedRestarts } from '../../model/restarts.ts';
 import { activeGroupState, type State } from '../../model/state.ts';
 import { type Failover, PREPARING_PHASES } from '../../model/stored/failover.ts';
@@ -31,6 +32,7 @@ const REASONS = {
   // A killed member is deregistered, because the load balancer would send it requests until its health checks have
   // failed, and again whenever all targets are unhealthy (fail-open).
   killed: 'a failover has killed it',
+  quarantined: 'it is in quarantine',
   suspect: 'it is failing, and the other members can take its requests',
   application: 'its application check fails',
   restarting: 'it is being restarted',
@@ -47,6 +49,7 @@ const claimOn = (
   { isKilled, isEarly }: DeregisteredMember,
 ): keyof typeof REASONS | null => {
   if (isKilled === true && tick.state.failover !== null) return 'killed';
+  if (quarantineOf(tick.state, node.instanceId) !== undefined) return 'quarantined';
   if (isOutForRestart(tick, node)) return 'restarting';
   if (tick.state.handover?.turn?.instanceId === node.instanceId) return 'leaving';
   if (mayDrainForApplication(tick, node) && !awaitsSuspension(tick)) return 'application';
@@ -145,9 +148,12 @@ const reconcile = (tick: PlanContext, record: DeregisteredMember, isBusy: boolea
   const node = tick.nodes.find(isSame(record));
   const isEvicted = tick.state.evictions.some(isSame(record));
   if (node === undefined || tick.holds.length > 0 || (isEvicted && record.isKilled !== true)) return { record };
-  const isBeingStopped = [...unfinishedRestarts(tick.state), tick.state.handover?.turn, tick.state.retirement].some(
-    (each) => each?.instanceId === node.instanceId,
-  );
+  const isBeingStopped = [
+    ...unfinishedRestarts(tick.state),
+    ...quarantinesOf(tick.state),
+    tick.state.handover?.turn,
+    tick.state.retirement,
+  ].some((each) => each?.instanceId === node.instanceId);
   const isUnfit = node.degraded !== undefined || isDrainedForShutdown(tick, node);
   const isDegraded = (isUnfit && mayDrainEarly(tick, node)) || mayDrainForApplication(tick, node);
   if ((isBack(tick, node) || isBetterLeftIn(tick, node)) && !isBeingStopped && !isDegraded) {
@@ -215,6 +221,7 @@ const isRecordObsolete = ({ state, observation }: PlanContext, aside: Deregister
   return (
     (state.evictions.find(isSame(aside))?.confirmedAtMs ?? null) !== null ||
     (instance !== undefined && isLeaving(instance)) ||
+    quarantineOf(state, aside.instanceId)?.isSetAside === true ||
     (inventory.ok && instance === undefined && nowMs - aside.untilMs > EC2_RETENTION_MS)
   );
 };

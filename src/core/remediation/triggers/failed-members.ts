@@ -4,6 +4,7 @@ import { isBeingStopped } from '../../facts/operation.ts';
 import type { Member, PlanContext } from '../../model/actions.ts';
 import { isEvictable } from '../../model/diagnosis.ts';
 import type { EvictionIntent } from '../../model/intent.ts';
+import { blocksSilentLastCopy } from '../../safety/silent-member.ts';
 import { isInStartupGrace } from '../deregistered.ts';
 import { isFinishing } from '../operations/finishing.ts';
 import { awaitsJointEviction } from '../operations/joint-eviction.ts';
@@ -23,5 +24,15 @@ const hasStoppedOnRequest = ({ policy, state, observation }: PlanContext, node: 
   !node.facts.isListed &&
   isBeingStopped(policy, state, node.instanceId, observation.nowMs);
 
+const isHeldInQuarantine = (tick: PlanContext, { facts }: Member): boolean =>
+  blocksSilentLastCopy(tick, facts).some(({ code }) => code === 'quarantined');
+
 /** Each of these keeps a member from being evicted now, although its tolerance has ended. */
-const REASONS_TO_WAIT = [isFinishing, isInStartupGrace, hasStoppedOnRequest, awaitsTimedKill, awaitsJointEviction];
+const REASONS_TO_WAIT = [
+  isFinishing,
+  isHeldInQuarantine,
+  isInStartupGrace,
+  hasStoppedOnRequest,
+  awaitsTimedKill,
+  awaitsJointEviction,
+];

@@ -1,0 +1,60 @@
+/** What the phases of a quarantine have in common: their input, their result, and the commands to the host. */
+import { COMMAND_EXPIRY_MS } from '../../facts/operation.ts';
+import type { Action, Member, PlanContext } from '../../model/actions.ts';
+import type { CommandStatus } from '../../model/observed/commands.ts';
+import { targetOf } from '../../model/observed/identity.ts';
+import type { Instance, Inventory } from '../../model/observed/inventory.ts';
+import type { OperatorCommandRecord } from '../../model/state.ts';
+import type { Fence } from '../../model/stored/eviction.ts';
+import type { Quarantine } from '../../model/stored/quarantine.ts';
+import { commandResult } from '../host-commands.ts';
+
+export interface Case {
+  readonly tick: PlanContext;
+  readonly record: Quarantine;
+  readonly instance: Instance;
+  /** The member's group. */
+  readonly inventory: Inventory;
+  /** Absent once the instance is in Standby, or its group no longer has the traffic. */
+  readonly member: Member | undefined;
+}
+
+export interface Progress {
+  /** `null`: the quarantine is over. */
+  readonly record: Quarantine | null;
+  readonly acts?: readonly Action[];
+  /** A fence that begins in this tick. */
+  readonly fence?: Fence;
+  /** How the operator's command has ended. */
+  readonly result?: Pick<OperatorCommandRecord, 'status' | 'detail'>;
+}
+
+/** SSM reports a result within this time of the command's expiry. */
+const RESULT_MS = 5_000;
+export const ANSWERED_WITHIN_MS = COMMAND_EXPIRY_MS + RESULT_MS;
+/** The interval between attempts that SSM has not accepted. */
+const RETRY_MS = 3_000;
+
+/** The host's answer to the last command, if it has arrived. */
+export const answerOf = ({ tick, record }: Case): Extract<CommandStatus, { status: 'succeeded' | 'failed' }> | null => {
+  const result = record.commandId === null ? undefined : commandResult(tick, record.commandId);
+  return result?.status === 'succeeded' || result?.status === 'failed' ? result : null;
+};
+
+/** Whether the last action has had its time. A host that has refused one is asked no sooner than one that is silent. */
+export const isRetryDue = ({ tick, record: { sentAtMs = -Infinity, commandId, failure } }: Case): boolean =>
+  tick.observation.nowMs - sentAtMs >= (commandId === null && failure === undefined ? RETRY_MS : ANSWERED_WITHIN_MS);
+
+/** The fields that every command to the member's host has. */
+export const commandTo = ({ tick, record }: Case) => ({
+  target: targetOf(record),
+  fence: record.fence,
+  notAfterMs: tick.observation.nowMs + COMMAND_EXPIRY_MS,
+  ...(record.side !== tick.state.active && { side: record.side }),
+});
+
+/** Sends the action, unless the fleet is paused or cannot be observed. */
+export const send = ({ tick, record }: Case, act: Action): Progress =>
+  tick.holds.length > 0
+    ? { record }
+    : { record: { ...record, sentAtMs: tick.observation.nowMs, commandId: null }, acts: [act] };

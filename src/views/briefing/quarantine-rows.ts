@@ -1,0 +1,80 @@
+/** The words for members in quarantine. */
+import { isSame } from '../../core/model/observed/identity.ts';
+import { awaitsDecision, quarantinesOf } from '../../core/model/quarantines.ts';
+import type { Quarantine } from '../../core/model/stored/quarantine.ts';
+import { seconds } from '../../core/seconds.ts';
+import { shell } from '../../core/shell.ts';
+import { listMembers } from '../../text/affected-members.ts';
+import type { Row, Step, Wording } from './row.ts';
+
+const BREACHES: Readonly<Record<string, string>> = {
+  resumed: 'something has resumed its process, which may have written outdated data. Quorate has suspended it again',
+  ended: 'something has ended its process, so the entries that only it held are lost',
+  lifted: 'somebody has ended its quarantine on its host, so Quorate leaves its instance alone',
+  unmerged: 'its release has failed, so Quorate suspends it again',
+};
+
+const stepFor = ({ instanceId, phase, isSetAside }: Quarantine): Step => ({
+  text:
+    phase === 'asked'
+      ? 'bring its host back, or give up the entries that only it holds'
+      : 'decide for each member. To give up the entries that only it holds',
+  command: shell`evict ${instanceId} --reason "..."`,
+  ...(phase === 'held' && {
+    option: {
+      text: `to merge them back ${isSetAside ? '' : 'once its successor serves '}instead, which also undoes logouts and deletions, preview`,
+      command: shell`release ${instanceId} --dry-run`,
+    },
+  }),
+});
+
+const undecided = (records: readonly Quarantine[], first: Quarantine, nowMs: number): Wording => {
+  const names = listMembers(records.map(({ instanceId }) => instanceId));
+  const percent = Math.max(...records.map(({ lostPercent = 0 }) => lostPercent));
+  const held = percent > 0 ? `about ${percent} % of the sessions` : 'some data';
+  if (first.phase === 'asked') {
+    const cause = first.failure ?? 'its host does not answer';
+    return {
+      title: `the quarantine of ${names} is not confirmed`,
+      why: [`${first.instanceId} may hold the only copy of some data, and cannot be suspended: ${cause}`],
+      idle: 'launches no successor until the host has suspended the member',
+      step: stepFor(first),
+      isManual: true,
+    };
+  }
+  return {
+    title: `${names} ${records.length === 1 ? 'is' : 'are'} in quarantine`,
+    why: [
+      `${first.instanceId} ${first.because}`,
+      `suspended ${seconds(nowMs - first.startedAtMs)} ago, and may hold the only copy of ${held}`,
+      'if nobody acts, the entries stay out of reach, you pay for each instance, and an instance refresh waits for it',
+    ],
+    idle: 'keeps them suspended until you decide',
+    step: stepFor(first),
+    isManual: true,
+  };
+};
+
+export const QUARANTINES = {
+  quarantine: ({ state, nowMs }, { topic, victims }) => {
+    const all = quarantinesOf(state);
+    const named = victims
+      ? all.filter((each) => victims.some((instanceId) => isSame(each)({ instanceId })))
+      : all.filter(awaitsDecision);
+    const records = named.toSorted((a, b) => Number(b.phase === 'asked') - Number(a.phase === 'asked'));
+    const [first] = records;
+    if (first === undefined) return { title: 'a quarantine has ended' };
+    if (topic !== 'breach')
+      return undecided(
+        records.filter(({ phase }) => phase === first.phase),
+        first,
+        nowMs,
+      );
+    return {
+      title: `the quarantine of ${listMembers(records.map(({ instanceId }) => instanceId))} was broken`,
+      why: records.map(({ instanceId, breach }) => `${instanceId}: ${BREACHES[breach?.kind ?? ''] ?? breach?.kind}`),
+      step: { text: "read the host's logs to find out what did that", command: 'status' },
+      isManual: true,
+    };
+  },
+} satisfies Record<string, Row>;
