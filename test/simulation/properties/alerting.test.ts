@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { beforeAll, expect, it } from 'vitest';
 import type { TickRecord } from '../../../src/controller/ports.ts';
 import type { State } from '../../../src/core/model/state.ts';
+import type { Measurement } from '../../../src/core/model/stored/measurement.ts';
 import { StoredPolicy } from '../../../src/core/model/stored-policy.ts';
 import { type StepResult, step } from '../../../src/core/step.ts';
 import type { SummaryRecords } from '../../../src/core/summary-records.ts';
@@ -13,7 +14,15 @@ import { drive } from '../world/drive.ts';
 
 const RECORDS: readonly string[] = [
   ...Object.keys(StoredPolicy.entries),
-  ...(['atMs', 'holders', 'isOutOfSync', 'crashLoops', 'fullHeaps', 'refresh'] satisfies (keyof SummaryRecords)[]),
+  ...([
+    'atMs',
+    'holders',
+    'isOutOfSync',
+    'measurement',
+    'crashLoops',
+    'fullHeaps',
+    'refresh',
+  ] satisfies (keyof SummaryRecords)[]),
 ];
 const ALERTS: readonly string[] = ['incident', 'told', 'reminders'] satisfies (keyof State)[];
 const NO_ALERTS = { summary: { because: '', holds: [], suspects: [] } };
@@ -31,15 +40,21 @@ const withAlertsOf = (other: { readonly summary?: object }, state: State): State
     ...(state.summary && { summary: mixed(other.summary ?? NO_ALERTS.summary, RECORDS, state.summary) }),
   }) as State;
 
-/** A failover's forecast quotes the incident's loss so far, for messages. */
-const withoutForecast = (key: string, value: unknown): unknown => {
-  if (key === 'expected' || key === 'expectedPercent') return undefined;
+/** These fields are only reported. A failover's forecast and a quarantine quote the incident's loss so far. */
+const REPORTED = ['expected', 'expectedPercent', 'lostPercent', 'isTold'];
+
+const withoutReported = (key: string, value: unknown): unknown => {
+  if (REPORTED.includes(key)) return undefined;
+  if (key === 'measurement') {
+    const { open, leavers } = value as Measurement;
+    return open === undefined && leavers.length === 0 ? undefined : { open, leavers };
+  }
   return typeof value === 'string' ? value.replace(/\(expected loss: .*\)/, '') : value;
 };
 
 /** Includes the next state, through which alerts could reach a later plan. */
 const decisionOf = ({ plan, unheld, questions, state }: StepResult): unknown =>
-  JSON.parse(JSON.stringify([plan, unheld?.plan, questions, withAlertsOf(NO_ALERTS, state)], withoutForecast));
+  JSON.parse(JSON.stringify([plan, unheld?.plan, questions, withAlertsOf(NO_ALERTS, state)], withoutReported));
 
 const ticks: TickRecord[] = [];
 

@@ -33,9 +33,14 @@ describe('last copy', () => {
     expect(brokenBy([crash, { ...STALL, at: T0 + 30_000, node: 1 }], [2, 200])).toEqual([]);
   });
 
-  it('does not cover a silent member', () => {
+  it('covers a silent member that may return', () => {
     const hang: Trouble = { at: T0 + 15_000, what: 'node', node: 1, fault: { kind: 'hang' } };
-    expect(brokenBy([crash, hang], [2, 200])).toEqual([]);
+    expect(brokenBy([crash, hang], [2, 200])).toEqual(['may-return']);
+  });
+
+  it('does not cover a member that is out of memory', () => {
+    const fault = { kind: 'zombie', goodIn10: 0, isExhausted: true } as const;
+    expect(brokenBy([crash, { at: T0 + 15_000, what: 'node', node: 1, fault }], [2, 200])).toEqual([]);
   });
 });
 

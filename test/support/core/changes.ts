@@ -5,7 +5,7 @@ import { type State, withNode } from '../../../src/core/model/state.ts';
 import type { Eviction } from '../../../src/core/model/stored/eviction.ts';
 import type { MemberState } from '../../../src/core/model/stored/group.ts';
 import type { HostOutage, HostRecord } from '../../../src/core/model/stored/host-record.ts';
-import { addressOf, idOf, instance, inventoryOf, T0 } from './observations.ts';
+import { addressOf, idOf, instance, inventoryOf, T0, withCopies } from './observations.ts';
 
 export type Change = (situation: Assessment) => Assessment;
 
@@ -19,6 +19,9 @@ export const state =
 export const memory =
   (n: number, change: Partial<MemberState>): Change =>
   (each) => ({ ...each, state: withNode(each.state, idOf(n), change) });
+export const counted =
+  (copies: number): Change =>
+  (each) => ({ ...each, state: withCopies(each.state, copies) });
 export const node =
   (n: number, change: Partial<Diagnosis>): Change =>
   (each) => ({

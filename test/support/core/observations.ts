@@ -184,6 +184,15 @@ export const activeGroupAfter = (decision: { readonly state: State } | undefined
 export const withActiveGroup = (state: State, change: Partial<GroupState>): State =>
   withGroupState(state, state.active, change);
 
+/** Every entry was counted on this many of the members whose backups are in sync, so one fewer may fail together. */
+export const withCopies = (state: State, copies: number): State => {
+  const { backups, lastTickMs } = activeGroupState(state);
+  const members = backups!.members.map((each) => ({ ...each, group: each.address }));
+  const largest = [{ name: 'sessions', owned: 900, backupCount: copies - 1 }];
+  const counts = { atMs: lastTickMs, times: 3, copies, short: [], largest };
+  return withActiveGroup(state, { backups: { ...backups!, members, counts, copies } });
+};
+
 /** The kinds of a plan's actions, in order. */
 export const actionKindsOf = (plan: Plan | undefined): string[] =>
   plan?.kind === 'act' ? plan.acts.map(({ kind }) => kind) : [];

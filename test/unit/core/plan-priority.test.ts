@@ -4,7 +4,7 @@ import { withFacts } from '../../../src/core/derived/assess.ts';
 import { type Assessment, blocksOf } from '../../../src/core/model/actions.ts';
 import type { GracefulReplacement } from '../../../src/core/model/stored/eviction.ts';
 import { planNext, tickOf } from '../../../src/core/plan.ts';
-import { all, type Change, memory, node, state } from '../../support/core/changes.ts';
+import { all, type Change, counted, memory, node, state } from '../../support/core/changes.ts';
 import * as w from '../../support/core/observations.ts';
 import { decide, type Timeline } from '../../support/core/timeline.ts';
 
@@ -19,11 +19,12 @@ const THIRD = {
   phaseSinceMs: T0,
 };
 
-/** The assessment after 12 s in which the rate limit prevented every kill. No wait for a last copy follows. */
-const assessed = (nodes: Timeline['nodes']): Assessment => ({
-  ...decide({ size: 5, nodes, untilS: 12, policy: { fleetKillsMax: 0 } }).situation,
-  policy: { ...w.EVICTIONS_ONLY, lastCopyWaitMs: 0 },
-});
+/** The assessment after 12 s in which the rate limit prevented every kill. With three copies, none is the last. */
+const assessed = (nodes: Timeline['nodes']): Assessment =>
+  counted(3)({
+    ...decide({ size: 5, nodes, untilS: 12, policy: { fleetKillsMax: 0 } }).situation,
+    policy: w.EVICTIONS_ONLY,
+  });
 const planOf = (situation: Assessment) => planNext(withFacts(situation));
 const retiring = (phase: GracefulReplacement['phase']): Change =>
   state({

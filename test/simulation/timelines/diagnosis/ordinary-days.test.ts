@@ -10,7 +10,6 @@ import * as w from '../../../support/core/observations.ts';
 import type { Round } from '../../../support/members/evaluated.ts';
 import { afterAction, command, FAULTS } from '../../stories/faults.ts';
 import { actionsOf, play, secondOf } from '../../stories/play.ts';
-import { NO_LAST_COPY_WAIT } from '../../world/fleet.ts';
 
 const { T0, POLICY } = w;
 const ACTING = { ...POLICY, failover: 'act', standby: true } as const;
@@ -43,7 +42,7 @@ describe('newcomers that work together after Auto Scaling has replaced all membe
 
 describe('a member that hangs just after another one has stopped gracefully', () => {
   it('is evicted: three members fill three slots', async () => {
-    const played = await play(3, NO_LAST_COPY_WAIT, [
+    const played = await play(3, { resyncMs: 2_000 }, [
       command('replace')(0, 3),
       afterAction('replace', FAULTS.hang(2, 10)),
     ]);

@@ -5,7 +5,6 @@
 
 import { describe, expect, it } from 'vitest';
 import { DETECTION_DELAY_MS } from '../../../../src/core/diagnosis/host-reports.ts';
-import { inFlightOf } from '../../../../src/core/model/evictions.ts';
 import type { PeerCheck } from '../../../../src/core/model/observed/probes.ts';
 import type { State } from '../../../../src/core/model/state.ts';
 import type { StepResult } from '../../../../src/core/step.ts';
@@ -47,7 +46,7 @@ const renamed = (uuid: string, more: Partial<ProbeResponses> = {}): ProbeRespons
 describe('a member that responds every other second', () => {
   const fickle = (s: number): w.Scene => withVictim(s % 2 === 0 ? w.hung : OK);
 
-  it('is registered again when it was about to be evicted, and delays other evictions only by the last-copy wait', () => {
+  it('is registered again when it was about to be evicted, and delays the remedy of another only by the last-copy wait', () => {
     const scene = (sights: Readonly<Record<number, ProbeResponses>>): w.Scene => ({
       sights: Object.fromEntries(ALL.map((n) => [n, sights[n] ?? w.works(...ALL)])),
     });
@@ -58,14 +57,14 @@ describe('a member that responds every other second', () => {
       scene({ 3: s % 2 === 0 ? w.hung : w.works(...ALL), ...(s > 60 ? { 5: w.zombie } : {}) });
     const back = until(begun.state, [40, 60], shown)!;
     expect(w.actionKindsOf(back.plan)).toEqual(['register']);
-    const evictions = [0, 60_000].map((lastCopyWaitMs) => {
+    const remedies = [0, 60_000].map((lastCopyWaitMs) => {
       const other = until({ ...back.state, aside: [] }, [back.s + 1, 180], shown, { ...POLICY, lastCopyWaitMs });
-      return [inFlightOf(other!.state)?.instanceId, other!.s];
+      return [w.actionKindsOf(other!.plan), other!.state.quarantines?.map(({ instanceId }) => instanceId), other!.s];
     });
-    // Member 5 fails from second 61, and wrong responses have a tolerance of 5 s.
-    expect(evictions).toEqual([
-      ['i-5', 66],
-      ['i-5', 121],
+    // Member 5 fails from second 61, and wrong responses have a tolerance of 5 s. Member 3 has recovered in second 121.
+    expect(remedies).toEqual([
+      [['quarantine', 'deregister'], ['i-5'], 66],
+      [['quarantine', 'deregister'], ['i-5'], 122],
     ]);
   });
 

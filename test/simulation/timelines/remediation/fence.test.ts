@@ -12,7 +12,6 @@ import { reporting } from '../../stories/reporting.ts';
 import { story } from '../../stories/story.ts';
 import { drive, failuresOf, type Played } from '../../world/drive.ts';
 import { at, type Trouble } from '../../world/faults.ts';
-import { NO_LAST_COPY_WAIT } from '../../world/fleet.ts';
 
 const { T0 } = w;
 const { hang, 'host-gone': hostGone } = FAULTS;
@@ -115,7 +114,7 @@ describe('the fence by peers', () => {
   });
 
   it('is not begun for a master that another member would go on following', async () => {
-    const played = await play(0.25, { ...NO_LAST_COPY_WAIT, nodes: 5 }, [hostGone(1), hang(5, 5)]);
+    const played = await play(0.25, { nodes: 5, backupCount: 2 }, [hostGone(1), hang(5, 5)]);
     expect(actionsOf(played, 'kill', 'fence')).toEqual(['kill i-1']);
     expect(inFlightOf(played.state!)?.rungs.at(-1)?.detail).toContain('10.0.0.5 would go on following it');
   });

@@ -7,13 +7,17 @@ import { actionsOf, lastBlocksOf, play, secondOf } from '../../stories/play.ts';
 import { reporting } from '../../stories/reporting.ts';
 import type { Script } from '../../world/drive.ts';
 import { at } from '../../world/faults.ts';
-import { NO_LAST_COPY_WAIT } from '../../world/fleet.ts';
 
 const { hang, 'host-gone': hostGone } = FAULTS;
 const zombie = processFault({ kind: 'zombie', goodIn10: 0 });
 
 /** The time from a hang to its kill when nothing holds the kill back: the tolerance, a calm tick and the final check. */
 const PROMPT_S = (POLICY.silenceToleranceMs + POLICY.tickEveryMs) / 1_000 + 2;
+
+/** With two backups, two members hold no last copy. */
+const FIVE = { nodes: 5, backupCount: 2 } as const;
+/** Nor do any number of members in two of the three zones. */
+const BY_ZONE = { backupCount: 2, placesByZone: true } as const;
 
 /** Only the probers can find a member unhealthy: neither its peers nor the load balancer confirm it. */
 const UNCONFIRMED: Partial<Script> = {
@@ -47,25 +51,17 @@ describe('a member that fails just after another one was killed', () => {
     ['hangs', hang],
     ['closes its connections, and so cannot hand over its data (I4)', zombie],
   ])('is evicted as fast as the first one when it %s', async (_, fault) => {
-    const played = await play(0.6, { ...NO_LAST_COPY_WAIT, nodes: 5 }, [fault(2), afterAction('kill', fault(4, 3))]);
+    const played = await play(0.6, FIVE, [fault(2), afterAction('kill', fault(4, 3))]);
     expect(secondOf(played, 'kill i-4')! - secondOf(played, 'kill i-2')!).toBeLessThan(3 + PROMPT_S);
   });
 
   it('is evicted after its tolerance, even if only the probers find it unhealthy', async () => {
-    const played = await play(0.9, { ...NO_LAST_COPY_WAIT, nodes: 5, ...UNCONFIRMED }, [
-      hang(2),
-      afterAction('kill', hang(4, 3)),
-    ]);
+    const played = await play(0.9, { ...FIVE, ...UNCONFIRMED }, [hang(2), afterAction('kill', hang(4, 3))]);
     expect(secondOf(played, 'kill i-4')! - secondOf(played, 'kill i-2')!).toBeLessThan(20);
   });
 
   it('is left alone when it is the fourth in a row: kills do not fix that (I9)', async () => {
-    const played = await play(1.1, { ...NO_LAST_COPY_WAIT, nodes: 9 }, [
-      hang(2),
-      hang(4, 15),
-      hang(5, 30),
-      hang(6, 45),
-    ]);
+    const played = await play(1.1, { ...BY_ZONE, nodes: 9 }, [hang(2), hang(4, 15), hang(5, 30), hang(6, 45)]);
     expect(actionsOf(played, 'kill')).toEqual(['kill i-2', 'kill i-4', 'kill i-5']);
     expect(lastBlocksOf(played)).toContain('I9 i-6');
   });
@@ -90,28 +86,22 @@ describe('members that fail at the same time', () => {
     ['hang', hang],
     ['lose their hosts', hostGone],
   ])('are evicted one tick after the other when they %s', async (_, fault) => {
-    const played = await play(0.4, { ...NO_LAST_COPY_WAIT, nodes: 5 }, [fault(2), fault(4)]);
+    const played = await play(0.4, FIVE, [fault(2), fault(4)]);
     expect(secondOf(played, 'kill i-4')! - secondOf(played, 'kill i-2')!).toBeLessThan(2);
   });
 
   it('never cost the remaining members their quorum (I3)', async () => {
-    const played = await play(0.6, { ...NO_LAST_COPY_WAIT, nodes: 5, failover: 'tell' }, [hang(2), hang(3), hang(4)]);
+    const played = await play(0.6, { ...FIVE, failover: 'tell' }, [hang(2), hang(3), hang(4)]);
     expect(actionsOf(played, 'kill')).toEqual([]);
   });
 
   it('wait for each other when only the probers find the second one unhealthy', async () => {
-    const played = await play(0.5, { ...NO_LAST_COPY_WAIT, nodes: 5, ...UNCONFIRMED }, [hang(2), hang(4)]);
+    const played = await play(0.5, { ...FIVE, ...UNCONFIRMED }, [hang(2), hang(4)]);
     expect(actionsOf(played, 'kill', 'replace').slice(0, 3)).toEqual(['kill i-2', 'replace i-2', 'kill i-4']);
   });
 
   it('count as one incident against the budget, and later ones do not (I9)', async () => {
-    const played = await play(0.8, { ...NO_LAST_COPY_WAIT, nodes: 11 }, [
-      hang(2),
-      hang(4),
-      hang(5),
-      hang(6, 30),
-      hang(7, 31),
-    ]);
-    expect(actionsOf(played, 'kill')).toEqual(['kill i-2', 'kill i-4', 'kill i-5', 'kill i-6', 'kill i-7']);
+    const played = await play(0.8, { ...BY_ZONE, nodes: 11 }, [hang(2), hang(4), hang(5), hang(8, 30), hang(7, 31)]);
+    expect(actionsOf(played, 'kill')).toEqual(['kill i-2', 'kill i-4', 'kill i-5', 'kill i-8', 'kill i-7']);
   });
 });

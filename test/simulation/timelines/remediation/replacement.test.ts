@@ -15,7 +15,6 @@ import { at, type Trouble } from '../../world/faults.ts';
 
 const { T0, POLICY } = w;
 const { hang } = FAULTS;
-const DATA_FIRST = { ...POLICY, prefer: 'data' } as const;
 
 const impairments = [{ kind: 'scheduledEvent', code: 'instance-retirement', atMs: T0 + 3_600_000 }] as const;
 const REPLACE = command('replace')(0, 3);
@@ -106,13 +105,10 @@ describe('a member that is replaced gracefully', () => {
     expect(secondOf(played, 'stop')).toBeGreaterThan(80);
   });
 
-  it.each([
-    ['is stopped after the deadline when mitigation', 'mitigation', ['stop i-3']],
-    ['stays without a deadline when data', 'data', []],
-  ] as const)('waits for members that cannot report on backups, and %s is preferred', async (_, prefer, stops) => {
-    const played = await play(1.2, { reportsBackups: false, policy: { prefer } }, [REPLACE]);
-    expect(actionsOf(played, 'stop')).toEqual(stops);
-    expect(secondOf(played, 'stop') ?? Infinity).toBeGreaterThan(20 + POLICY.safetyDeadlineMs / 1_000);
+  it('waits for members that cannot report on backups, and is stopped after the deadline', async () => {
+    const played = await play(1.2, { reportsBackups: false }, [REPLACE]);
+    expect(actionsOf(played, 'stop')).toEqual(['stop i-3']);
+    expect(secondOf(played, 'stop')).toBeGreaterThan(20 + POLICY.safetyDeadlineMs / 1_000);
   });
 
   it('is waited for when the inventory leaves it out for a moment', async () => {
@@ -183,10 +179,18 @@ describe('after a loss (I4)', () => {
       ),
       inventory: { desired: 5 },
     });
-  /** The second of the kill, given that backups are in sync from `safeS`. */
-  const killedS = (safeS: number, { policy = POLICY, sick = w.zombie, safe = SAFE } = {}) => {
-    const scenes = [1, 2, safeS].map((s) => ({ fromMs: T0 + s * 1_000, scene: scene(safeS, sick, safe)(s) }));
-    const steps = w.play(scenes, T0 + 40_000, { state: established, policy });
+  /**
+   * The second of the kill, given that backups are in sync from `safeS`. Unless the fourth may return with a last copy,
+   * its host fails too.
+   */
+  const killedS = (safeS: number, { sick = w.zombie, safe = SAFE, mayReturn = false } = {}) => {
+    const sceneAt = (s: number): w.Scene => {
+      const shown = scene(safeS, sick, safe)(s);
+      const failed = w.instance(4, { impairments: [{ kind: 'systemStatus', code: 'impaired', atMs: null }] });
+      return s < 2 || mayReturn ? shown : { ...shown, instances: shown.instances!.with(3, failed) };
+    };
+    const scenes = [1, 2, safeS].map((s) => ({ fromMs: T0 + s * 1_000, scene: sceneAt(s) }));
+    const steps = w.play(scenes, T0 + 40_000, { state: established });
     const killing = steps.find(({ plan }) => w.actionKindsOf(plan).includes('kill'));
     return killing && (killing.nowMs - T0) / 1_000;
   };
@@ -200,14 +204,16 @@ describe('after a loss (I4)', () => {
     expect(killedS(3, { safe: { answer: 'ok', value: true, tookMs: 15_000 } })).toBe(18);
   });
 
-  it('goes on after the deadline when mitigation is preferred, and never when data is', () => {
+  it('goes on after the deadline', () => {
     expect(killedS(999)).toBe(32);
-    expect(killedS(999, { policy: DATA_FIRST })).toBeUndefined();
   });
 
-  it('does not wait for a member that cannot hand over its data, unless data is preferred', () => {
+  it('does not go on for a member that may return with a last copy (I13)', () => {
+    expect(killedS(999, { mayReturn: true })).toBeUndefined();
+    expect(killedS(18, { sick: w.hung, mayReturn: true })).toBeUndefined();
+  });
+
+  it('does not wait for a member that cannot hand over its data', () => {
     expect(killedS(18, { sick: w.hung })).toBe(12);
-    // No backups are made while a member hangs, whatever the others report.
-    expect(killedS(18, { sick: w.hung, policy: DATA_FIRST })).toBeUndefined();
   });
 });

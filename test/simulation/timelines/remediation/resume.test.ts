@@ -39,7 +39,7 @@ describe('an eviction that was committed and perhaps not begun', () => {
   it('checks every safety rule again', () => {
     const scene: w.Scene = { sights: { 1: w.works(1, 2, 3), 2: w.hung, 3: w.hung } };
     const { plan, state } = next(committed(), T0 + 13_000, scene);
-    expect(plan).toMatchObject({ kind: 'hold', holds: [{ rail: 'I2' }, { rail: 'I3' }] });
+    expect(plan).toMatchObject({ kind: 'hold', holds: [{ rail: 'I2' }, { rail: 'I3' }, { rail: 'I13' }] });
     expect(inFlightOf(state)).not.toBeNull();
   });
 

@@ -1,11 +1,10 @@
 /** Stories of the last-copy rule (I13). test/unit/core/safety/last-copy.test.ts tests when it spares a member. */
 import { describe, expect, it } from 'vitest';
 import type { Instance } from '../../../../src/core/model/observed/inventory.ts';
-import { afterAction, command, FAULTS, once } from '../../stories/faults.ts';
+import { afterAction, command, FAULTS, once, processFault } from '../../stories/faults.ts';
 import { actionsOf, lastBlocksOf, play, secondOf } from '../../stories/play.ts';
 import type { Script } from '../../world/drive.ts';
 import { at, type Trouble } from '../../world/faults.ts';
-import { NO_LAST_COPY_WAIT } from '../../world/fleet.ts';
 import { runningAs, severed } from './support.ts';
 
 const { hang, stall } = FAULTS;
@@ -15,10 +14,10 @@ const FIVE = { nodes: 5, failover: 'tell' } as const;
 const UNCONFIRMED = { reportsBackups: false, failover: 'tell' } as const;
 
 describe('a stalled member that may hold the last copy', () => {
-  it('is spared while another member hangs, and after that one is killed', async () => {
+  it('is quarantined with another member that hangs, when their wait ends', async () => {
     const played = await play(1.5, FIVE, [hang(2), stall(3)]);
-    expect(actionsOf(played, 'kill')).toEqual(['kill i-2']);
-    expect(lastBlocksOf(played)).toEqual(['I13 i-3']);
+    expect(actionsOf(played, 'kill', 'quarantine').toSorted()).toEqual(['quarantine i-2', 'quarantine i-3']);
+    expect(secondOf(played, 'quarantine')).toBeGreaterThanOrEqual(60);
   });
 
   it('is evicted when its host reports that it is out of memory', async () => {
@@ -64,7 +63,8 @@ describe('an eviction whose kill failed', () => {
   const troubles = [killFails, stall(3), afterAction('kill', hang(2))];
 
   it('is blocked when another member fails meanwhile, and does not delay that eviction', async () => {
-    const played = await play(1, { ...FIVE, ...NO_LAST_COPY_WAIT }, troubles);
+    const outOfMemory = processFault({ kind: 'zombie', goodIn10: 0, isExhausted: true });
+    const played = await play(0.9, FIVE, [killFails, stall(3), afterAction('kill', outOfMemory(2))]);
     expect(actionsOf(played, 'kill', 'fence', 'replace')).toEqual(['kill i-3', 'kill i-2', 'replace i-2']);
     expect(lastBlocksOf(played)).toEqual(['I13 i-3']);
   });

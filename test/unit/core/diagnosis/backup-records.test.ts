@@ -27,11 +27,10 @@ it('backups are in sync again only once the members have confirmed the re-replic
 });
 
 it.each([
-  ['mitigation', 29, false],
-  ['mitigation', 30, true],
-  ['data', 30, false],
-] as const)('with `prefer: %s`, the wait for new backups is over after %i s: %s', (prefer, afterS, isOver) => {
-  expect(isBackupWaitOver({ ...w.POLICY, prefer }, activeGroupState(RESYNCING), T0, T0 + 1_000 * afterS)).toBe(isOver);
+  [29, false],
+  [30, true],
+])('the wait for new backups is over after %i s: %s', (afterS, isOver) => {
+  expect(isBackupWaitOver(w.POLICY, activeGroupState(RESYNCING), T0, T0 + 1_000 * afterS)).toBe(isOver);
 });
 
 it.each([

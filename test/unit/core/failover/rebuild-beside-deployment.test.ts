@@ -1,11 +1,12 @@
 /** A rebuild in a group that somebody else is changing. */
 import { expect, it } from 'vitest';
+import { withFacts } from '../../../../src/core/derived/assess.ts';
 import { planRebuild } from '../../../../src/core/failover/rebuild.ts';
 import { blocksOf } from '../../../../src/core/model/actions.ts';
 import type { Inventory } from '../../../../src/core/model/observed/inventory.ts';
 import { toForwardPhase } from '../../../../src/core/model/stored/failover.ts';
 import { tickOf } from '../../../../src/core/plan.ts';
-import { all, observed, state } from '../../../support/core/changes.ts';
+import { all, counted, observed, state } from '../../../support/core/changes.ts';
 import { failoverTo } from '../../../support/core/failover.ts';
 import * as w from '../../../support/core/observations.ts';
 import { decide } from '../../../support/core/timeline.ts';
@@ -20,10 +21,13 @@ const inventory = {
   ),
 } as const;
 
-const planAfter = (waitedMs: number) => {
+const planAfter = (waitedMs: number, copies = 3) => {
   const phaseSinceMs = situation.observation.nowMs - waitedMs;
   const failover = toForwardPhase(failoverTo({ path: 'rebuild', to: 'blue', phaseSinceMs }), 'replace');
-  return planRebuild(tickOf(all(observed({ inventory }), state({ failover }))(situation)), failover).plan;
+  return planRebuild(
+    tickOf(withFacts(all(counted(copies), observed({ inventory }), state({ failover }))(situation))),
+    failover,
+  ).plan;
 };
 
 it('a rebuild waits for an instance refresh until the launch deadline, and then replaces the failed members', () => {
@@ -32,6 +36,10 @@ it('a rebuild waits for an instance refresh until the launch deadline, and then 
   expect(w.actionKindsOf(waiting)).toEqual([]);
   expect(blocksOf(waiting)).toMatchObject([{ rail: 'I5', reason: expect.stringContaining('r-1') }]);
   expect(w.actionKindsOf(planAfter(w.POLICY.launchDeadlineMs))).toEqual(['kill', 'replace', 'kill', 'replace']);
+});
+
+it('a rebuild replaces no failed member that may hold a last copy', () => {
+  expect(w.actionKindsOf(planAfter(w.POLICY.launchDeadlineMs, 2))).toEqual([]);
 });
 
 const SUSPENDED = ['HealthCheck', 'ReplaceUnhealthy', 'AZRebalance'];

@@ -40,7 +40,6 @@ const JOB = { what: 'courier', job: 1 } as const;
 const COUNTS = { passes: 0, moved: 500, expired: 0, unreachable: 0, conflicts: 0 };
 const COPYING: ReplicationReport = { ...COUNTS, job: 1, beat: 9, phase: 'copying', lagMs: null, detail: '' };
 const CAUGHT_UP = { phase: 'level', passes: 2, lagMs: 0 } as const;
-const DATA = { prefer: 'data' } as const;
 const ORDERED = { begunBy: 'order' } as const;
 
 const advanced = (agoMs: number) => ({
@@ -77,7 +76,7 @@ const planIn = (phase: ForwardPhase, given: Case) => planStandbyFailover(...setU
 
 describe('after a loss of quorum', () => {
   const unread = { ...CAUGHT_UP, unreachable: 7 };
-  const stalled = { policy: DATA, waitedMs: COPY_MS, failover: advanced(COPY_MS) };
+  const stalled = { waitedMs: COPY_MS, failover: advanced(COPY_MS) };
   const notAsked = { changed: [], courier: null };
   const noNewMember: Change = (each) => ({
     ...observed({ move: { ...each.observation.move!, other: null } })(each),
@@ -89,16 +88,14 @@ describe('after a loss of quorum', () => {
     ['copy', 'no old member is left', 'verify', { old: ALL_HUNG }],
     ['copy', 'the worker stays silent', 'verify', { failover: silent(LEVEL_MS) }],
     ['copy', 'the copy advances at the deadline', 'verify', { waitedMs: COPY_MS }],
-    ['copy', 'it does so with `prefer: data`', 'level', { waitedMs: COPY_MS, policy: DATA }],
-    ['copy', 'it has stalled with `prefer: data`', 'verify', stalled],
+    ['copy', 'it has stalled', 'verify', stalled],
     ['level', 'replication is behind', 'level', {}],
     ['level', 'no old member is left', 'verify', { old: ALL_HUNG }],
     ['level', 'the worker stays silent', 'verify', { failover: silent(LEVEL_MS) }],
     ['level', 'replication is behind at the deadline', 'verify', { waitedMs: LEVEL_MS }],
-    ['level', 'it is behind after a full pass, with `prefer: data`', 'level', { ...stalled, report: { passes: 1 } }],
     ['level', 'replication has caught up', 'verify', { report: CAUGHT_UP }],
     ['level', 'partitions are unread while the old group serves', 'level', { report: unread }],
-    ['level', 'they are unread at the deadline', 'verify', { report: unread, waitedMs: LEVEL_MS, policy: DATA }],
+    ['level', 'they are unread at the deadline', 'verify', { report: unread, waitedMs: LEVEL_MS }],
     ['level', 'they are unread while requests wait', 'verify', { report: unread, old: BLOCKED }],
     ['level', 'they are unread in a commanded failover', 'verify', { report: unread, failover: ORDERED }],
     ['restore', 'the restore advances', 'restore', { waitedMs: LEVEL_MS }],
@@ -113,12 +110,6 @@ describe('after a loss of quorum', () => {
       { waitedMs: 15_000, failover: advanced(15_000), report: { phase: 'failed' } },
     ],
     ['restore', 'it has stalled', 'verify', { waitedMs: LEVEL_MS, failover: advanced(LEVEL_MS) }],
-    [
-      'restore',
-      'it has stalled with `prefer: data`',
-      'restore',
-      { waitedMs: LEVEL_MS, failover: advanced(LEVEL_MS), policy: DATA },
-    ],
     ['restore', 'it advances at the copy deadline', 'verify', { waitedMs: COPY_MS }],
     ['restore', 'the worker stays silent', 'verify', { failover: silent(30_000) }],
     ['verify', 'an old member has become readable', 'copy', { failover: notAsked, report: { job: 0 } }],
@@ -140,8 +131,7 @@ describe('after a loss of quorum', () => {
       'verify',
       { failover: { courier: { beat: 9, heardAtMs: NOW_MS - 20_000 } } },
     ],
-    ['verify', 'replication is behind with `prefer: data`', 'verify', { answers: true, policy: DATA }],
-    ['verify', 'it is, but no old member is left', 'switch', { answers: true, policy: DATA, old: ALL_HUNG }],
+    ['verify', 'replication is behind, but no old member is left', 'switch', { answers: true, old: ALL_HUNG }],
     ['verify', 'replication is behind while requests wait', 'switch', { answers: true, old: BLOCKED }],
     [
       'verify',
@@ -151,7 +141,7 @@ describe('after a loss of quorum', () => {
     ],
     ['verify', 'the first copy is incomplete while the old group serves', 'undo', { answers: true }],
     ['verify', 'replication is behind after a full pass', 'switch', { answers: true, report: { passes: 1 } }],
-    ['verify', 'it has caught up with `prefer: data`', 'switch', { answers: true, policy: DATA, report: CAUGHT_UP }],
+    ['verify', 'replication has caught up', 'switch', { answers: true, report: CAUGHT_UP }],
   ])('in the phase %s, when %s, the next phase is %s', (phase, _, next, given) => {
     const restoring = {
       old: ALL_HUNG,
@@ -184,7 +174,6 @@ describe('a silent replication worker is given up', () => {
   it.each<[string, boolean, Case]>([
     ['requests wait, and it has been silent for 30 s', true, blocked],
     ['an operator commanded the failover', false, { ...blocked, failover: { ...silent(30_000), ...ORDERED } }],
-    ['the fleet prefers data', false, { ...blocked, policy: DATA }],
     ['it was never requested again', false, { ...blocked, failover: silent(30_000, 0, NOW_MS - 30_000) }],
     ['its second request is 10 s old', true, { ...blocked, failover: silent(30_000, 1, NOW_MS - 10_000) }],
     ['AWS refused its second request', false, { ...blocked, failover: silent(30_000, 1, 0) }],
@@ -234,9 +223,9 @@ describe('before replication catches up, a failover kills', () => {
     ['none within their tolerance, but waits for it', 0, 'isolate', { old: tolerated }],
     ['none and does not wait if no healthy member is left', 0, 'level', { old: tolerated, change: core() }],
     [
-      'a dropped member while a survivor misses probes',
-      1,
-      'isolate',
+      'no dropped member that may hold a last copy, even while a survivor misses probes',
+      0,
+      'level',
       { old: dropped, change: all(running, memory(1, { worksSinceMs: NOW_MS })) },
     ],
     ['no dropped member while the survivors are stable', 0, 'level', { old: dropped, change: running }],
@@ -277,7 +266,6 @@ it('the old group is not given up while some partitions of its last member answe
 it.each<[string, boolean, Case]>([
   ['after a loss of quorum', false, {}],
   ['if an operator forces it', true, { failover: { isForced: true } }],
-  ['even then not with `prefer: data`', false, { policy: DATA, failover: { isForced: true } }],
   ['nor in a cluster with quorum', false, { failover: { ...ORDERED, isForced: true } }],
 ])('hung members are killed while the standby is still launching %s: %s', (_, areKilled, given) => {
   const other = { inventory: { ok: true, value: w.inventoryOf([]) }, rounds: [] } as const;

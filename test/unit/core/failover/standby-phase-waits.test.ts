@@ -3,10 +3,9 @@ import { describe, expect, it } from 'vitest';
 import { withFacts } from '../../../../src/core/derived/assess.ts';
 import { planStandbyFailover } from '../../../../src/core/failover/phases.ts';
 import type { Assessment } from '../../../../src/core/model/actions.ts';
-import type { ReplicationReport } from '../../../../src/core/model/observed/failover.ts';
 import { type Failover, type ForwardPhase, toForwardPhase } from '../../../../src/core/model/stored/failover.ts';
 import { tickOf } from '../../../../src/core/plan.ts';
-import { type Change, node, observed } from '../../../support/core/changes.ts';
+import { node } from '../../../support/core/changes.ts';
 import { failoverTo } from '../../../support/core/failover.ts';
 import * as w from '../../../support/core/observations.ts';
 import { decide } from '../../../support/core/timeline.ts';
@@ -55,26 +54,6 @@ describe('before replication catches up, a failover', () => {
   it('does not wait out the tolerance of a member that has crashed', () => {
     expect(phaseAfter(situationWith('down'), isolating)).toBe('level');
   });
-});
-
-it('with `prefer: data`, a first copy is given up only after the copy deadline without progress', () => {
-  const policy = { ...POLICY, prefer: 'data', confirmMs: 1e12 } as const;
-  const { situation } = decide({ nodes: { 2: { 1: 'down' }, 3: { 1: 'down' } }, policy, untilS: 20 });
-  const { nowMs } = situation.observation;
-  const counts = { passes: 0, moved: 500, expired: 0, unreachable: 0, conflicts: 0 };
-  const report: ReplicationReport = { ...counts, job: 1, beat: 9, phase: 'copying', lagMs: null, detail: '' };
-  const routing = { ok: true, value: { side: 'blue', preview: null } } as const;
-  const copying: Change = observed({
-    move: { other: null, routing, previews: [], courier: { ok: true, value: report } },
-  });
-  const phaseWithoutProgressFor = (ms: number) => {
-    const courier = { beat: 9, heardAtMs: nowMs, advance: { done: 500, atMs: nowMs - ms, setbacks: 0 } };
-    const changed = [{ what: 'courier', job: 1 }] as const;
-    return phaseAfter(copying(situation), failoverIn('level', { phaseSinceMs: nowMs - 1_000_000, courier, changed }));
-  };
-
-  expect(phaseWithoutProgressFor(policy.copyDeadlineMs - 1_000)).toBe('level');
-  expect(phaseWithoutProgressFor(policy.copyDeadlineMs)).toBe('verify');
 });
 
 it('the traffic switch ends the commands about old instances that are in progress, and keeps the result of the others', () => {

@@ -10,8 +10,7 @@ import { judged } from '../../../support/members/evaluated.ts';
 
 const { T0 } = w;
 const FIVE = [1, 2, 3, 4, 5];
-/** These tests are about members that are not waited for as a last copy. */
-const POLICY = { ...w.EVICTIONS_ONLY, lastCopyWaitMs: 0 };
+const POLICY = w.EVICTIONS_ONLY;
 
 /** Five members that all stay listed. Member 1 is the master. */
 const sceneOf = (faults: Readonly<Record<number, ProbeResponses>>): w.Scene => {
@@ -22,7 +21,11 @@ const sceneOf = (faults: Readonly<Record<number, ProbeResponses>>): w.Scene => {
   );
   return { sights, more: { rounds: ['probe-a', 'probe-b'].map((name) => ({ ...w.round(name, sights), crossings })) } };
 };
-const HEALTHY = w.play([{ fromMs: T0 - 20_000, scene: sceneOf({}) }], T0, { policy: POLICY }).at(-1)!.state;
+/** Three copies were counted, so two members hold no last copy. */
+const HEALTHY = w.withCopies(
+  w.play([{ fromMs: T0 - 20_000, scene: sceneOf({}) }], T0, { policy: POLICY }).at(-1)!.state,
+  3,
+);
 
 /** The assessment when the tolerance of the faults has just ended, and nothing has been evicted yet. */
 const assessmentOf = (faults: Readonly<Record<number, ProbeResponses>>): Assessment => {

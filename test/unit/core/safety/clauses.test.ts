@@ -14,13 +14,15 @@ import { activeGroupState } from '../../../../src/core/model/state.ts';
 import type { EvictionStep } from '../../../../src/core/model/stored/eviction.ts';
 import type { FailureDebt, Streak } from '../../../../src/core/model/stored/group.ts';
 import type { HostReport } from '../../../../src/core/model/stored/host-record.ts';
+import { tickOf } from '../../../../src/core/plan.ts';
+import { lastCopyHolders } from '../../../../src/core/remediation/triggers/last-copy-holders.ts';
 import { blocksDestruction } from '../../../../src/core/safety/gate.ts';
 import { lastCopyRisk } from '../../../../src/core/safety/last-copy.ts';
 import { blocksFor } from '../../../../src/core/safety/permit.ts';
 import { symptomOf, withRemedy } from '../../../../src/core/safety/remedy.ts';
 import { blocksDuringRestart } from '../../../../src/core/safety/restart-grace.ts';
 import { blocksUntilRechecked } from '../../../../src/core/safety/silent-member.ts';
-import { blocksDroppedMember } from '../../../../src/core/safety/stale-member.ts';
+import { blocksStoppingMember } from '../../../../src/core/safety/stale-member.ts';
 import {
   all,
   type Change,
@@ -33,6 +35,7 @@ import {
   state,
   thirdInstance,
 } from '../../../support/core/changes.ts';
+import { failoverTo } from '../../../support/core/failover.ts';
 import { addressOf, result, T0, withActiveGroup } from '../../../support/core/observations.ts';
 import { decide, PARTLY_STALLED, STALLED, type Timeline } from '../../../support/core/timeline.ts';
 
@@ -262,25 +265,23 @@ describe('a dropped member whose service is stopping is spared', () => {
     ['its instance is stopped', false, thirdInstance({ ec2State: 'stopped' })],
   ])('when %s: %s', (_, isSpared, change) => {
     const situation = change(stopping);
-    expect(ask(blocksDroppedMember, situation, third(situation)).length > 0).toBe(isSpared);
+    expect(ask(blocksStoppingMember, situation, third(situation)).length > 0).toBe(isSpared);
   });
 
   it('but not one that was dropped alone from a cluster that cannot report on backups', () => {
     const alone = assessmentAfter({ 3: { 1: 'hung', 10: 'dropped' } }, { backups: () => null });
-    expect(ask(blocksDroppedMember, alone, third(alone))).toEqual([]);
+    expect(ask(blocksStoppingMember, alone, third(alone))).toEqual([]);
+    expect(blocksDestruction(alone, 'i-3')).toEqual([]);
   });
 });
 
-describe('a failover may kill a dropped member that no longer accepts connections', () => {
+describe('a failover quarantines at once a dropped member that no longer accepts connections', () => {
   const report = { askedAtMs: NOW_MS, service: 'running', startedAtMs: T0 - 999_000 };
   const reported = (change: Partial<HostReport>): Change => host({ report: { ...report, ...change } });
-  const policy =
-    (change: Partial<Assessment['policy']>): Change =>
-    (each) => ({ ...each, policy: { ...each.policy, ...change } });
   const unreachable = all(
     host({ report }, { port: 'unreachable', mayRestart: true, changedAtMs: NOW_MS }),
     memory(1, { worksSinceMs: NOW_MS }),
-    policy({ sessions: true, prefer: 'mitigation' }),
+    state({ failover: failoverTo() }),
   )(assessmentAfter({ 3: { 1: 'hung', 10: 'dropped' } }));
   const [streak] = Object.values(activeGroupState(unreachable.state).nodes['i-3']!.streaks);
   const streaks = { 'probe-a': { ...streak!, reached: false } };
@@ -291,21 +292,19 @@ describe('a failover may kill a dropped member that no longer accepts connection
     ['a gap between ticks has restarted all timers', false, memory(3, { failingSinceMs: NOW_MS })],
     ['one prober cannot reach a survivor', false, memory(1, { worksSinceMs: 0, streaks })],
     ['no prober has connected to it since it failed', false, memory(3, { streaks })],
-    ['no sessions are copied', false, policy({ sessions: false })],
     ['the report is older, as in a reboot', false, reported({ askedAtMs: NOW_MS - 1 })],
     ['the process is new', false, reported({ startedAtMs: NOW_MS })],
     ['the age of the process is unknown', false, reported({ startedAtMs: null })],
     ['the service is stopping', false, reported({ isStopping: true })],
     ['its port is closed', false, host({}, { port: 'closed' })],
-  ])('when %s: %s', (_, isPermitted, change) => {
-    const kill = { kind: 'kill', purpose: 'failover', instanceId: 'i-3' } as const;
-    const rules = blocksFor(withFacts(change(unreachable)), kill).map(({ rail }) => rail);
-    expect(rules[0]).toBe(isPermitted ? undefined : 'I15');
+  ])('when %s: %s', (_, isDue, change) => {
+    const due = lastCopyHolders(tickOf(withFacts(change(unreachable))));
+    expect(due.map(({ instanceId }) => instanceId)).toEqual(isDue ? ['i-3'] : []);
   });
 
-  it('but may not terminate its instance', () => {
-    const replace = { kind: 'replace', purpose: 'failover', instanceId: 'i-3' } as const;
-    expect(blocksFor(withFacts(unreachable), replace)).toMatchObject([{ rail: 'I15' }, { rail: 'I13' }]);
+  it.each(['kill', 'replace'] as const)('but may not %s it', (kind) => {
+    const act = { kind, purpose: 'failover', instanceId: 'i-3' } as const;
+    expect(blocksFor(withFacts(unreachable), act)).toMatchObject([{ rail: 'I15' }, { rail: 'I13' }]);
   });
 });
 

@@ -14,6 +14,7 @@ import {
   all,
   type Change,
   core,
+  counted,
   evicting,
   host,
   memory,
@@ -56,12 +57,6 @@ const stalled = assess({ 3: { 1: STALLED } });
 const hung = assess({ 3: { 1: 'hung' } });
 const dropped = assess({ 3: { 1: 'hung', 10: 'dropped' } });
 const peerRestarted = memory(2, { uuidSinceMs: T0 });
-const counted =
-  (copies: number): Change =>
-  (each) => {
-    const members = activeGroupState(each.state).backups!.members.map((one) => ({ ...one, group: one.address }));
-    return withBackups({ members, copies })(each);
-  };
 
 describe('the expected loss of an eviction', () => {
   const dismissed = memory(2, { isDismissed: true });
@@ -113,14 +108,16 @@ describe('the expected loss of an eviction', () => {
 
 describe('the eviction of a member that hangs outside the cluster waits', () => {
   const stopping = host({ report: { askedAtMs: NOW_MS, service: 'running', startedAtMs: 0, isStopping: true } });
-  const unsynced = withBackups({ members: [] });
+  const unsynced = withBackups({ members: [], covered: [] });
+  const resyncing = assess({ 3: { 1: 'hung', 10: 'dropped' } }, { backups: (s) => s < 1 });
   const { seats } = activeGroupState(dropped.state);
 
   it.each<[string, boolean, Change]>([
     ['nothing else is wrong', false, all()],
     ['a peer with quorum has yet to drop it', false, memory(1, { lastView: [1, 2, 3].map(addressOf) })],
-    ['a peer that dropped it has restarted', true, peerRestarted],
-
+    ['new backups are not confirmed yet', false, () => resyncing],
+    ['a peer that dropped it has restarted before that', true, () => peerRestarted(resyncing)],
+    ['that peer has restarted after new backups were confirmed', false, peerRestarted],
     ['its service is stopping', true, stopping],
     ['its service is stopping, but its grace period is over', false, all(stopping, observed({ nowMs: T0 + 900_000 }))],
     ['backups were never in sync', false, unsynced],
@@ -134,7 +131,7 @@ describe('the eviction of a member that hangs outside the cluster waits', () => 
   });
 });
 
-describe('a failover kills an unreachable dropped member to protect an unstable survivor', () => {
+describe('a failover kills no unreachable dropped member beside an unstable survivor', () => {
   const report = { askedAtMs: NOW_MS, service: 'running', startedAtMs: T0 - 999_000 };
   const base = all(
     host({ report }, { port: 'unreachable', mayRestart: true, changedAtMs: NOW_MS }),
@@ -143,10 +140,10 @@ describe('a failover kills an unreachable dropped member to protect an unstable 
   )(dropped);
 
   it.each<[string, string[], Change]>([
-    ['the fleet prefers mitigation', [], all()],
+    ['the fleet prefers mitigation', ['I15', 'I13'], all()],
     ['the fleet prefers data', ['I15', 'I13'], withPolicy({ prefer: 'data' })],
     ['the member responds', ['I13', 'I13'], node(3, { isResponsive: true })],
-  ])('when %s, unless blocked by %j', (_, rules, change) => {
+  ])('when %s, because of %j', (_, rules, change) => {
     const blocks = blocksFor(withFacts(change(base)), { kind: 'kill', purpose: 'failover', instanceId: 'i-3' });
     expect(blocks.map(({ rail }) => rail)).toEqual(rules);
   });
@@ -218,15 +215,9 @@ it('while the old group drains, only its members that still fail are rechecked',
   expect(withRechecksDue(healthy, planned.state).rechecksDue).toEqual(['i-3']);
 });
 
-it.each([
-  ['mitigation', []],
-  ['data', ['I4']],
-] as const)('with prefer: %s, a removal after 10 min of re-replication is blocked by %j', (prefer, rules) => {
-  const situation = all(
-    withPolicy({ prefer }),
-    withGroup({ resync: { sinceMs: T0 - 600_000, safeRounds: 0 } }),
-  )(healthy);
-  expect(blocksRemoval(withFacts(situation), 'i-3').map(({ rail }) => rail)).toEqual(rules);
+it('a removal is not blocked after 10 min of re-replication', () => {
+  const situation = withGroup({ resync: { sinceMs: T0 - 600_000, safeRounds: 0 } })(healthy);
+  expect(blocksRemoval(withFacts(situation), 'i-3')).toEqual([]);
 });
 
 describe('the remedy check', () => {

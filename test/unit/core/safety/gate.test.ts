@@ -3,6 +3,7 @@
  * an old group may be removed.
  */
 import { describe, expect, it } from 'vitest';
+import { withFacts } from '../../../../src/core/derived/assess.ts';
 import { holdingsOf } from '../../../../src/core/failover/holdings.ts';
 import { type Action, type Assessment, actionPlan, blocksOf } from '../../../../src/core/model/actions.ts';
 import type { ReplicationReport } from '../../../../src/core/model/observed/failover.ts';
@@ -11,6 +12,7 @@ import type { Eviction, Fence, GracefulReplacement } from '../../../../src/core/
 import { type Failover, toForwardPhase } from '../../../../src/core/model/stored/failover.ts';
 import { tickOf } from '../../../../src/core/plan.ts';
 import { withPermit } from '../../../../src/core/safety/permit.ts';
+import { counted } from '../../../support/core/changes.ts';
 import { failoverTo } from '../../../support/core/failover.ts';
 import { addressOf, idOf, T0 } from '../../../support/core/observations.ts';
 import { decide, STALLED, type Timeline } from '../../../support/core/timeline.ts';
@@ -125,12 +127,13 @@ describe('a plan against a member that may hold the last copy', () => {
   });
 });
 
-it('a plan destroys at most one responsive member, and any number of silent ones', () => {
+it('a plan destroys at most one responsive member, and any number of silent ones that hold no last copy', () => {
   const healthy = situationOf({ nodes: {}, untilS: 0 });
   const hung = situationOf({ nodes: { 2: { 1: 'hung' }, 3: { 1: 'hung' } }, untilS: 12 });
   expect(railsAgainst(healthy, [kill(3), replace(3, false)])).toEqual([]);
   expect(railsAgainst(healthy, [kill(2), kill(3)])).toContain('I13');
-  expect(railsAgainst(hung, [kill(2), kill(3)])).toEqual([]);
+  expect(railsAgainst(withFacts(counted(3)(hung)), [kill(2), kill(3)])).toEqual([]);
+  expect(railsAgainst(hung, [kill(2), kill(3)])).toEqual(['I13', 'I13']);
 });
 
 it('a spare that is not running is removed immediately; as a member it would have a grace period', () => {

@@ -66,11 +66,15 @@ describe('a stalled member', () => {
       { nodes: { 3: { 1: 'down', 3: 'healthy', 20: STALLED } }, backups: (s) => s < 1 },
       'while it was a member',
     ],
-  ])('is spared, without a deadline, when %s', (_, timeline, why) => {
-    const { kill, blocks, reasons } = decide({ ...timeline, untilS: 90 });
-    expect(kill).toBeNull();
+  ])('is never killed, and is quarantined after 60 s, when %s', (_, timeline, why) => {
+    const [stalledAtS] = Object.entries(timeline.nodes[3]!).find(([, look]) => look === STALLED)!;
+    const dueS = Number(stalledAtS) + 60;
+    const { blocks, reasons } = decide({ ...timeline, untilS: dueS - 1 });
     expect(blocks).toContain('I13 i-3');
     expect(reasons).toContain(why);
+    const { kill, acts } = decide({ ...timeline, untilS: 90 });
+    expect(kill).toBeNull();
+    expect(acts).toContain(`${dueS} quarantine i-3`);
   });
 
   it.each<[string, Omit<Timeline, 'untilS'>]>([

@@ -184,12 +184,11 @@ describe('safety rules', () => {
       sights: Object.fromEntries([1, 2, 3, 4, 5].map((n) => [n, n > 3 ? w.hung : w.works(1, 2, 3, 4, 5)])),
     };
     const healthy: w.Scene = {
-      sights: Object.fromEntries([1, 2, 3, 4, 5].map((n) => [n, w.works(1, 2, 3, 4, 5)])),
+      sights: Object.fromEntries([1, 2, 3, 4, 5].map((n) => [n, w.inSync(1, 2, 3, 4, 5)])),
     };
     const state = w.play([{ fromMs: T0 - 20_000, scene: healthy }], T0).at(-1)!.state;
     const steps = w.play([{ fromMs: T0 + 1_000, scene }], T0 + 12_000, {
-      state,
-      policy: { ...w.POLICY, lastCopyWaitMs: 0 },
+      state: w.withCopies(state, 3),
     });
     const targets = new Set(steps.flatMap(({ plan }) => (plan.kind === 'act' ? plan.acts.map(w.instanceOf) : [])));
     expect(targets.size).toBe(1);

@@ -72,7 +72,7 @@ it.each<[string, boolean, Change]>([
 it.each<[string, boolean, Change]>([
   ['a peer has restarted', true, peerRestarted],
   ['a peer has restarted, but it answers late', false, all(peerRestarted, node(3, { isResponsive: true }))],
-  ['a peer has restarted, but it is no longer listed', false, all(peerRestarted, memory(3, { listedSinceMs: null }))],
+  ['a peer has restarted, and it is no longer listed', true, all(peerRestarted, memory(3, { listedSinceMs: null }))],
   ['backups were never in sync', false, neverSynced],
   ['backups were never in sync, and a peer is failing', true, all(neverSynced, node(2, { suspicion: SUSPICION }))],
 ])('a silent member is waited for when %s: %s', (_, isAwaited, change) => {
@@ -82,7 +82,6 @@ it.each<[string, boolean, Change]>([
 
 it.each<[string, boolean, Assessment]>([
   ['stalled', false, stalled],
-  ['stalled, with `prefer: data`', true, { ...stalled, policy: { ...stalled.policy, prefer: 'data' } }],
   ['failing, and cut off from its peers', false, node(3, { suspicion: { ...SUSPICION, evidence: 'fault' } })(hung)],
   ['failing, but reached by its peers', true, node(3, { suspicion: { ...SUSPICION, evidence: 'fault' } })(stalled)],
 ])('the eviction of a member that is %s waits for backups to re-replicate: %s', (_, waits, situation) => {

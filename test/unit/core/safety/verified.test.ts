@@ -103,7 +103,6 @@ describe('through the load balancer', () => {
     ['the routing cannot be read', false, { routing: null }],
     ['the sessions are behind', false, BEHIND],
     ['the sessions are behind in a rescue', true, RESCUE],
-    ['the sessions are behind in a rescue that prefers data', false, { ...RESCUE, policy: { prefer: 'data' } }],
     ['no sessions are copied', true, { ...BEHIND, failover: { changed: [] } }],
     ['no old member can be read', true, { ...BEHIND, old: allAre({ 1: 'hung' }) }],
     ['some partitions of the old members can be read', false, { ...BEHIND, old: allAre({ 1: PARTLY_STALLED }) }],

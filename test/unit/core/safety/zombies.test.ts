@@ -36,12 +36,12 @@ describe('a silent member that its peers drop after 10 s', () => {
     [
       'another member was lost',
       { size: 5, nodes: { ...nodes, 2: { 9: 'down' } }, backups: (s) => s < 1 },
-      'i-2 has failed or left',
+      'it left the cluster while another member had failed',
     ],
     [
       'another member was dropped with it',
       { size: 5, nodes: { ...nodes, 2: { 1: 'hung', 10: 'down' } } },
-      'at the same time',
+      'it left the cluster while another member had failed',
     ],
     [
       'another member is missing, and backups are unknown',
@@ -97,7 +97,7 @@ describe('a silent member that its peers drop after 10 s', () => {
   it('is not killed when the others have no quorum', () => {
     const { kill, reasons } = decide({ nodes: { ...nodes, 2: nodes[3] }, untilS: 20 });
     expect(kill).toBeNull();
-    expect(reasons).toContain('no quorum');
+    expect(reasons).toContain('i-3 is silent and may hold the only copy');
   });
 
   it.each<[string, Partial<Timeline>]>([

@@ -15,7 +15,16 @@ import {
   protectionOf,
 } from '../../../../../src/core/remediation/reversible/protection.ts';
 import { blocksAnyAction } from '../../../../../src/core/safety/rules.ts';
-import { all, type Change, evicting, memory, node, observed, state } from '../../../../support/core/changes.ts';
+import {
+  all,
+  type Change,
+  counted,
+  evicting,
+  memory,
+  node,
+  observed,
+  state,
+} from '../../../../support/core/changes.ts';
 import { failoverTo } from '../../../../support/core/failover.ts';
 import { addressOf, instance, inventoryOf, T0, withActiveGroup } from '../../../../support/core/observations.ts';
 import { decide, STALLED, type Timeline } from '../../../../support/core/timeline.ts';
@@ -127,7 +136,17 @@ describe('health checks stay suspended for two hung members', () => {
     ['the traffic has moved to another group', false, trafficLeft],
     ['a failover is moving the traffic', true, all(trafficLeft, failingOver())],
   ])('when %s: %s', (_, expected, change) => {
-    expect(isSuspended(change(twoHung))).toBe(expected);
+    expect(isSuspended(change(counted(3)(twoHung)))).toBe(expected);
+  });
+
+  it.each<[string, Change]>([
+    ['one is terminating', leaving],
+    ['one was never healthy', neverHealthy],
+    ['Quorate is paused', paused],
+    ['nothing was evicted for 5 min', noProgress],
+    ['a failover has suspended the checks too', failingOver(...HEALTH_CHECK_PROCESSES)],
+  ])('that may hold a last copy, even when %s', (_, change) => {
+    expect(isSuspended(change(twoHung))).toBe(true);
   });
 });
 
