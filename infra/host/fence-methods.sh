@@ -3,33 +3,6 @@
 # Marks our routes, along with the metric. No routing daemon uses this number (iproute2, rt_protos).
 mark='proto 77 metric 1'
 
-own_namespace() { stat -Lc %i /proc/self/ns/net; }
-
-# Prints a process through which to enter a namespace, or nothing if the namespace is gone. A pid may have been reused.
-way_into() { # inode
-  inside=$(echo "$spaces" | sed -n "s/^$1 //p")
-  if [ "$(stat -Lc %i "/proc/$inside/ns/net" 2>/dev/null)" != "$1" ]; then
-    spaces=$(all_namespaces)
-    inside=$(echo "$spaces" | sed -n "s/^$1 //p")
-  fi
-  echo "$inside"
-}
-
-# Fails silently if the namespace, and so everything in it, is gone.
-in_namespace() { # inode, command
-  wanted=$1
-  shift
-  if [ "$wanted" = "$here" ]; then
-    "$@"
-  else
-    inside=$(way_into "$wanted")
-    [ -n "$inside" ] && nsenter --net="/proc/$inside/ns/net" -- "$@"
-  fi
-}
-
-here=$(own_namespace)
-spaces=$(all_namespaces)
-
 # ------------------------------------------------------------------------------------------------ block, unblock
 
 list_route() { in_namespace "$1" ip route show "$address/32" $mark 2>/dev/null; }

@@ -1,5 +1,5 @@
 # Blocks or unblocks peers of this host's member, and verifies the result. Run by the SSM agent as root on the majority's
-# hosts, after command-guard.sh and fence-methods.sh, when the victim's host does not execute commands.
+# hosts, after the scripts that fence-peer.yml lists, when the victim's host does not execute commands.
 #
 # Its own exit codes:
 #

@@ -83,5 +83,6 @@ mainSteps:
       timeoutSeconds: '60'
       runCommand:
         - ${file(infra/host/command-guard.sh)}
+        - ${file(infra/host/namespaces.sh)}
         - ${file(infra/host/fence-methods.sh)}
         - ${file(infra/host/fence-peer.sh)}
