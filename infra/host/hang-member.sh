@@ -27,10 +27,13 @@ check_parameters() {
   fi
 }
 
-# The pid may have been reused by then.
+# The pid may have been reused by then. The lock keeps a quarantine from beginning between the check and the signal.
 go_on() { # seconds, then of each process its number and its start
   sleep "$1"
   shift
+  exec 9>"$lock_folder/lock"
+  flock -w 60 9
+  if has_quarantine; then return; fi
   while [ $# -ge 2 ]; do
     if [ "$(start_ticks "$1")" = "$2" ]; then kill -CONT "$1"; fi
     shift 2
@@ -41,8 +44,8 @@ go_on() { # seconds, then of each process its number and its start
 arm_end() {
   script=$lock_folder/rehearsal-$BASHPID
   {
-    declare -f stat_field start_ticks go_on
-    declare -p PATH
+    declare -f stat_field start_ticks has_quarantine go_on
+    declare -p PATH lock_folder record_folder
     echo "rm -f '$script'; go_on $seconds$held; exit"
   } >"$script" || return 1
   # A systemd service outlives the agent; without systemd, a separate process is the fallback.

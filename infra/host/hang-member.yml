@@ -44,4 +44,5 @@ mainSteps:
         - ${file(infra/host/owner-unit.sh)}
         - ${file(infra/host/owner-container.sh)}
         - ${file(infra/host/owner-process.sh)}
+        - ${file(infra/host/quarantine-record.sh)}
         - ${file(infra/host/hang-member.sh)}

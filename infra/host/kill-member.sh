@@ -24,30 +24,6 @@ check_parameters() {
   require_unit
 }
 
-# ------------------------------------------------------------------------------------------------ the process
-
-started_at_ms() {
-  age=$(age_ms "$1") || return 1
-  echo $(($(now_ms) - age))
-}
-
-told='' separator=''
-
-refuse_newer_processes() {
-  for pid in $pids; do
-    [ "$pid" -gt 1 ] || finish 23 'refused: it is process 1 of this host'
-    started=$(started_at_ms "$pid") || continue
-    newer_ms=$((started - 10#$SSM_StartedBefore))
-    if [ "$newer_ms" -gt 0 ]; then
-      finish 14 "refused: pid $pid started $newer_ms ms after the member misbehaved, it is another process"
-    fi
-    told="$told$separator$pid (started $(date -u -d "@$((started / 1000))" +%FT%TZ))"
-    separator=', '
-  done
-}
-
-# ---------------------------------------------------------------------------------------------------- killing
-
 # A killed JVM with a large heap needs up to 3 s to release its memory, and closes its sockets only then.
 dies_within_ms=5000
 
@@ -76,6 +52,7 @@ if [ "$((10#$SSM_IfSilentAt))" -gt 0 ]; then
 else
   take_lock lock
   refuse_older_fence "$SSM_InstanceId"
+  clear_ended_quarantine
   recall_port
   require_member
   refuse_newer_processes
@@ -92,6 +69,7 @@ fi
 take_down kill
 prove
 keep_down
+clear_ended_quarantine
 # The result comes before the evidence too, because the controller's status call returns only the first 2,500 characters.
 [ -z "$container" ] || told="$told in $(container_name)"
 result="killed pid $told, fence $fence$caveat"

@@ -244,7 +244,9 @@ unit_last_start() {
 unit_stop() { ask_systemd stop --no-block; }
 
 # The engine's client ends with its container. Killed, Podman's would leave the container behind, whose name then blocks a start.
+# systemd's stop sends SIGCONT, so a quarantined member is killed before it. The stop still cancels the unit's restart.
 unit_kill() {
+  if has_quarantine; then kill_pids; fi
   unit_stop
   if [ -n "$container" ]; then container_kill; else kill_pids && ask_systemd kill -s SIGKILL; fi
   return 0

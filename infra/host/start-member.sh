@@ -21,6 +21,7 @@ refuse_late
 refuse_other_host
 take_lock lock
 refuse_older_fence "$SSM_InstanceId"
+clear_ended_quarantine
 
 recall_port
 require_member

@@ -51,4 +51,5 @@ mainSteps:
         - ${file(infra/host/owner-unit.sh)}
         - ${file(infra/host/owner-container.sh)}
         - ${file(infra/host/owner-process.sh)}
+        - ${file(infra/host/quarantine-record.sh)}
         - ${file(infra/host/start-member.sh)}

@@ -4,7 +4,7 @@
 # Its own exit codes:
 #
 #   0 stopped, or already gone   20 still running at the timeout   21 its owner refuses the stop
-#   22 cannot see which process listens   24 neither the member nor its owner was found
+#   22 cannot see which process listens   24 neither the member nor its owner was found   28 it is quarantined
 
 # SSM agents before 3.3.2746 substitute parameters into the text instead of the environment.
 if [ -z "${SSM_InstanceId+x}" ]; then export SSM_InstanceId="{{InstanceId}}"; fi
@@ -64,6 +64,9 @@ refuse_late
 refuse_other_host
 take_lock lock
 refuse_older_fence "$SSM_InstanceId"
+clear_ended_quarantine
+# A process must run to stop gracefully, and would then write what it remembers.
+if has_quarantine; then finish 28 'refused: the member is quarantined, so release it or kill it'; fi
 
 recall_port
 require_member

@@ -62,6 +62,7 @@ mainSteps:
         - ${file(infra/host/owner-unit.sh)}
         - ${file(infra/host/owner-container.sh)}
         - ${file(infra/host/owner-process.sh)}
+        - ${file(infra/host/quarantine-record.sh)}
         - ${file(infra/host/counters.sh)}
         - ${file(infra/host/evidence.sh)}
         - ${file(infra/host/capture.sh)}

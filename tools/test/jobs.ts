@@ -256,6 +256,8 @@ const EXTRAS: Readonly<Record<string, Pick<Job, 'needs' | 'reads'>>> = {
   'lab.sandbox-interrupts': { needs: ['filters'] },
   'lab.sandbox-late-interrupts': { needs: ['filters'] },
   'lab.terraform': { needs: ['terraform'] },
+  'versions.quarantine-host': { needs: ['filters'] },
+  'versions.quarantine-members': { needs: ['filters'] },
   'versions.cfn-lint': { reads: ['docs'] },
 };
 

@@ -15,6 +15,7 @@ export const DOCUMENTS = [
   'fence-peer',
   'stop-member',
   'start-member',
+  'quarantine-member',
   'ask-host',
   'read-member',
   'hang-member',

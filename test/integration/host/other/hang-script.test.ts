@@ -48,7 +48,7 @@ describe.skipIf(!canRun)('the hang script (needs Linux, ss, flock and setsid)', 
     // Poll, because the process stops only once it is scheduled, which takes a while on a busy machine.
     await expect.poll(stateOf, { timeout: 3_000 }).toBe('T');
     await expect.poll(stateOf, { timeout: 20_000 }).not.toBe('T');
-    expect(await readdir(join(host.root, 'run/quorate'))).toEqual(['rehearsal-lock']);
+    expect(await readdir(join(host.root, 'run/quorate'))).toEqual(['lock', 'rehearsal-lock']);
   });
 
   it.each([
