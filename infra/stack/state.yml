@@ -81,6 +81,15 @@ Resources:
       TargetType: /AWS::EC2::Instance
       UpdateMethod: NewVersion
       Content: ${file(infra/host/start-member.yml)}
+  QuarantineDocument:
+    Type: AWS::SSM::Document
+    Properties:
+      Name: ${self:service}-${sls:stage}-quarantine-member
+      DocumentType: Command
+      DocumentFormat: JSON
+      TargetType: /AWS::EC2::Instance
+      UpdateMethod: NewVersion
+      Content: ${file(infra/host/quarantine-member.yml)}
   AskDocument:
     Type: AWS::SSM::Document
     Properties:

@@ -147,6 +147,8 @@ const performMemberAction = async (
     case 'lift':
     case 'stop':
     case 'start':
+    case 'quarantine':
+    case 'release':
       return await sendHostCommand(parts, act, signal);
     case 'ask':
       return await askHost(parts, act, signal);

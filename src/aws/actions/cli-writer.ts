@@ -3,7 +3,7 @@
 import { describeMissingGroup, type Fleet, fleetOn, withFollowed } from '../../config/fleet.ts';
 import { QuorateError } from '../../controller/errors.ts';
 import type { CliWriter } from '../../controller/ports.ts';
-import type { Action } from '../../core/model/actions.ts';
+import { type Action, groupOfAction } from '../../core/model/actions.ts';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import { awsCommand, shell, shellFlags } from '../../core/shell.ts';
 import { readingOf } from '../sdk/call.ts';
@@ -36,9 +36,10 @@ export const createCliWriter = (parts: FleetParts): CliWriter => {
       ];
     },
     commandsOf: async (act, side, signal, followed) => {
-      const fleet = fleetOn(withFollowed(parts.fleet, followed), side);
+      const where = groupOfAction(act, side);
+      const fleet = fleetOn(withFollowed(parts.fleet, followed), where);
       return fleet === null
-        ? { ok: false, error: describeMissingGroup(parts.fleet, side) }
+        ? { ok: false, error: describeMissingGroup(parts.fleet, where) }
         : await readingOf(write(fleet, act, signal));
     },
   };
@@ -54,7 +55,7 @@ const commandsOf = async (
   signal: AbortSignal,
 ): Promise<readonly string[]> => {
   if (act.kind === 'deregister') return await deregister(parts, aws, act.target.instanceId, signal);
-  if (act.kind === 'kill') return kill(parts, aws, act);
+  if (act.kind === 'kill' || act.kind === 'quarantine') return onHost(parts, aws, act);
   if (act.kind === 'replace') {
     const capacity = `${act.shrink ? '' : 'no-'}should-decrement-desired-capacity`;
     const flags = { 'instance-id': act.target.instanceId, [capacity]: [] };
@@ -91,11 +92,15 @@ const deregister = async (
 };
 
 /**
- * Writes the shell commands that send the kill command to the host and wait for the result. The host refuses if the
+ * Writes the shell commands that send a kill or a quarantine to the host and wait for the result. The host refuses if the
  * member's process has restarted in the meantime. The script then prints the host's response and exits, without
  * terminating the instance.
  */
-const kill = (parts: FleetParts, aws: Aws, act: Extract<Action, { kind: 'kill' }>): readonly string[] => {
+const onHost = (
+  parts: FleetParts,
+  aws: Aws,
+  act: Extract<Action, { kind: 'kill' | 'quarantine' }>,
+): readonly string[] => {
   const input = hostCommandOf(parts, act);
   const send = aws('ssm send-command', {
     'document-name': input.DocumentName ?? '',

@@ -18,7 +18,7 @@ import { reachedMemberParameters } from './member-parameters.ts';
  */
 const DELIVERY_TIMEOUT_S = 30;
 
-type HostAction = Extract<Action, { kind: 'kill' | 'fence' | 'lift' | 'stop' | 'start' }>;
+type HostAction = Extract<Action, { kind: 'kill' | 'fence' | 'lift' | 'stop' | 'start' | 'quarantine' | 'release' }>;
 
 type LabeledHostCommand = HostCommandSpec & { readonly words: readonly string[] };
 
@@ -117,7 +117,7 @@ const send = async (parts: FleetParts, hostCommand: LabeledHostCommand, abortSig
 };
 
 interface HostCommandSpec {
-  readonly document: 'kill-member' | 'fence-peer' | 'stop-member' | 'start-member' | 'ask-host';
+  readonly document: 'kill-member' | 'fence-peer' | 'stop-member' | 'start-member' | 'quarantine-member' | 'ask-host';
   readonly hosts: readonly InstanceId[];
   readonly parameters: Readonly<Record<string, string | number>>;
 }
@@ -154,6 +154,9 @@ const commandSpecOf = (fleet: Fleet, act: HostAction): HostCommandSpec => {
         hosts: [act.target.instanceId],
         parameters: { InstanceId: act.target.instanceId },
       };
+    case 'quarantine':
+    case 'release':
+      return { document: 'quarantine-member', hosts: [act.target.instanceId], parameters: quarantineParameters(act) };
     case 'fence':
     case 'lift':
       return {
@@ -171,6 +174,15 @@ const commandSpecOf = (fleet: Fleet, act: HostAction): HostCommandSpec => {
       };
   }
 };
+
+const quarantineParameters = (
+  act: Extract<Action, { kind: 'quarantine' | 'release' }>,
+): HostCommandSpec['parameters'] => ({
+  InstanceId: act.target.instanceId,
+  ...(act.kind === 'release'
+    ? { Mode: 'release' }
+    : { Mode: act.isRenewal ? 'renew' : 'begin', StartedBefore: Math.floor(act.startedBeforeMs) }),
+});
 
 const WITHOUT_AGENT =
   'SSM knows no agent on this host (InvalidInstanceId): it must run, and its role must allow what AmazonSSMManagedInstanceCore allows';

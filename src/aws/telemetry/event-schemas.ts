@@ -15,6 +15,8 @@ const ACTION_KINDS: readonly Action['kind'][] = [
   'lift',
   'stop',
   'start',
+  'quarantine',
+  'release',
   'enterStandby',
   'exitStandby',
   'resize',

@@ -14,6 +14,42 @@ const actuator = () => createActuator({ fleet: FLEET, settings: SETTINGS, client
 const { target } = KILL;
 const perform = async (action: Action) => await actuator().perform(action, 'blue', AbortSignal.timeout(10_000));
 
+describe('a quarantine', () => {
+  const command = { target, fence: 7, notAfterMs: 1_795_000_006_000 };
+  const begin = { ...command, kind: 'quarantine', startedBeforeMs: 1_795_000_000_000 } as const;
+
+  it.each([
+    ['begin', begin, { StartedBefore: ['1795000000000'] }],
+    ['renew', { ...begin, isRenewal: true }, { StartedBefore: ['1795000000000'] }],
+    ['release', { ...command, kind: 'release', port: 5703 }, { Port: ['5703'], Reached: ['yes'] }],
+  ] as const)('is sent with Mode=%s', async (mode, act, own) => {
+    expect(await perform(act)).toMatchObject({ kind: act.kind, outcome: 'done', commandId: 'command-1' });
+    const common = {
+      InstanceId: [A],
+      Fence: ['7'],
+      NotAfter: ['1795000006000'],
+      Service: ['shop.service'],
+      Port: ['5701'],
+    };
+    expect(inputsOf('SendCommand')).toEqual([
+      expect.objectContaining({
+        DocumentName: 'quorate-quarantine-member',
+        InstanceIds: [A],
+        Parameters: { ...common, Mode: [mode], ...own },
+      }),
+    ]);
+  });
+
+  it.each([
+    { ...begin, side: 'green' },
+    { ...KILL, side: 'green' },
+    { kind: 'replace', target, shrink: false, side: 'green' },
+    { kind: 'terminate', target, side: 'green' },
+  ] as const)('names its group in a $kind, which fails if the fleet has no such group', async (act) => {
+    expect(await perform(act)).toMatchObject({ outcome: 'failed', commandId: null });
+  });
+});
+
 describe('kill', () => {
   it('sends the document to that one instance, with every parameter that the host checks', async () => {
     expect(await perform(KILL)).toMatchObject({

@@ -51,7 +51,7 @@ describe('the template', () => {
       'AWS::SNS::TopicPolicy': 2,
       'AWS::SQS::Queue': 1,
       'AWS::SQS::QueuePolicy': 1,
-      'AWS::SSM::Document': 8,
+      'AWS::SSM::Document': 9,
       // One per fleet, and one for each rarely invoked function.
       'AWS::Scheduler::Schedule': 9,
       // The state machine that sends emails.
@@ -153,6 +153,7 @@ describe('the template', () => {
     ['FenceDocument', 'fence-peer'],
     ['StopDocument', 'stop-member'],
     ['StartDocument', 'start-member'],
+    ['QuarantineDocument', 'quarantine-member'],
     ['AskDocument', 'ask-host'],
     ['ReadDocument', 'read-member'],
     ['HangDocument', 'hang-member'],

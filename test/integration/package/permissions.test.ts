@@ -180,6 +180,7 @@ describe('IAM permissions', () => {
       'FenceDocument',
       'StopDocument',
       'StartDocument',
+      'QuarantineDocument',
       'AskDocument',
     ]);
   });

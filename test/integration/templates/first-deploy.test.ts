@@ -73,6 +73,6 @@ it('creates at most four SSM documents at once', () => {
   const awaited = documents.flatMap(({ DependsOn }) => DependsOn ?? []);
 
   // Each of the later documents waits for a different one of the earlier ones.
-  expect(awaited).toEqual(['KillDocument', 'FenceDocument', 'StopDocument', 'StartDocument']);
-  expect(documents).toHaveLength(8);
+  expect(awaited).toEqual(['KillDocument', 'FenceDocument', 'StopDocument', 'StartDocument', 'QuarantineDocument']);
+  expect(documents).toHaveLength(9);
 });
