@@ -1,4 +1,4 @@
-# Reports whether kill, stop, start and fence would pass their preconditions on this host. It runs the same functions, but takes
+# Reports whether kill, quarantine, stop, start and fence would pass their preconditions on this host. It runs the same functions, but takes
 # no lock, reads and writes no fencing token, and leaves no file. Run by the SSM agent as root, after the scripts that
 # check-host.yml lists.
 #
@@ -105,10 +105,15 @@ check_fence() {
   esac
 }
 
+check_quarantine() {
+  has_firewall_tool || finish 1 'cannot quarantine its member: it has neither nft nor iptables'
+  can_reset || finish 1 'cannot quarantine its member: ss -K does not work'
+}
+
 echo "now=$(now_ms)"
 require_numbers Port
 require_unit
-for precondition in tools identity disk process fence; do report "$precondition"; done
+for precondition in tools identity disk process fence quarantine; do report "$precondition"; done
 # The subshell keeps a failure, which check_process has reported, from ending the script.
 located=$(locate_port && echo "$SSM_Port") && SSM_Port=$located
 find_member

@@ -1,7 +1,7 @@
 # SSM command document. Parameters are data and never text of the script: environment variables, patterns besides.
 schemaVersion: '2.2'
 description: >-
-  Quorate: reports whether this instance could kill, stop and start its cluster member, and fence a peer. Changes nothing.
+  Quorate: reports whether this instance could kill, quarantine, stop and start its cluster member, and fence a peer. Changes nothing.
 parameters:
   Hosts:
     type: String
@@ -35,6 +35,7 @@ mainSteps:
         - ${file(infra/host/owner-container.sh)}
         - ${file(infra/host/owner-process.sh)}
         - ${file(infra/host/can-fence.sh)}
+        - ${file(infra/host/can-quarantine.sh)}
         - ${file(infra/host/boot-setting.sh)}
         - ${file(infra/host/watchdogs.sh)}
         - ${file(infra/host/check-host.sh)}

@@ -59,7 +59,7 @@ const checkAllHosts = async (context: CheckContext): Promise<readonly Check[]> =
   );
   if (results.size === 0) return merged;
   const delayMs = Math.max(0, ...[...results.values()].map((each) => each.delayMs ?? 0));
-  const detail = `${count(results.size, 'host')} can kill and fence; SSM delivered in ${seconds(delayMs)} (deadline ${seconds(fleet.policy.killDeadlineMs)})`;
+  const detail = `${count(results.size, 'host')} can kill, quarantine and fence; SSM delivered in ${seconds(delayMs)} (deadline ${seconds(fleet.policy.killDeadlineMs)})`;
   const owners = new Set([...results.values()].flatMap(({ owner }) => owner ?? []));
   const owned = [...owners].map((owner) => `; the member runs as ${owner}`).join('');
   return [...orPassed(merged, 'hosts', `${detail}${owned}`), ...mergedByCheck(warnings)];

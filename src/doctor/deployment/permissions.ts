@@ -25,8 +25,8 @@ const need = (service: string, actions: string, resources: readonly string[]): N
 export const evictionNeeds = (context: CheckContext): readonly Need[] => {
   const { settings, group, fleet } = context;
   const start = fleet.policy.restart === true ? ['start-member'] : [];
-  const documents = ['kill-member', 'fence-peer', 'stop-member', ...start, 'ask-host'].map((name) =>
-    arnOf(context, 'ssm', `document/${settings.documents}-${name}`),
+  const documents = ['kill-member', 'fence-peer', 'stop-member', ...start, 'quarantine-member', 'ask-host'].map(
+    (name) => arnOf(context, 'ssm', `document/${settings.documents}-${name}`),
   );
   const targetGroups = group.targetGroups.map(({ arn }) => arn);
   return [

@@ -1,4 +1,4 @@
-/** Evaluates what infra/host/check-host.sh reports: whether kill, stop and fence would pass their preconditions in time. */
+/** Evaluates what infra/host/check-host.sh reports: whether kill, quarantine, stop and fence would pass their preconditions. */
 
 import { agentErrorIn, remedyForAgentError } from '../../aws/ssm/script-failure.ts';
 import type { Fleet } from '../../config/fleet.ts';
@@ -28,6 +28,7 @@ const PRECONDITIONS = {
   process: `set member.port and member.service to those of the running member, ${REDEPLOY}`,
   control: 'run the member in a way that Quorate can control (docs/deploy.md, "Hosts")',
   fence: 'install iproute2, and nftables or iptables, in the image',
+  quarantine: 'install nftables or iptables in the image, and use a kernel with CONFIG_INET_DIAG_DESTROY',
 } as const;
 
 export interface HostResult {

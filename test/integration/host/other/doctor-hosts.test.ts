@@ -49,6 +49,19 @@ describe('the script', () => {
     expect(member.process.signalCode).toBeNull();
   });
 
+  it('names a host that has no firewall tool for a quarantine', async () => {
+    await writeFile(join(host.root, 'without'), 'command() { [[ $2 != @(nft|iptables) ]] && builtin command "$@"; }');
+    const { stdout } = await host.run({ Hosts: INSTANCE }, { BASH_ENV: join(host.root, 'without') });
+    expect(problemsOf(stdout)).toContain(
+      'quarantine failed: cannot quarantine its member: it has neither nft nor iptables',
+    );
+  });
+
+  it('names a host whose kernel cannot reset connections', async () => {
+    await tool('zcat', "echo '# CONFIG_INET_DIAG_DESTROY is not set'");
+    expect(await check()).toEqual(['quarantine failed: cannot quarantine its member: ss -K does not work']);
+  });
+
   it('touches neither the lock nor the fencing token', async () => {
     const folder = join(host.root, 'run/quorate');
     await mkdir(folder);
@@ -129,7 +142,7 @@ it.each([
 
 describe('the timing', () => {
   const at = (afterMs: number): string =>
-    `now=${SENT_MS + afterMs}\ntools=ok\nidentity=ok\ndisk=ok\nunit=ok\nprocess=ok\ncontrol=ok\nfence=ok`;
+    `now=${SENT_MS + afterMs}\ntools=ok\nidentity=ok\ndisk=ok\nunit=ok\nprocess=ok\ncontrol=ok\nfence=ok\nquarantine=ok`;
 
   it.each([
     [1_500, 3_000, []],
