@@ -9,6 +9,8 @@ import type { LabHypervisor } from './hypervisor.ts';
  */
 const SWITCH_DEADLINE_MS = 120_000;
 const SWITCH_PORT = 9090;
+/** The file with the pid of bin/pause. */
+const TRACER = '/run/lab/tracer';
 /**
  * A shell loop that copies a response up to the first line that is a number. It stops there because a server that is
  * out of Metaspace may never finish its response.
@@ -29,6 +31,13 @@ export interface Faults {
    */
   hang(instanceId: string): Promise<void>;
   resume(instanceId: string): Promise<void>;
+  /**
+   * Like `hang`, but its end sends no SIGCONT, as after a long garbage collection. A quarantine therefore outlasts it.
+   * The host sees a traced process, which the profile `fast` spares.
+   */
+  pause(instanceId: string): Promise<void>;
+  /** Does nothing to a member that is not paused. */
+  unpause(instanceId: string): Promise<void>;
   /**
    * Lets the member's process run for only part of each period. Resolves after the last period, or when the process
    * exits.
@@ -134,7 +143,10 @@ const onHost = async (hypervisor: LabHypervisor, instanceId: string, script: str
   return stdout;
 };
 
-type ProcessFaults = Pick<Faults, 'hang' | 'resume' | 'starve' | 'killProcess' | 'databaseAtStartup'>;
+type ProcessFaults = Pick<
+  Faults,
+  'hang' | 'resume' | 'pause' | 'unpause' | 'starve' | 'killProcess' | 'databaseAtStartup'
+>;
 
 const processFaults = (hypervisor: LabHypervisor): ProcessFaults => {
   // The script looks up the pid and fails without one. `systemctl kill` would succeed when no member runs, and so hide
@@ -148,6 +160,14 @@ const processFaults = (hypervisor: LabHypervisor): ProcessFaults => {
     hang: (instanceId) =>
       send(instanceId, 'kill -STOP $pid; until [[ $(</proc/$pid/status) == *State:?T* ]]; do sleep 0.02; done'),
     resume: (instanceId) => send(instanceId, 'kill -CONT $pid'),
+    pause: (instanceId) =>
+      send(
+        instanceId,
+        `read -r tracer < <(exec setsid pause $pid 2>>/proc/1/fd/2 </dev/null) && echo $tracer >${TRACER}`,
+      ),
+    async unpause(instanceId) {
+      await onHost(hypervisor, instanceId, `[[ ! -e ${TRACER} ]] || kill -KILL $(<${TRACER}); rm -f ${TRACER}`);
+    },
     // The loop runs on the host, because starting a script for each signal is too slow to time intervals of less than a
     // second.
     starve: (instanceId, { runsMs, periodMs, periods }) =>

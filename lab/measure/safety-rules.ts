@@ -9,6 +9,7 @@ const TAKING = [
   'deregister',
   'kill',
   'killIfSilent',
+  'quarantine',
   'fence',
   'enterStandby',
   'stop',

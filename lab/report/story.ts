@@ -80,6 +80,8 @@ const MEANS: Readonly<Record<string, string>> = {
   kill: ' by SSM',
   killIfSilent: ' by SSM, as its host decides',
   stop: ' by SSM',
+  quarantine: ' on its host, by SSM',
+  release: ' from its quarantine, by SSM',
   start: ' again on its host, by SSM',
   register: ' with the load balancer',
   fence: ' by its peers',
@@ -102,7 +104,15 @@ const MEANS: Readonly<Record<string, string>> = {
 
 const PEER_COMMANDS: readonly string[] = ['fence', 'lift'];
 /** For these commands, success means only that SSM accepted them. The host's result comes later. */
-const SSM_COMMANDS: readonly string[] = [...PEER_COMMANDS, 'kill', 'killIfSilent', 'stop', 'start'];
+const SSM_COMMANDS: readonly string[] = [
+  ...PEER_COMMANDS,
+  'kill',
+  'killIfSilent',
+  'stop',
+  'start',
+  'quarantine',
+  'release',
+];
 
 const OUTCOMES: Readonly<Record<string, Format>> = { done: 'green', failed: 'red' };
 

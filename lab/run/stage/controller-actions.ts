@@ -34,6 +34,8 @@ const HOST_COMMANDS: readonly (readonly [document: RegExp, kind: string])[] = [
   [/"DocumentName":"[^"]*kill-member"/, 'kill'],
   [/"DocumentName":"[^"]*stop-member"/, 'stop'],
   [/"DocumentName":"[^"]*start-member"/, 'start'],
+  [/"Mode":\["release"\]/, 'release'],
+  [/"DocumentName":"[^"]*quarantine-member"/, 'quarantine'],
   [/"Action":\["lift"\]/, 'lift'],
   [/"DocumentName":"[^"]*fence-peer"/, 'fence'],
 ];
@@ -47,6 +49,8 @@ export const actionsOf = (entries: readonly JournalEntry[]): readonly JournalAct
     .filter(({ action, parameters }) => action !== 'Invoke' || REPLICATION_FUNCTION.test(parameters))
     // A host query changes nothing either.
     .filter(({ parameters }) => !/"DocumentName":"[^"]*ask-host"/.test(parameters))
+    // A renewal only keeps a quarantine as it is, every minute.
+    .filter(({ parameters }) => !parameters.includes('"Mode":["renew"]'))
     .flatMap(({ atMs, action, parameters, status, code }) =>
       targetsOf(action, parameters).map((target) => ({
         atMs,

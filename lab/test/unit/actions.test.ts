@@ -30,12 +30,15 @@ describe('what the controller did', () => {
       order('kill-member', ['i-1']),
       order('stop-member', ['i-1']),
       order('ask-host', ['i-1']),
+      ...['begin', 'renew', 'release'].map((mode) => order('quarantine-member', ['i-1'], { Mode: [mode] })),
       order('fence-peer', ['i-2', 'i-3'], { Action: ['fence'], ...fence }),
       order('fence-peer', ['i-2', 'i-3'], { Action: ['lift'], ...fence }),
     ]);
     expect(acts.map(({ kind, target }) => `${kind} ${target}`)).toEqual([
       'kill i-1',
       'stop i-1',
+      'quarantine i-1',
+      'release i-1',
       'fence i-1',
       'lift i-1',
     ]);

@@ -5,6 +5,7 @@ import { mkdir, mkdtemp, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { HostsResult } from '../../../lab/checks/hosts.ts';
+import type { QuarantineResult } from '../../../lab/checks/quarantine.ts';
 import type { UnitResult } from '../../../lab/checks/unit.ts';
 import { enter } from '../../../lab/namespaces/enter.ts';
 import { PATHS } from '../../../lab/setup/paths.ts';
@@ -119,6 +120,24 @@ describe.skipIf(missing.length > 0)('lab', () => {
       expect(found.abortedRun).toBe('nsenter: given up, 0 left');
     });
   });
+
+  it.runIf(isThorough)(
+    'has a pause that a quarantine outlasts, on each kind of host',
+    { timeout: 400_000 },
+    async () => {
+      const steps = [
+        'silent',
+        'quarantined',
+        'refuses',
+        'still quarantined',
+        'released',
+        'answers',
+        'quarantined',
+        'killed',
+      ];
+      expect(await check<QuarantineResult>('quarantine')).toEqual({ unit: steps, container: steps, script: steps });
+    },
+  );
 
   it("emulates systemd for the member's unit", async () => {
     const found = await check<UnitResult>('unit');
