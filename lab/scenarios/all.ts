@@ -32,6 +32,7 @@ import { longLife } from './long-life.ts';
 import { NO_TRAFFIC_SCENARIOS } from './no-traffic.ts';
 import { databaseDown } from './outage.ts';
 import { PAGED } from './paged.ts';
+import { QUARANTINE } from './quarantine.ts';
 import { QUORUM } from './quorum.ts';
 import { restartAll } from './restart-all.ts';
 import { RESTARTED } from './restarted.ts';
@@ -71,6 +72,7 @@ export const THEMES: readonly Theme[] = [
   { title: 'Short faults that can split a tuned cluster', scenarios: BLIPS },
   { title: 'No member may be evicted', scenarios: [...SPARE, ...TOLERATED] },
   { title: 'Silent members hold the last copy', scenarios: LAST_COPY },
+  { title: 'Failed members are quarantined', scenarios: QUARANTINE },
   {
     title: 'Replacing members would lose data',
     scenarios: [...replacing(BOUNDED_HARM), ...POISON_RESTARTS, databaseStallsRestart, ...OVERLOADS],

@@ -46,6 +46,7 @@ final class Cluster {
       config.addSplitBrainProtectionConfig(new SplitBrainProtectionConfig("minimum", true, MINIMUM_SIZE));
       config.getMapConfig(SESSIONS).setSplitBrainProtectionName("minimum");
     }
+    WriteBehind.config().ifPresent(config.getMapConfig(SESSIONS)::setMapStoreConfig);
     config.getMapConfig(Workloads.PRODUCTS).setMapStoreConfig(Workloads.productLoader());
     // A member receives data as soon as it joins, and its peers' operations wait until it has started.
     LifecycleListener joins =
