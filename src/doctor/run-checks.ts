@@ -4,6 +4,7 @@ import { readingOf, within } from '../aws/sdk/call.ts';
 import { BY_TAG, describeMissingGroup, fleetOn, withFollowed } from '../config/fleet.ts';
 import type { Row } from '../controller/ports.ts';
 import { followedIn, followingOf } from '../core/group-by-tag.ts';
+import { withoutQuarantined } from '../core/model/quarantines.ts';
 import { activeGroupState, INITIAL_STATE } from '../core/model/state.ts';
 import { readGroupSetup } from './aws/group-setup.ts';
 import { readNetwork } from './aws/security-groups.ts';
@@ -123,7 +124,7 @@ const prepare = async (
   const groupFleet = fleetOn(fleet, side);
   if (groupFleet === null) return failed('group', describeMissingGroup(fleet, side), GROUP_FIX);
   const known = Object.keys(activeGroupState(state).nodes);
-  const inventory = await deps.inventory.read(side, signal, known, followedIn(state));
+  const inventory = withoutQuarantined(await deps.inventory.read(side, signal, known, followedIn(state)), state);
   if (!inventory.ok) {
     return inventory.isGone === true
       ? failed('group', inventory.error, fleet.group === BY_TAG ? TAG_FIX : GROUP_FIX)
