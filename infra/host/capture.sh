@@ -1,4 +1,4 @@
-# Writes the evidence files before a kill or a stop, within CaptureMs. evidence.sh summarises them afterwards.
+# Writes the evidence files before a kill, a quarantine or a stop, within CaptureMs. evidence.sh summarises them afterwards.
 
 # The JVM's sizing options. The rest of a command line may hold secrets; only the names of properties are kept.
 options_of() { # pid

@@ -91,7 +91,7 @@ captured_stacks() { # prefix of the files of the process
   if grep -q '^JNI global ref' "$1-threads.txt"; then
     partition_stacks <"$1-threads.txt"
   elif [ -e "$1-journal" ]; then
-    owner output "$((captured_at_ms / 1000))" | partition_stacks
+    owner output "$(stat -c %Y "$1-journal")" | partition_stacks
   else
     deadline_ms=$(($(now_ms) + 1000))
     while [ -e "$1-stacks.new" ] && [ "$(now_ms)" -lt "$deadline_ms" ]; do sleep 0.02; done

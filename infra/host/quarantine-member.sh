@@ -17,9 +17,10 @@ if [ -z "${SSM_StartedBefore+x}" ]; then export SSM_StartedBefore="{{StartedBefo
 if [ -z "${SSM_Service+x}" ]; then export SSM_Service="{{Service}}"; fi
 if [ -z "${SSM_Port+x}" ]; then export SSM_Port="{{Port}}"; fi
 if [ -z "${SSM_Reached+x}" ]; then export SSM_Reached="{{Reached}}"; fi
+if [ -z "${SSM_CaptureMs+x}" ]; then export SSM_CaptureMs="{{CaptureMs}}"; fi
 
 check_parameters() {
-  require_numbers Fence NotAfter StartedBefore Port
+  require_numbers Fence NotAfter StartedBefore Port CaptureMs
   require_unit
   case $SSM_Mode in begin | renew | release) ;; *) finish 10 'refused: Mode is not begin, renew or release' ;; esac
 }
@@ -88,6 +89,8 @@ prepare() {
   choose_firewall || finish 25 'failed: this host cannot quarantine: install nftables or iptables'
   find_units "$(survivors "$held")"
   guard=quorate-quarantine-$BASHPID.service
+  # A suspended JVM writes no thread dump. The kill has the same fencing token, and so reports these files.
+  capture_within
   refuse_late
   write_quarantine || finish 15 'refused: cannot record the quarantine: free space in /run'
   remember_process

@@ -46,6 +46,12 @@ parameters:
     default: 'no'
     allowedPattern: '^(yes|no)$'
     interpolationType: ENV_VAR
+  CaptureMs:
+    type: String
+    description: How long evidence may be gathered before the process is suspended, in milliseconds.
+    default: '0'
+    allowedPattern: '^[0-9]{1,4}$'
+    interpolationType: ENV_VAR
 mainSteps:
   - action: aws:runShellScript
     name: quarantineMember
@@ -62,6 +68,9 @@ mainSteps:
         - ${file(infra/host/owner-container.sh)}
         - ${file(infra/host/owner-process.sh)}
         - ${file(infra/host/newer-process.sh)}
+        - ${file(infra/host/counters.sh)}
+        - ${file(infra/host/evidence.sh)}
+        - ${file(infra/host/capture.sh)}
         - ${file(infra/host/watchdogs.sh)}
         - ${file(infra/host/namespaces.sh)}
         - ${file(infra/host/can-quarantine.sh)}

@@ -27,7 +27,7 @@ import { type InstanceId, isSame } from './model/observed/identity.ts';
 import { isDetached } from './model/observed/inventory.ts';
 import { inPhase, quarantineOf, quarantinesOf, withQuarantine } from './model/quarantines.ts';
 import { describeOversize, OVERSIZE_REMEDY } from './model/size-limits.ts';
-import { activeGroupState, type OperatorCommandRecord, type State } from './model/state.ts';
+import { activeGroupState, type OperatorCommandRecord, type State, withCommandResult } from './model/state.ts';
 import type { Summary } from './model/stored/history.ts';
 import { beginEviction } from './remediation/operations/eviction.ts';
 import { beginGracefulReplacement, blocksGracefulReplacement } from './remediation/operations/replacement.ts';
@@ -74,7 +74,9 @@ export const decideOperatorCommand = (tick: PlanContext): PlanAndState | null =>
       order.kind === 'release' ? 'release' : 'kill',
       observation.nowMs,
     );
-    return idlePlan(tick, withQuarantine(accepted(tick, order, order.kind).state, ending));
+    const next = withQuarantine(accepted(tick, order, order.kind).state, ending);
+    const replaced = { status: 'refused', detail: 'a later command has ended it', atMs: observation.nowMs } as const;
+    return idlePlan(tick, { ...next, orders: withCommandResult(next.orders, quarantine.orderId, replaced) });
   }
   if (node === undefined || holds.length > 0) return refusedBy(tick, order, holds);
   const next = accepted(tick, order, order.kind);

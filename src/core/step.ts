@@ -38,7 +38,7 @@ import type { ClusterDiagnosis, Diagnosis } from './model/diagnosis.ts';
 import type { Observation } from './model/observation.ts';
 import type { InstanceId } from './model/observed/identity.ts';
 import { withOwnStandby } from './model/observed/inventory.ts';
-import { withoutQuarantined } from './model/quarantines.ts';
+import { withQuarantinesKnown } from './diagnosis/quarantined.ts';
 import { activeGroupState, type State } from './model/state.ts';
 import { planNext } from './plan.ts';
 import type { Policy } from './policy.ts';
@@ -96,22 +96,11 @@ export const step = (policy: Policy, stored: State, given: Observation): StepRes
 const interpret = (stored: State, given: Observation): { readonly state: State; readonly observation: Observation } => {
   const { state, observation } = withOptionalReads(
     withFollowedGroup(stored, given.inventory),
-    withoutSetAside(stored, given),
+    withQuarantinesKnown(stored, given),
   );
   if (!observation.inventory.ok) return { state, observation };
   const value = withOwnStandby(observation.inventory.value, state.retirement);
   return { state, observation: { ...observation, inventory: { ok: true, value } } };
-};
-
-const withoutSetAside = (state: State, observation: Observation): Observation => {
-  const { inventory, move } = observation;
-  if (state.quarantines === undefined) return observation;
-  const other = move?.other && { ...move.other, inventory: withoutQuarantined(move.other.inventory, state) };
-  return {
-    ...observation,
-    inventory: withoutQuarantined(inventory, state),
-    move: move && { ...move, other: other ?? null },
-  };
 };
 
 /** The stages that update Quorate's records from the diagnosis. Each may read what an earlier one has recorded. */

@@ -83,6 +83,8 @@ export const REPLACEMENT_PHASES: Readonly<Record<GracefulReplacement['phase'], s
 
 const evictionProgress = ({ rungs, confirmedAtMs, evictedAtMs }: Eviction): string => {
   if (confirmedAtMs === null) return 'was interrupted and is being re-evaluated';
+  if (rungs.some(({ isQuarantine, outcome }) => isQuarantine && outcome === 'done'))
+    return 'has quarantined it, and kills it once the others have made new backups';
   const [last] = rungs.slice(-1);
   switch (last?.rung) {
     case undefined:

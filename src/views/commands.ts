@@ -5,7 +5,7 @@ import type { Row } from '../controller/ports.ts';
 import { expectedLossOf } from '../core/failover/forecast.ts';
 import { restartsInProgress } from '../core/model/restarts.ts';
 import { activeGroupState } from '../core/model/state.ts';
-import type { Eviction } from '../core/model/stored/eviction.ts';
+import { actionOfStep, type Eviction } from '../core/model/stored/eviction.ts';
 import { type Failover, reasonToUndo } from '../core/model/stored/failover.ts';
 import { describeOperation, FAILOVER_PHASES, REPLACEMENT_PHASES } from '../text/operations.ts';
 import { list } from './list.ts';
@@ -118,5 +118,5 @@ const evictionViewOf = ({ fence, instanceId, startedAtMs, evictedAtMs, rungs }: 
   instanceId,
   startedAtMs,
   isOut: evictedAtMs !== null,
-  rungs: rungs.map(({ rung, outcome, detail }) => ({ rung, outcome, detail })),
+  rungs: rungs.map((step) => ({ rung: actionOfStep(step), outcome: step.outcome, detail: step.detail })),
 });

@@ -156,7 +156,7 @@ const commandSpecOf = (fleet: Fleet, act: HostAction): HostCommandSpec => {
       };
     case 'quarantine':
     case 'release':
-      return { document: 'quarantine-member', hosts: [act.target.instanceId], parameters: quarantineParameters(act) };
+      return { document: 'quarantine-member', hosts: [act.target.instanceId], parameters: quarantineParameters(fleet, act) };
     case 'fence':
     case 'lift':
       return {
@@ -176,12 +176,13 @@ const commandSpecOf = (fleet: Fleet, act: HostAction): HostCommandSpec => {
 };
 
 const quarantineParameters = (
+  { policy }: Fleet,
   act: Extract<Action, { kind: 'quarantine' | 'release' }>,
 ): HostCommandSpec['parameters'] => ({
   InstanceId: act.target.instanceId,
   ...(act.kind === 'release'
     ? { Mode: 'release' }
-    : { Mode: act.isRenewal ? 'renew' : 'begin', StartedBefore: Math.floor(act.startedBeforeMs) }),
+    : { Mode: act.isRenewal ? 'renew' : 'begin', StartedBefore: Math.floor(act.startedBeforeMs), CaptureMs: Math.floor(policy.captureMs) }),
 });
 
 const WITHOUT_AGENT =

@@ -8,7 +8,7 @@ import type { Pause } from '../../core/model/observed/commands.ts';
 import { isSame } from '../../core/model/observed/identity.ts';
 import { isUnfinished, unfinishedRestarts } from '../../core/model/restarts.ts';
 import { activeGroupState, type State } from '../../core/model/state.ts';
-import type { Eviction, EvictionStep, Fence } from '../../core/model/stored/eviction.ts';
+import { actionOfStep, type Eviction, type EvictionStep, type Fence } from '../../core/model/stored/eviction.ts';
 import { type Failover, reasonToUndo } from '../../core/model/stored/failover.ts';
 import type { GroupState, MemberState, NodeCondition } from '../../core/model/stored/group.ts';
 import { isTrial, stallsPeers } from '../../core/model/symptoms.ts';
@@ -351,10 +351,11 @@ const fenceLines = ({ fence, instanceId, hosts }: Fence): readonly string[] => {
   return labelled('fenced', `${instanceId} by number ${fence}: ${hostsText || 'no peer yet'}`);
 };
 
-const describeEvictionStep = ({ rung, outcome, detail, deadlineMs }: EvictionStep, nowMs: number): string => {
+const describeEvictionStep = (step: EvictionStep, nowMs: number): string => {
+  const { outcome, detail, deadlineMs } = step;
   const left = deadlineMs - nowMs;
   const end = left > 0 ? `, ${span(left)} left` : ', past its deadline';
-  const text = `${rung.padEnd(10)} ${outcome}${outcome === 'pending' ? end : ''}`;
+  const text = `${actionOfStep(step).padEnd(10)} ${outcome}${outcome === 'pending' ? end : ''}`;
   return detail === '' ? text : `${text}: ${detail}`;
 };
 

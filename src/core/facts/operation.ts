@@ -15,8 +15,11 @@ import type { Policy } from '../policy.ts';
 export const operationOn = (state: State, instanceId: InstanceId): OperationKind | 'none' =>
   operationsOf(state).find(isSame({ instanceId }))?.kind ?? 'none';
 
-/** `unknown`: the kill's deadline has passed, and its host has neither confirmed nor refused it. */
-export type KillState = 'none' | 'pending' | 'done' | 'failed' | 'unknown';
+/**
+ * `quarantined`: the host holds the process until the kill follows. `unknown`: the kill's deadline has passed, and its
+ * host has neither confirmed nor refused it.
+ */
+export type KillState = 'none' | 'pending' | 'quarantined' | 'done' | 'failed' | 'unknown';
 
 export const killStateOf = (
   eviction: Eviction | undefined,
@@ -25,12 +28,15 @@ export const killStateOf = (
   const kill = eviction && evictionStepOf(eviction, 'kill');
   if (kill === undefined) return 'none';
   const status = commands.find(({ commandId }) => commandId === kill.commandId)?.status;
-  if (kill.outcome === 'done' || status === 'succeeded') return 'done';
+  if (kill.outcome === 'done' || status === 'succeeded') return kill.isQuarantine ? 'quarantined' : 'done';
   if (kill.outcome === 'failed' || status === 'failed') return 'failed';
   return nowMs >= kill.deadlineMs ? 'unknown' : 'pending';
 };
 
-export const isPossiblyKilled = (kill: KillState): boolean => kill === 'done' || kill === 'unknown';
+/** To its peers, a quarantined process is as good as dead. */
+export const isTakenDown = (kill: KillState): boolean => kill === 'done' || kill === 'quarantined';
+
+export const isPossiblyKilled = (kill: KillState): boolean => isTakenDown(kill) || kill === 'unknown';
 
 export type Stops = Pick<State, 'handover' | 'retirement' | 'restarts'>;
 

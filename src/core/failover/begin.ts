@@ -178,6 +178,7 @@ const isConfirmedByAws = ({ nodes, state, cluster: { core }, observation }: Plan
     const instance = instances.find(({ instanceId }) => instanceId === id);
     if (instance === undefined || !isRunning(instance)) return true;
     if (state.aside.find(isSame(instance))?.isKilled === true) return true;
+    if (state.quarantines?.find(isSame(instance))?.wasOutOfService === true) return true;
     return isOutOfService(instance) && !deregistered.some(isSame(instance));
   });
 };

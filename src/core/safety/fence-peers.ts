@@ -1,7 +1,7 @@
 /** Which peers must apply a fence, and whether they can. remediation/operations/fence.ts has the measurements. */
 
 import { mayBeSplit } from '../derived/quorum.ts';
-import { killStateOf } from '../facts/operation.ts';
+import { isTakenDown, killStateOf } from '../facts/operation.ts';
 import type { Assessment } from '../model/actions.ts';
 import { isEvictable } from '../model/diagnosis.ts';
 import type { Address, InstanceId, InstanceRef } from '../model/observed/identity.ts';
@@ -81,7 +81,7 @@ const lostWithMaster = (
 ): readonly InstanceRef[] => {
   const due = nodes.filter((node) => node.facts.hasVanished && isEvictable(node, observation.nowMs));
   if (!due.some(({ address }) => address === master)) return [];
-  const killed = state.evictions.filter((each) => killStateOf(each, observation) === 'done');
+  const killed = state.evictions.filter((each) => isTakenDown(killStateOf(each, observation)));
   const lost = [...due, ...killed];
   return lost.some(({ instanceId }) => instanceId === victim) ? lost : [];
 };

@@ -62,22 +62,23 @@ const lastCopyReasonOf = (situation: Assessment, member: MemberFacts): string | 
   if (isOut && (backups === 'empty' || covered.includes(instanceId))) return null;
   if (expected.length === 1 && majority.length === 0) return `${instanceId} holds the only copy of the data`;
   // The members that have dropped this one may miss probes only because of it (docs/adr/0019).
-  const { answer, otherLoss } = remainingCopy(situation, member, droppedBy);
+  // The sides of a split that only this member holds up keep their copies too.
+  const responding = member.holdsUpSplit ? expected.flatMap((id) => (id === instanceId ? [] : (id ?? []))) : droppedBy;
+  const { answer, otherLoss } = remainingCopy(situation, member, responding);
   if (answer === 'yes') return null;
   const failing = [...facts.members.values()].find(
     (each) =>
-      each !== member && each.membership !== 'unlisted' && !each.isReliable && !droppedBy.includes(each.instanceId),
+      each !== member && each.membership !== 'unlisted' && !each.isReliable && !responding.includes(each.instanceId),
   );
   const symptom = suspicion.evidence === 'silence' ? 'is silent' : 'responds wrongly';
   const because = (risk: string): string =>
     `${instanceId} ${symptom} and may hold the only copy of some data (${risk})`;
   // The backup record is empty until backups were first confirmed in sync.
   if (synced.length === 0 && policy.prefer === 'data') return because('backups were never confirmed');
-  if (
-    synced.length === 0 &&
-    expected.some((id) => id === null || ![instanceId, ...majority, ...droppedBy].includes(id))
-  )
-    return because('another member is missing');
+  const missing = expected.filter((id) => id === null || ![instanceId, ...majority, ...responding].includes(id));
+  // A member whose instance is leaving has given up its own slot.
+  const hasVacated = member.slot === null && member.isLeaving && missing.includes(null);
+  if (synced.length === 0 && missing.length > (hasVacated ? 1 : 0)) return because('another member is missing');
   if (isOut && backups === 'unsynced') return because('it left the cluster while another member had failed');
   const risk = otherLoss ?? (failing && `${failing.instanceId} is not healthy either`);
   const isAlone = !failing && isResyncAssumed(policy, activeGroupState(state), suspicion.sinceMs);

@@ -1,5 +1,6 @@
 /** What Quorate is doing about a fleet, or why it does nothing. */
 
+import { actionOfStep } from '../../core/model/stored/eviction.ts';
 import { mainBlock } from '../../core/alerting/blocks.ts';
 import { stallingMembersOf } from '../../core/alerting/culprit.ts';
 import { impactOf } from '../../core/alerting/impact.ts';
@@ -103,7 +104,7 @@ const removing = ({ state, summary, nowMs }: Situation): Activity | null => {
   );
   if (last !== undefined && !isHeld) {
     const failed = last.rungs.filter(({ outcome }) => outcome === 'failed');
-    const steps = [...new Set(failed.map(({ rung }) => rung))].join(', ');
+    const steps = [...new Set(failed.map(actionOfStep))].join(', ');
     const retry = holds.find((block) => ruleOf(block).isRetry);
     const then = restarting === undefined ? 'replacing the instance' : 'restarting it on its host';
     const how = failed[0]

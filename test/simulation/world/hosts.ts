@@ -204,7 +204,7 @@ export class Hosts {
     if (act.kind === 'quarantine') {
       if (!isRunning) return ENDED;
       if (this.#truth.fleet.cannotQuarantine)
-        return { status: 'failed', detail: 'refused: no firewall tool', exitCode: 33 };
+        return { status: 'failed', detail: 'refused: no firewall tool', exitCode: 25 };
       this.#quarantined.set(node, node.spawnedAtMs);
       if (!isUseless) quarantine(group, node, nowMs);
       return succeeded('quarantined pid 7');

@@ -148,7 +148,8 @@ export class Probes {
       .lasting('lossy')
       .find((each) => each.observer === observer && each.share === undefined && this.#truth.hit(each, node));
     if (lossy !== undefined) return LOSSY[lossy.as];
-    if (node.process === 'dead' || !isBooted(node, this.#truth.nowMs)) return w.killed;
+    // The host of a quarantined member resets every connection.
+    if (node.process === 'dead' || node.quarantine !== null || !isBooted(node, this.#truth.nowMs)) return w.killed;
     if (node.process === 'hung' && node.pauseUntilMs > this.#truth.nowMs + deadlineMs) return w.hung;
     if (replyMsOf(node) > deadlineMs) return w.hung;
     if (node.process === 'zombie' && this.#draw(10) >= node.goodIn10) return w.zombie;

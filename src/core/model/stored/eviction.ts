@@ -86,6 +86,8 @@ const EvictionStep = v.looseObject({
   commandId: v.nullable(v.string()),
   /** A graceful stop took the place of the kill. */
   isGraceful: OptionalTrue,
+  /** So far the host has only been asked to quarantine the member (remediation/operations/quarantine-first.ts). */
+  isQuarantine: OptionalTrue,
   /** When SSM accepted the kill. Absent until then, and in rows of earlier versions. */
   sentAtMs: v.exactOptional(Ms),
 });
@@ -146,6 +148,14 @@ export const Remedy = v.looseObject({
 
 export const evictionStepOf = (eviction: Eviction, name: EvictionStepName): EvictionStep | undefined =>
   eviction.rungs.find(({ rung }) => rung === name);
+
+/** Whether the host has quarantined the victim until its kill, or may have. */
+export const isQuarantinedFirst = (eviction: Eviction): boolean =>
+  eviction.rungs.some(({ isQuarantine, outcome }) => isQuarantine === true && outcome !== 'failed');
+
+/** The name of the step's action. */
+export const actionOfStep = ({ rung, isQuarantine }: EvictionStep): EvictionStepName | 'quarantine' =>
+  isQuarantine === true ? 'quarantine' : rung;
 
 /** The id of the kill's SSM command, while its result is pending. */
 export const commandInFlight = (eviction: Eviction): string | null => {

@@ -41,6 +41,8 @@ export const Quarantine = v.looseObject({
   isTold: OptionalTrue,
   /** The share of the sessions that the incident had lost then. Absent: there is no figure. */
   lostPercent: v.exactOptional(v.number()),
+  /** The load balancer had found the member unhealthy before Quorate deregistered it. */
+  wasOutOfService: OptionalTrue,
   /** The instance has entered Standby. */
   isSetAside: OptionalTrue,
   /** Since when AWS has not listed the instance. */

@@ -11,6 +11,9 @@
  * A fence is a set of firewall rules on the peers that block the victim's address. A restart (restart.ts) takes the
  * place of `replace` if the host confirms the kill, whether or not the victim was fenced meanwhile.
  *
+ * With one backup, the step `kill` has two parts: a quarantine, and the kill itself once new backups are made
+ * (quarantine-first.ts).
+ *
  * The final check is the last point at which an eviction is cancelled. Its result is valid for as long as the kill may
  * take. After a longer interruption (`quorate pause`, a handover, blind probers) the check is repeated, unless the
  * peers were asked to fence, because then the eviction must continue.
@@ -27,6 +30,7 @@ import type { CommandStatus } from '../../model/observed/commands.ts';
 import { targetOf } from '../../model/observed/identity.ts';
 import type { Instance } from '../../model/observed/inventory.ts';
 import {
+  actionOfStep,
   causeOf,
   type Eviction,
   type EvictionStep,
@@ -87,13 +91,13 @@ export const withActionOutcome = (
 ): Eviction => ({
   ...eviction,
   rungs: eviction.rungs.map((rung) =>
-    rung.rung === kind && (rung.outcome === 'unknown' || rung.outcome === 'pending')
+    actionOfStep(rung) === kind && (rung.outcome === 'unknown' || rung.outcome === 'pending')
       ? {
           ...rung,
           ...outcomeOf(kind, outcome),
           detail,
           commandId: commandId ?? rung.commandId,
-          ...(kind === 'kill' && outcome === 'done' && { sentAtMs: finishedAtMs }),
+          ...(rung.rung === 'kill' && outcome === 'done' && { sentAtMs: finishedAtMs }),
         }
       : rung,
   ),
@@ -125,6 +129,10 @@ export interface EvictionContext extends Pick<Assessment, 'policy'> {
   /** The status of the SSM kill command. */
   readonly command: CommandStatus | null;
   readonly kill: KillState;
+  /** The host is to quarantine the victim before it kills it. */
+  readonly beginsWithQuarantine: boolean;
+  /** A victim that is quarantined stays so, because the others have not made new backups yet. */
+  readonly awaitsBackups: boolean;
   /** The host kills no process that started after this time. */
   readonly startedBeforeMs: number;
   /** The victim's host cannot run SSM commands. */
@@ -176,7 +184,8 @@ export const isDiagnosisOutdated = (
 export const firstEvictionSteps = (before: Eviction, context: EvictionContext): EvictionProgress => {
   const { policy, fence, nowMs } = context;
   const opened = beginStep(before, 'deregister', nowMs, nowMs);
-  const eviction = beginStep(opened, 'kill', nowMs, nowMs + policy.killDeadlineMs);
+  const killing = beginStep(opened, 'kill', nowMs, nowMs + policy.killDeadlineMs);
+  const eviction = context.beginsWithQuarantine ? withStep(killing, 'kill', { isQuarantine: true }) : killing;
   const lastLook = causeOf(before) === 'failure';
   const step = { eviction, fence, acts: firstActs(eviction, context), lastLook, reason: 'evict' };
   // If the kill is not expected to take the victim out of the cluster, the fence starts at the same time.
@@ -186,10 +195,10 @@ export const firstEvictionSteps = (before: Eviction, context: EvictionContext): 
 const firstActs = (
   eviction: Eviction,
   { startedBeforeMs }: EvictionContext,
-): readonly Extract<Action, { kind: EvictionStepName }>[] => [
+): readonly Extract<Action, { kind: 'deregister' | 'kill' | 'quarantine' }>[] => [
   { kind: 'deregister', target: targetOf(eviction) },
   {
-    kind: 'kill',
+    kind: evictionStepOf(eviction, 'kill')?.isQuarantine === true ? 'quarantine' : 'kill',
     target: targetOf(eviction),
     fence: eviction.fence,
     notAfterMs: evictionStepOf(eviction, 'kill')?.deadlineMs ?? eviction.startedAtMs,
@@ -209,6 +218,9 @@ export const nextEvictionStep = (before: Eviction, context: EvictionContext): Ev
     const isOverdue = context.nowMs >= replace.deadlineMs || replace.outcome === 'failed';
     return isOverdue ? startTermination(known, 'terminate', context) : followTermination(known, replace, context);
   }
+  const first = evictionStepOf(known, 'kill');
+  if (first?.isQuarantine === true && (first.outcome === 'done' || first.outcome === 'failed'))
+    return afterQuarantine(known, first.outcome === 'done', context);
   if (isLateKillRepeated(known, context)) return repeatLateKill(known, context);
   if (known.evictedAtMs !== null)
     return isKillResultAwaited(known, context) ? wait(known, context) : startTermination(known, 'replace', context);
@@ -220,6 +232,25 @@ export const nextEvictionStep = (before: Eviction, context: EvictionContext): Ev
   return isDepartureAwaited(eviction, context)
     ? wait(eviction, context)
     : startTermination(eviction, 'replace', context);
+};
+
+/** A quarantine that has failed is followed by the kill at once, as if it had not been tried. */
+const afterQuarantine = (before: Eviction, isHeld: boolean, context: EvictionContext): EvictionProgress => {
+  const { policy, fence, nowMs } = context;
+  if (isHeld && context.awaitsBackups) {
+    const { eviction, step } = advanceFence(before, context);
+    return step ?? wait(eviction, context);
+  }
+  // A kill expires soon only because its victim may recover meanwhile.
+  const expiryMs = isHeld || fence !== null ? COMMAND_EXPIRY_MS : policy.killDeadlineMs;
+  // A suspended process cannot recover, so the diagnosis is as good as new.
+  const eviction = beginStep(isHeld ? { ...before, confirmedAtMs: nowMs } : before, 'kill', nowMs, nowMs + expiryMs);
+  return {
+    ...wait(eviction, context),
+    acts: firstActs(eviction, context).filter(({ kind }) => kind === 'kill'),
+    lastLook: needsFinalCheck(eviction, context),
+    reason: isHeld ? 'its quarantine is no longer needed' : 'its host has not quarantined it',
+  };
 };
 
 /** How long after the kill's deadline its result can still arrive: 5 s to die (infra/host/kill-member.sh), and as long for SSM. */
@@ -284,7 +315,7 @@ const retryFirstSteps = (before: Eviction, kill: EvictionStep, context: Eviction
   const deadlineMs = nowMs + policy.killDeadlineMs;
   const eviction = isLost ? withStep(before, 'kill', { deadlineMs }) : before;
   const acts = firstActs(eviction, context).filter(({ kind }) =>
-    kind === 'kill' ? isLost : hasNoAnswer(evictionStepOf(eviction, kind)),
+    kind === 'deregister' ? hasNoAnswer(evictionStepOf(eviction, kind)) : isLost,
   );
   return { eviction, fence, acts, lastLook: false, reason: 'ask again' };
 };

@@ -54,6 +54,7 @@ import {
   withTerminationDone,
 } from './eviction-steps.ts';
 import { hasUnrecordedFence, isPartialMasterFence } from './fence.ts';
+import { awaitsNewBackups, beginsWithQuarantine } from './quarantine-first.ts';
 import { endsInRestart, isHostFit, newRestart } from './restart-begin.ts';
 
 type Origin = Pick<Eviction, 'begunBy' | 'orderId' | 'isRestart' | 'because' | 'stopFailure'>;
@@ -263,7 +264,7 @@ const planIfDetached = (
   const isFencing = nowMs < (evictionStepOf(eviction, 'fence')?.deadlineMs ?? 0);
   const isMember = listedLast && cluster.core.includes(instanceId);
   if (isMember && !isFencing) return end('it has recovered, outside the group');
-  if (evictedAtMs === null && !isReplacing) return null;
+  if ((evictedAtMs === null || kill === 'quarantined' || kill === 'pending') && !isReplacing) return null;
   return evictedAtMs !== null && kill === 'done'
     ? end(`out of the cluster; ${DETACHED_REASON}`)
     : blockedPlan(tick, state, [{ ...blockedBy('I11', DETACHED_REASON, instanceId), code: 'detached' }]);
@@ -442,9 +443,10 @@ const contextOf = (tick: PlanContext, eviction: Eviction): EvictionContext => {
   const isRestart = endsInRestart(tick, eviction);
   // A new instance has failed its probes since before its first process started.
   const isFirstRestart = isRestart && tick.facts.members.get(instanceId)?.hasJoined === false;
+  const listed = isListed(tick, eviction);
   return {
     policy: tick.policy,
-    listed: isListed(tick, eviction),
+    listed,
     isHealthy: node?.facts.isHealthy === true,
     listedLast: isListedByAny(peersIn(tick, instanceId), eviction.address),
     mayHaveQuorum: tick.cluster.condition === 'Unknown',
@@ -452,6 +454,8 @@ const contextOf = (tick: PlanContext, eviction: Eviction): EvictionContext => {
     isGone: isInstanceGone(instanceState) || isGivenUp,
     command,
     kill: killStateOf(eviction, observation),
+    beginsWithQuarantine: beginsWithQuarantine(tick, eviction),
+    awaitsBackups: awaitsNewBackups(tick, eviction, listed),
     startedBeforeMs: isFirstRestart ? eviction.startedAtMs : latestStartOf(eviction.failingSinceMs, known),
     hostSilent: node?.hostSilent ?? false,
     losesPackets: losesPackets(known ?? {}),

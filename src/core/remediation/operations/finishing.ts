@@ -7,7 +7,7 @@
  * confirms the failure. Those that have vanished need not wait even for that (joint-eviction.ts).
  */
 
-import { killStateOf } from '../../facts/operation.ts';
+import { isTakenDown, killStateOf } from '../../facts/operation.ts';
 import type { Upkeep } from '../../model/actions.ts';
 import { type Action, blocksOf, type Plan, type PlanContext, type SafetyBlock } from '../../model/actions.ts';
 import { type Diagnosis, isEvictable } from '../../model/diagnosis.ts';
@@ -69,7 +69,7 @@ const requiresFinalCheck = (plan: Plan): boolean => plan.kind === 'act' && plan.
 const isPermanentlyOut = ({ state, facts, observation }: PlanContext, eviction: Eviction): boolean => {
   const fence = state.fences.find((each) => each.fence === eviction.fence);
   const isClosed = facts.members.get(eviction.instanceId)?.probes.port === 'closed';
-  const isKilled = killStateOf(eviction, observation) === 'done' || isClosed;
+  const isKilled = isTakenDown(killStateOf(eviction, observation)) || isClosed;
   const isFenced = fence !== undefined && stateOfFence(fence) === 'holds';
   return eviction.evictedAtMs !== null && (isKilled || isFenced);
 };

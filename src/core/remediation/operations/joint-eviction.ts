@@ -70,7 +70,7 @@ const withJointEvictions = (
   }
   if (state === begun.state) return begun;
   // The kills go last, because a host that cannot be reached rarely receives one.
-  const killsLast = [...acts.filter(({ kind }) => kind !== 'kill'), ...acts.filter(({ kind }) => kind === 'kill')];
+  const killsLast = acts.toSorted((a, b) => Number('startedBeforeMs' in a) - Number('startedBeforeMs' in b));
   return { state, plan: { ...plan, acts: killsLast, reason: 'evict, with the members that vanished together' } };
 };
 

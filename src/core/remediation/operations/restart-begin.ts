@@ -10,7 +10,7 @@ import { instanceIn } from '../../model/observation.ts';
 import { type InstanceId, type InstanceRef, isSame, targetOf } from '../../model/observed/identity.ts';
 import { isRestarting, isUnfinished, restartOf, restartsAwaitingTarget, withRestart } from '../../model/restarts.ts';
 import { activeGroupState, hostOf, type State } from '../../model/state.ts';
-import { causeOf, type Eviction, evictionStepOf } from '../../model/stored/eviction.ts';
+import { causeOf, type Eviction, evictionStepOf, isQuarantinedFirst } from '../../model/stored/eviction.ts';
 import type { Restart } from '../../model/stored/restart.ts';
 import { isTrial } from '../../model/symptoms.ts';
 import { isDeploying } from '../../safety/operator-intent.ts';
@@ -171,9 +171,12 @@ export const mayFormOwnCluster = ({ state, nodes, facts: { cluster } }: Assessme
 /** The longest time from a kill until its restart begins. An eviction that takes longer is blocked or paused. */
 const KILL_TO_RESTART_MS = 60_000;
 
-/** A restart needs Auto Scaling's health checks suspended from its kill until its target is healthy again. */
+/** A restart needs Auto Scaling's health checks suspended from its kill until its target is healthy again. So does the quarantine before a kill. */
 export const restartsNeedProtection = (tick: PlanContext): boolean =>
   restartsAwaitingTarget(tick.state).length > 0 ||
-  tick.state.evictions.some(
-    (each) => tick.observation.nowMs - each.startedAtMs < KILL_TO_RESTART_MS && endsInRestart(tick, each),
-  );
+  tick.state.evictions.some((each) => {
+    const killedAtMs = evictionStepOf(each, 'kill')?.startedAtMs ?? each.startedAtMs;
+    return (
+      isQuarantinedFirst(each) || (tick.observation.nowMs - killedAtMs < KILL_TO_RESTART_MS && endsInRestart(tick, each))
+    );
+  });

@@ -37,7 +37,9 @@ export const blocksQuarantineCommand = (
     : group;
   const general = [...tick.holds, ...blocksKept(all, instanceId)];
   if (general.length > 0) return general;
-  if (record.orderId !== null || !['asked', 'held'].includes(phase))
+  // A release can take minutes, and its member may fail again meanwhile.
+  const isWaiting = (record.orderId === null && ['asked', 'held'].includes(phase)) || (phase === 'merge' && kind === 'evict');
+  if (!isWaiting)
     return block('I1', `the quarantine of ${instanceId} is being ended already`);
   if (kind === 'evict') return policy.fleetKillsMax > 0 ? [] : block('I9', 'fleetKillsMax is 0');
   if (kind !== 'release') return block('I13', `${instanceId} is in quarantine: evict it, or release it`);
@@ -94,6 +96,8 @@ const awaitMerge = (it: Case): Progress => {
   }
   const { sentAtMs = nowMs } = record;
   const isSettled = nowMs - sentAtMs >= MERGING_MS && areBackupsInSync(group) && cluster.condition === 'Quorate';
+  if (!isSettled && nowMs - sentAtMs >= MERGES_WITHIN_MS)
+    return failed(it, 'asked', 'unmerged', 'the cluster has not settled since it joined, so it is in quarantine again');
   return { record: isSettled ? inPhase(record, 'stop', nowMs) : { ...record, sentAtMs } };
 };
 

@@ -19,7 +19,8 @@ import type {
   Upkeep,
 } from '../../model/actions.ts';
 import { withoutEviction } from '../../model/evictions.ts';
-import { inventoryOf } from '../../model/observation.ts';
+import { isOutOfService } from '../../facts/targets.ts';
+import { instanceIn, inventoryOf } from '../../model/observation.ts';
 import { isSame, targetOf } from '../../model/observed/identity.ts';
 import { quarantinesOf, withQuarantine, withQuarantines } from '../../model/quarantines.ts';
 import { activeGroupState, type State, withCommandResult } from '../../model/state.ts';
@@ -71,7 +72,10 @@ const begin = (tick: PlanContext, node: Member): State => {
   const state = eviction === undefined ? tick.state : withoutEviction(tick.state, eviction);
   const failingSinceMs = node.suspicion?.sinceMs ?? nowMs;
   const symptom = symptomOf(node);
+  const instance = instanceIn(observation, node.instanceId);
+  const isOut = eviction !== undefined || state.aside.some((each) => isSame(node)(each) && each.deregistrations);
   const record: Quarantine = {
+    ...(instance && !isOut && isOutOfService(instance) && { wasOutOfService: true }),
     fence: eviction?.fence ?? state.fence + 1,
     ...targetOf(node),
     side: state.active,

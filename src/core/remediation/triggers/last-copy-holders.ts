@@ -58,11 +58,15 @@ const isBeingEnded = ({ state, observation }: PlanContext, node: Member): boolea
   );
 };
 
-const mustBeKept = (tick: PlanContext, { instanceId }: Member): boolean => {
+const mustBeKept = (tick: PlanContext, { instanceId, facts }: Member): boolean => {
   const { failover, evictions } = tick.state;
   const isInFailover =
     failover !== null && (failover.path === 'rebuild' || PHASES_BEFORE_SWITCH.includes(failover.phase));
   const isUnderWay = evictions.some((each) => each.instanceId === instanceId && each.confirmedAtMs !== null);
   const purpose = isInFailover ? purposeIn(failover) : isUnderWay ? 'nextStep' : 'eviction';
-  return blocksFor(tick, { kind: 'kill', purpose, instanceId }).some((block) => ruleOf(block).lacks !== undefined);
+  // A failover waits out a startup grace, during which the member would go on stalling the survivors.
+  const isUrgent = isInFailover && mayStallSurvivors(tick, facts);
+  return blocksFor(tick, { kind: 'kill', purpose, instanceId })
+    .map(ruleOf)
+    .some(({ lacks, isGrace }) => lacks !== undefined || (isUrgent && isGrace === true));
 };
