@@ -75,7 +75,8 @@ settings_in() {
     /^<async-backup-count>/ { spare = value() }
     /^<statistics-enabled>/ && map != "" && value() != "true" { print "nostats=" map }
     /^<merge-policy[ >]/ { merge = value(); sub(/.*\./, "", merge) }
-    /^<\/map>|^<map([ \t][^>]*)?\/>/ && map != "" { print_size_limit(); print "map=" map " " copies " " spare " " merge; map = "" }
+    /^<\/map>|^<map([ \t][^>]*)?\/>/ && map != "" { if (is_stored) stored_map = map; print_size_limit(); print "map=" map " " copies " " spare " " merge; map = "" }
+    END { if (stored_map != "") print "map-store=" stored_map }
     END { for (rule in is_used) if (is_on[rule]) print "protection=" encoded(rule) " " (rule in least ? least[rule] : 2) }'
 }
 

@@ -101,7 +101,7 @@ tell_member() { # pid
     esac
     [ -n "$told" ] || return 0
   fi
-  echo "$told" | grep -xE "($properties|zones|lite|rest|imports|protection|discovery)=.*"
+  echo "$told" | grep -xE "($properties|zones|lite|rest|imports|protection|discovery|map-store)=.*"
   # The other member may hold any map, even one that this member has a configuration for.
   if has_second_member "$1" "$told"; then echo second=yes && told='map=?'; fi
   # Without this line, the previous release's audit takes the size limits for not read.

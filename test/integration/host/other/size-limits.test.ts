@@ -24,6 +24,7 @@ const read = (files: Readonly<Record<string, string>>, OPTIONS = ''): readonly s
 };
 
 const linesOf = (limit: string | null): readonly string[] => [
+  ...(limit?.endsWith('stored') ? ['map-store=sessions'] : []),
   'size-limits=read',
   ...(limit === null ? [] : [`size-limit=${limit}`]),
   'map=sessions 1 0',
@@ -34,6 +35,15 @@ const linesOf = (limit: string | null): readonly string[] => [
 const VARIABLE = '${limit}';
 const EVICTION = '<eviction eviction-policy="LRU" max-size-policy="PER_NODE" size="1000"/>';
 const LRU = '<eviction-policy>LRU</eviction-policy>';
+
+describe.skipIf(process.platform !== 'linux')('a MapStore', () => {
+  it.each([
+    ['hazelcast.xml', '<hazelcast><map name="users"><map-store enabled="true"/></map><map name="next"/></hazelcast>'],
+    ['hazelcast.yaml', 'map:\n  users:\n    map-store:\n      class-name: a.B\n  next:\n    backup-count: 1\n'],
+  ])('is reported for a map without a size limit, in %s', (name, text) => {
+    expect(read({ [name]: text })).toContain('map-store=users');
+  });
+});
 
 describe.skipIf(process.platform !== 'linux')('a size limit', () => {
   it.each([
