@@ -60,7 +60,7 @@ export const remedyProblems = (
     [
       restartMajority && entry.prefer === 'data',
       ['restartMajority'],
-      'found true beside prefer: data, which kills no members that fail together; remove one of the two',
+      'found true beside prefer: data, which trusts no counted copy; remove one of the two',
     ],
     [
       restartMajority && !isFast && restart !== true,

@@ -45,8 +45,8 @@ const fleetsLines = (file: string, fleets: readonly Fleet[], terminal: Terminal)
 };
 
 const PREFERENCES: Readonly<Record<Policy['prefer'], string>> = {
-  mitigation: 'mitigation: waits for a silent last copy, then evicts it',
-  data: 'data: pages and waits when members fail together',
+  mitigation: 'mitigation: quarantines a last copy, and trusts counted copies',
+  data: 'data: quarantines a last copy, and trusts no counted copy',
 };
 
 const fleetLines = (fleet: Fleet, terminal: Terminal): readonly string[] => {

@@ -56,10 +56,10 @@ export const addInit = (program: Command, { terminal, setExit }: Run): void => {
       ).choices(['tell', 'act']),
     )
     .addOption(
-      new Option(
-        '--prefer <what>',
-        'when several members fail, mitigation evicts them even if data is lost, and data pages you',
-      ).choices(['mitigation', 'data']),
+      new Option('--prefer <what>', 'data trusts no counted copy of the entries, and uses no short waits').choices([
+        'mitigation',
+        'data',
+      ]),
     )
     .option('--standby-group <name>', 'name of the standby group')
     .option('--standby-cluster <name>', "Hazelcast's cluster name in the standby group")

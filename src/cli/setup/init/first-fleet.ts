@@ -32,7 +32,7 @@ export const firstFleet = (example: string, answers: Answers, managesSecurityGro
     [
       'prefer',
       answers.prefer,
-      'When several members fail together. mitigation: evict them within 60 s, and lose what only they hold. data: page and wait.',
+      'data: trust no counted copy of the entries, and use no short waits. mitigation, the default: use both.',
     ],
     ...(side === null ? [] : standbyFields(side)),
   ];

@@ -33,7 +33,7 @@ export interface Answers extends DeployAnswers {
   readonly memory: Metrics | null;
   readonly side: StandbyAnswers | null;
   readonly failover: 'tell' | 'act';
-  readonly prefer: 'mitigation' | 'data';
+  readonly prefer: 'mitigation' | 'data' | null;
 }
 
 interface MemberAnswers {
@@ -150,7 +150,7 @@ const askAnswers = async (dialogue: Dialogue, found: Discovered, host: Discovere
     side,
     failover: options.failover ?? (await askFailover(dialogue, side)),
     ...(await askDeploySettings(dialogue, found, { member, side })),
-    prefer: options.prefer ?? (await askPrefer(dialogue)),
+    prefer: options.prefer ?? null,
   };
 };
 
@@ -261,15 +261,6 @@ const askCluster = async (
       "the cluster name is not known: set member.cluster in the fleets file. Until then, stuck members are detected only if the cluster has Hazelcast's default name",
     );
   return name;
-};
-
-const askPrefer = async ({ ask }: Dialogue): Promise<Answers['prefer']> => {
-  const evicts = await ask(
-    undefined,
-    'When several members stop responding together, may Quorate evict them within a minute? That ends the outage, but logs out the users whose sessions only they hold. Otherwise it pages and waits, while requests fail',
-    'yes',
-  );
-  return /^y/i.test(evicts) ? 'mitigation' : 'data';
 };
 
 const askFailover = async ({ ask }: Dialogue, standby: StandbyAnswers | null): Promise<'tell' | 'act'> => {
