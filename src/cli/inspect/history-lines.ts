@@ -109,7 +109,7 @@ const incidentRow = (
     ...others.filter((kind) => kind !== 'requests' || members.length === 0).map(describeImpact),
     ...failoverNotes(incident, actions),
     failoverFailure !== undefined && failoverFailure !== failover?.end && `a failover failed: ${failoverFailure}`,
-    loss && describeData({ loss }),
+    (loss !== undefined || incident.isMeasured === true) && describeData(incident),
     members.length + others.length === 0 &&
       failover === undefined &&
       !isQuorumLost &&

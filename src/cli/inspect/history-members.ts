@@ -60,6 +60,7 @@ const rowWithoutAction = (member: Affected, incident: Incident): HistoryRow => {
   const seen: Readonly<Record<string, readonly [result: string, note: string]>> = {
     recovered: ['recovered', `recovered ${how} ${afterOf(member)}`],
     taken: ['removed', `removed externally ${afterOf(member)}: Auto Scaling, a person or a program`],
+    quarantined: ['isolated', `quarantined ${afterOf(member)}`],
     evicted: ['left', `no longer a member of the active group ${afterOf(member)}`],
   };
   const [result, ...notes] = seen[fate] ?? ['unhealthy'];
@@ -87,6 +88,7 @@ const storedOutcomeOf = (member: Affected): readonly string[] => {
   const outcomes: Readonly<Record<string, string>> = {
     recovered: `recovered by itself ${after}`,
     evicted: askedBy === undefined ? `evicted by Quorate ${after}` : `evicted ${after}`,
+    quarantined: `quarantined by Quorate ${after}`,
     taken: `removed externally ${after}: Auto Scaling, a person or a program`,
   };
   return [

@@ -15,7 +15,7 @@ export interface HistoryRow {
 const HEAD = ['MEMBER', 'WHAT HAPPENED', 'ACTION', 'BY', 'RESULT'];
 export const BY_WIDTH = 12;
 /** The second column takes the room that the others leave. */
-const WIDTHS_MAX = [19, 0, 9, BY_WIDTH, 9];
+const WIDTHS_MAX = [19, 0, 10, BY_WIDTH, 9];
 const GAP = '  ';
 /** The width of a time and the gap after it. */
 const INDENT = 10;

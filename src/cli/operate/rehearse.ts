@@ -245,6 +245,11 @@ const awaitRecovery = async (
         const why = 'the member resumed before Quorate evicted it; see npx --no-install quorate history';
         return refusal('refused', `NOT CURED: ${why}`);
       }
+      if (fate === 'quarantined') {
+        const why =
+          'the member may hold a last copy, so Quorate has quarantined it; see npx --no-install quorate status';
+        return refusal('refused', `NOT CURED: ${why}`);
+      }
       printProgress(progressOf(state ?? INITIAL_STATE, member));
       if (fate === 'evicted' && endMs !== null) {
         const [evictedAfterMs, wholeAfterMs] = [fateAtMs - sinceMs, endMs - times.sinceMs];

@@ -16,6 +16,7 @@ const Act = v.object({
   fence: v.optional(v.number()),
   desired: v.optional(v.number()),
   ifSilentAtMs: v.optional(v.number()),
+  isRenewal: v.optional(v.boolean()),
 });
 const Operation = v.object({
   instanceId: v.optional(v.string()),
@@ -26,7 +27,15 @@ const Operation = v.object({
   because: v.optional(v.string()),
   remedy: v.optional(v.object({ because: v.optional(v.string()) })),
 });
-const OPERATION_FIELDS = ['evictions', 'restarts', 'retirement', 'witnessedKill', 'majorityKills', 'failover'];
+const OPERATION_FIELDS = [
+  'evictions',
+  'restarts',
+  'retirement',
+  'witnessedKill',
+  'majorityKills',
+  'quarantines',
+  'failover',
+];
 const Command = v.object({ id: v.string(), by: v.string(), reason: v.string() });
 const Answer = v.object({
   commandId: v.string(),
@@ -85,6 +94,7 @@ const inferredIn = (
   (tick.outcome?.outcomes ?? []).flatMap(({ kind, startedAtMs, outcome, detail, commandId }, index) => {
     const [act] = itemsOf(Act, [tick.plan['acts']].flat()[index]);
     if (act === undefined || !LOGGED_ACTIONS.includes(kind) || ['deferred', 'skipped'].includes(outcome)) return [];
+    if (act.isRenewal === true) return [];
     const target = (act.target ?? act.node)?.instanceId ?? act.side ?? '';
     // Only a fencing token ties an action to a restart, whose record outlasts it.
     const owner = [next?.state, tick.state]

@@ -53,7 +53,15 @@ export const adviceFor = (
   const isLeftUnhealthy = failures.some(({ instanceIds, fate }) => instanceIds.length > 0 && fate === 'sick');
   const reported = (incident.reported ?? []).flatMap(({ instanceIds }) => instanceIds);
   const failed = events.filter(({ outcome }) => outcome === 'failed').map(({ name }) => name);
+  const quarantined = failures.flatMap(({ instanceIds, fate }) => (fate === 'quarantined' ? instanceIds : []));
   const conditional: readonly (readonly [boolean, Advice | string])[] = [
+    [
+      quarantined.length > 0,
+      {
+        text: `If you have not decided yet, evict or release ${listMembers(quarantined)}. To list what is still in quarantine:`,
+        commands: [quorateCommand('status')],
+      },
+    ],
     [causes.length === 0 && reported.length > 0, `Read the logs of ${listMembers(reported)}, which Quorate reported.`],
     [
       causes.length === 0 && failures.length > 0 && reported.length !== 1,

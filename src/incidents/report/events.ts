@@ -17,6 +17,8 @@ const ACTIONS = new Map([
   ['register', 'Register with the load balancer'],
   ['kill', 'Kill the member process'],
   [KILL_IF_SILENT, 'Ask the host to kill the member if it stays silent'],
+  ['quarantine', 'Quarantine the member on its host'],
+  ['release', 'Release the member from its quarantine'],
   ['start', 'Start the member on its host'],
   ['fence', 'Fence the member on its peers'],
   ['lift', 'Lift the fence'],
@@ -129,7 +131,10 @@ const outcomeEvents = ({ atMs, plan, outcome }: RecordedTick): readonly Timeline
     return [{ atMs, type: 'block', name: rail, instanceId: null, text }];
   }
   const isConditional = [plan['acts']].flat().some((action) => v.is(ConditionalKill, action));
-  return outcome.outcomes.map(({ kind, instanceId, startedAtMs, outcome: result, detail }) => {
+  const acts = [plan['acts']].flat();
+  // A quarantine is renewed every minute, which is news only if it fails.
+  const news = outcome.outcomes.filter((each, index) => each.outcome === 'failed' || !v.is(Renewal, acts[index]));
+  return news.map(({ kind, instanceId, startedAtMs, outcome: result, detail }) => {
     const name = kind === 'kill' && isConditional ? KILL_IF_SILENT : kind;
     const text = sentence(
       `${ACTIONS.get(name) ?? name}: ${result}${detail === '' || detail === result ? '' : ` (${detail})`}`,
@@ -145,6 +150,7 @@ const outcomeEvents = ({ atMs, plan, outcome }: RecordedTick): readonly Timeline
   });
 };
 
+const Renewal = v.object({ isRenewal: v.literal(true) });
 const ConditionalKill = v.object({ ifSilentAtMs: v.number() });
 const WitnessedKillRequest = v.object({ instanceId: v.string(), commandId: v.string() });
 const WitnessedKillResult = v.object({

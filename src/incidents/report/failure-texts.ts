@@ -26,19 +26,26 @@ export const failureTitle = ({ instanceIds, condition, isUnconfirmed }: Failure)
 /** `after` is the time since the start of the same failure. */
 type FailureTime = readonly [label: string, time: string, after?: string];
 
-export const failureTimes = (failure: Failure): readonly FailureTime[] => {
+/** @param all the failures that share a table, and so its headings */
+export const failureTimes = (failure: Failure, all: readonly Failure[] = [failure]): readonly FailureTime[] => {
   const { beganAtMs, detectedAtMs, evictedAtMs, servedAtMs, recoveredAtMs, outages, fate, condition } = failure;
   const step = (label: string, atMs: number | null, otherwise: string): FailureTime =>
     atMs === null ? [label, otherwise] : [label, clockTime(atMs), `after ${span(atMs - beganAtMs)}`];
   const unserved = outages === null ? 'not recorded' : outages.length === 0 ? 'no effect seen' : 'not yet';
+  const removed = removalLabelOf(all);
   return [
     ['Began', clockTime(beganAtMs)],
     step('Detected', detectedAtMs, condition === 'Healthy' ? 'no fault' : 'not recorded'),
-    fate === 'taken' ? ['Evicted', 'not by Quorate'] : step('Evicted', evictedAtMs, 'no'),
+    fate === 'taken' ? [removed, 'not by Quorate'] : step(removed, evictedAtMs, 'no'),
     // For how long requests failed is the incident's figure, which a time since the start would seem to contradict.
     ['Requests served again', servedAtMs === null ? unserved : clockTime(servedAtMs)],
     step('Healthy again', recoveredAtMs, 'not yet'),
   ];
+};
+
+const removalLabelOf = (failures: readonly Failure[]): string => {
+  if (failures.every(({ fate }) => fate !== 'quarantined')) return 'Evicted';
+  return failures.some(({ fate }) => fate === 'evicted') ? 'Evicted or quarantined' : 'Quarantined';
 };
 
 /** What happened to the members of a failure. */
@@ -74,6 +81,7 @@ export const memberSentence = (failure: Failure, timeline: Timeline): string => 
   const lastSeen = seenUntilMs < (moments.at(-1)?.fromMs ?? 0) ? `last seen${at(seenUntilMs)}` : 'the recording ends';
   const outcome = new Map([
     ['evicted', `Quorate ${describeRemoval(removal, it)}${at(evictedAtMs)}${requested}.`],
+    ['quarantined', `Quorate quarantined ${it}${at(evictedAtMs)}, which ends no process and destroys no entry.`],
     [
       'recovered',
       failure.recoveredAtMs === null

@@ -33,7 +33,7 @@ const task = ({ text: what, commands }: Advice): string =>
 const failureTable = (failures: readonly Failure[]): readonly string[] =>
   failures.slice(0, 1).map((first) =>
     table(
-      ['Failure', ...failureTimes(first).map(([label]) => label)],
+      ['Failure', ...failureTimes(first, failures).map(([label]) => label)],
       failures.map((each) => [failureTitle(each), ...failureTimes(each).map(([, ...value]) => value.join(', '))]),
     ),
   );

@@ -207,8 +207,10 @@ const outcomeOf = ({ events }: Timeline, { instanceId, toMs, statuses, actions, 
       (each) => each.instanceId === instanceId && each.name === 'kill' && each.atMs >= removal.atMs,
     );
     const evictedAtMs = removal.action === 'killIfSilent' ? (answer ?? removal).atMs : removal.atMs;
-    return { fate: 'evicted', restart, evictedAtMs, recoveredAtMs };
+    return { fate: isQuarantined(actions, stored) ? 'quarantined' : 'evicted', restart, evictedAtMs, recoveredAtMs };
   }
+  if (stored?.fate === 'quarantined')
+    return { fate: 'quarantined', restart, evictedAtMs: stored.fateAtMs, recoveredAtMs };
   if (recoveredAtMs !== null) return { fate: 'recovered', restart, evictedAtMs: null, recoveredAtMs };
   const leftAtMs =
     statuses.find(({ aws }) => /terminat|shutting-down/i.test(aws))?.fromMs ??
@@ -216,13 +218,19 @@ const outcomeOf = ({ events }: Timeline, { instanceId, toMs, statuses, actions, 
   return { fate: leftAtMs === null ? 'sick' : 'taken', restart, evictedAtMs: leftAtMs, recoveredAtMs };
 };
 
+/** A member that is measured to hold no last copy is evicted after all. Any other stays until a person decides. */
+const isQuarantined = (actions: readonly ActionEntry[], stored: Affected | undefined): boolean =>
+  stored?.fate === 'quarantined' ||
+  (actions.some(({ action }) => action === 'quarantine') &&
+    actions.every(({ action, request }) => request || (action !== 'kill' && !TERMINATIONS.includes(action))));
+
 /** Earlier versions kept no action log, so without the ticks of an action only the stored outcome shows it. */
 const storedOutcomeOf = ({ fate, fateAtMs, restart }: Affected, { toMs }: Spell): Outcome => {
   const outcome = fateAtMs <= toMs || toMs === Infinity ? fate : 'recovered';
   return {
     fate: outcome === 'sick' && toMs < Infinity ? 'recovered' : outcome,
     restart: restart ?? null,
-    evictedAtMs: ['evicted', 'taken'].includes(outcome) ? fateAtMs : null,
+    evictedAtMs: ['evicted', 'quarantined', 'taken'].includes(outcome) ? fateAtMs : null,
     recoveredAtMs: toMs < Infinity ? toMs : null,
   };
 };

@@ -104,14 +104,14 @@ export interface Failure {
   /** The members' condition. Without members, the cluster's condition or the kind of impact. */
   readonly condition: string;
   readonly because: string;
-  /** `sick`, `recovered`, `evicted` or `taken`, as in the incident's `members`. */
+  /** `sick`, `recovered`, `evicted`, `quarantined` or `taken`, as in the incident's `members`. */
   readonly fate: string;
   /** How a restart on the same host ended: `rejoined` or `failed`. */
   readonly restart: string | null;
   /** The first failed probe. */
   readonly beganAtMs: number;
   readonly detectedAtMs: number | null;
-  /** With the fate `taken`, when something else removed the members. */
+  /** With the fate `taken`, when something else removed the members. With `quarantined`, when that began. */
   readonly evictedAtMs: number | null;
   /** When the probes no longer showed failing requests. */
   readonly servedAtMs: number | null;

@@ -130,6 +130,8 @@ const responseOf = (
   if (areAll(({ restart }) => restart === 'rejoined')) return `Quorate restarted ${them}`;
   if (areAll(({ fate }) => fate === 'evicted'))
     return `Quorate ${isolated === 0 && replaced > 0 ? 'replaced' : 'evicted'} ${them}`;
+  const quarantined = membersOf(ofMembers.filter(({ fate }) => fate === 'quarantined')).length;
+  if (quarantined > 0) return `Quorate quarantined ${quarantined === length ? them : plural(quarantined, 'member')}`;
   if (restarted + replaced > 0)
     return `Quorate ${restarted > 0 ? 'restarted' : 'replaced'} ${plural(restarted + replaced, 'member')}`;
   if (isolated > 0) return `Quorate evicted ${plural(isolated, 'member')}`;
