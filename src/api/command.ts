@@ -1,5 +1,5 @@
 /**
- * Handles operator commands. A command to evict, replace, restart, fail over or abort is added to the fleet's row in
+ * Handles operator commands. A command to evict, replace, restart, release, fail over or abort is added to the fleet's row in
  * the state table, and the control loop accepts or refuses it under all safety rules. This file validates the command
  * and waits for that decision. A pause is written to the row immediately.
  *
@@ -14,6 +14,7 @@ import type { Row } from '../controller/ports.ts';
 import { followedIn } from '../core/group-by-tag.ts';
 import type { OperatorCommand } from '../core/model/observed/commands.ts';
 import type { InstanceId } from '../core/model/observed/identity.ts';
+import { quarantineOf } from '../core/model/quarantines.ts';
 import { activeGroupState, INITIAL_STATE, type State } from '../core/model/state.ts';
 import { type DecideContext, decide } from './decide.ts';
 import { PauseRequest, pause, ResumeRequest, resume } from './pauses.ts';
@@ -24,7 +25,7 @@ const commonFields = { fleet: FleetName, by: By, requestId: RequestId };
 
 const CommandSchema = v.variant('kind', [
   v.strictObject({
-    kind: v.picklist(['evict', 'replace']),
+    kind: v.picklist(['evict', 'replace', 'release']),
     ...commonFields,
     instanceId: InstanceName,
     reason: Reason,
@@ -65,6 +66,7 @@ export const handleCommand = async (
       case 'evict':
       case 'replace':
       case 'restart':
+      case 'release':
       case 'failover':
       case 'move':
       case 'abort':
@@ -171,6 +173,8 @@ const refusalForForeignInstance = async (
   state: State,
   instanceId: InstanceId,
 ): Promise<ApiRefusal | null> => {
+  // A quarantined instance may be in the old group.
+  if (quarantineOf(state, instanceId) !== undefined) return null;
   const signal = AbortSignal.timeout(INVENTORY_DEADLINE_MS);
   const known = Object.keys(activeGroupState(state).nodes);
   const inventory = await deps.inventory.read(state.active, signal, known, followedIn(state));

@@ -11,6 +11,7 @@ import { runLoop } from '../controller/loop.ts';
 import type { Row } from '../controller/ports.ts';
 import { inFlightOf } from '../core/model/evictions.ts';
 import type { OperatorCommand } from '../core/model/observed/commands.ts';
+import { quarantinesOf } from '../core/model/quarantines.ts';
 import { restartsInProgress } from '../core/model/restarts.ts';
 import type { OperatorCommandRecord } from '../core/model/state.ts';
 import { type CommandReply, refusal } from './reply.ts';
@@ -117,7 +118,8 @@ const isInProgress = (row: Row | null, { id, status, instanceId }: OperatorComma
   const state = row?.state ?? null;
   if (state?.retained?.retiring?.orderId === id) return true;
   if (instanceId === null) return state?.failover?.orderId === id;
-  if (restartsInProgress(state ?? {}).some(({ orderId }) => orderId === id)) return true;
+  const work = [...restartsInProgress(state ?? {}), ...quarantinesOf(state ?? {})];
+  if (work.some(({ orderId }) => orderId === id)) return true;
   const busy = (state && inFlightOf(state)) ?? state?.retirement;
   return status === 'accepted' && busy?.instanceId === instanceId;
 };

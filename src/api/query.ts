@@ -2,17 +2,22 @@
  * Read-only requests. They are answered from the fleet's stored row, from one fresh observation of the fleet, or from
  * both.
  */
+
 import * as v from 'valibot';
+import { StateUnreadable, StoreUnavailable } from '../controller/errors.ts';
 import { evaluateOnce, loadRow, observeOnce, type Watchable } from '../controller/evaluate-once.ts';
 import { commandsReportForPrevious } from '../controller/previous-release.ts';
 import { readableMembersOf } from '../core/failover/sessions.ts';
 import type { InstanceId } from '../core/model/observed/identity.ts';
+import { quarantinesOf, withoutQuarantined, withQuarantines } from '../core/model/quarantines.ts';
+import { INITIAL_STATE, type State } from '../core/model/state.ts';
 import { type CommandsReport, commandsReportOf } from '../views/commands.ts';
 import { type ExplainReport, explain } from '../views/explain.ts';
 import { type FailoverReport, failoverReport } from '../views/failover.ts';
 import { manualPlanOf } from '../views/manual.ts';
 import { type PlanReport, planOf } from '../views/plan.ts';
 import { type ProbeReport, probeReport } from '../views/probe.ts';
+import { type ReleaseReport, releaseReport } from '../views/release.ts';
 import { type RestartReport, restartReport } from '../views/restart.ts';
 import { statusOf, withMemoryCaveats } from '../views/status.ts';
 import { statusReport } from '../views/status-report.ts';
@@ -28,7 +33,7 @@ const QuerySchema = v.variant('kind', [
     order: v.picklist(['failover', 'move']),
     allowEmptyMaps: v.optional(v.boolean()),
   }),
-  v.strictObject({ kind: v.literal('restart'), fleet: FleetName, instanceId: InstanceName }),
+  v.strictObject({ kind: v.picklist(['restart', 'release']), fleet: FleetName, instanceId: InstanceName }),
   v.strictObject({
     kind: v.picklist(['explain', 'probe']),
     fleet: FleetName,
@@ -46,6 +51,7 @@ export type QueryReply =
   | { readonly ok: true; readonly kind: 'failover'; readonly report: FailoverReport }
   | { readonly ok: true; readonly kind: 'orders'; readonly report: CommandsReport }
   | { readonly ok: true; readonly kind: 'restart'; readonly report: RestartReport }
+  | { readonly ok: true; readonly kind: 'release'; readonly report: ReleaseReport }
   | ApiRefusal;
 
 /** Answers one query. It throws only on a programming error: an unavailable store is returned as a refusal. */
@@ -62,6 +68,16 @@ export const answerQuery = async (event: unknown, fleets: readonly Watchable[]):
   }
 };
 
+/** The reports read the group as the decision did: without the quarantined instances in Standby. */
+const evaluate: typeof evaluateOnce = async (fleet, needs) => {
+  const evaluation = await evaluateOnce(fleet, needs);
+  const { observation, before } = evaluation;
+  return {
+    ...evaluation,
+    observation: { ...observation, inventory: withoutQuarantined(observation.inventory, before) },
+  };
+};
+
 const runQuery = async (query: Query, fleet: Watchable): Promise<QueryReply> => {
   const { kind } = query;
   switch (kind) {
@@ -74,13 +90,13 @@ const runQuery = async (query: Query, fleet: Watchable): Promise<QueryReply> => 
     case 'orders':
       return { ok: true, kind, report: commandsReportForPrevious(commandsReportOf(fleet.name, await loadRow(fleet))) };
     case 'plan': {
-      const evaluation = await evaluateOnce(fleet);
+      const evaluation = await evaluate(fleet);
       return { ok: true, kind, report: planOf(evaluation, await manualPlanOf(evaluation, fleet.deps.cli)) };
     }
     case 'failover': {
       const { standby, verifyBy } = fleet.policy;
       const preview = standby && verifyBy === 'balancer';
-      const evaluation = await evaluateOnce(fleet, { move: true, preview });
+      const evaluation = await evaluate(fleet, { move: true, preview });
       const { state } = evaluation.decision;
       const members = readableMembersOf(state, state.active);
       const check = (await fleet.deps.checkReplication?.(state.active, members)) ?? null;
@@ -93,26 +109,39 @@ const runQuery = async (query: Query, fleet: Watchable): Promise<QueryReply> => 
       return { ok: true, kind, report };
     }
     case 'explain': {
-      const evaluation = await evaluateOnce(fleet);
+      const evaluation = await evaluate(fleet);
       const report = explain(evaluation, query.instanceId ?? null);
       return report === null ? refusalForUnknownMember(fleet, evaluation.decision.nodes) : { ok: true, kind, report };
     }
     case 'restart': {
-      const evaluation = await evaluateOnce(fleet);
+      const evaluation = await evaluate(fleet);
       const report = restartReport(evaluation, query.instanceId);
       return report === null ? refusalForUnknownMember(fleet, evaluation.decision.nodes) : { ok: true, kind, report };
     }
+    case 'release':
+      return { ok: true, kind, report: releaseReport(await evaluate(fleet), query.instanceId) };
     case 'probe':
       return await probe(fleet, query.instanceId ?? null);
   }
 };
 
-const BLANK_ROW = { state: null, pause: null, orders: [] };
+/** `probe` takes only the quarantines from the store, and works without it. */
+const blankStateOf = async (fleet: Watchable): Promise<State> => {
+  try {
+    return withQuarantines(INITIAL_STATE, quarantinesOf((await loadRow(fleet)).state ?? {}));
+  } catch (error) {
+    if (error instanceof StoreUnavailable || error instanceof StateUnreadable) return INITIAL_STATE;
+    throw error;
+  }
+};
 
 const probe = async (fleet: Watchable, instanceId: InstanceId | null): Promise<QueryReply> => {
-  const observation = await observeOnce(fleet, BLANK_ROW);
-  const { inventory } = observation;
+  const state = await blankStateOf(fleet);
+  const observation = await observeOnce(fleet, { state, pause: null, orders: [] });
+  const inventory = withoutQuarantined(observation.inventory, state);
   if (!inventory.ok) return refusal('unknown', `no members to probe: ${inventory.error}`);
+  if (inventory.value.quarantined?.some((each) => each.instanceId === instanceId) === true)
+    return refusal('refused', `${instanceId} is in quarantine, so it is not probed`);
   const report = probeReport(fleet.name, observation, inventory.value, instanceId);
   return report === null
     ? refusalForUnknownMember(fleet, inventory.value.instances)

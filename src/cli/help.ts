@@ -17,7 +17,7 @@ export const COMMON_COMMANDS: readonly CommandGroup[] = [
 
 export const ADVANCED_COMMANDS: readonly CommandGroup[] = [
   { title: 'Inspect', names: ['history', 'plan', 'probe', 'replay'] },
-  { title: 'Intervene', names: ['keep', 'restart', 'replace', 'abort', 'retire'] },
+  { title: 'Intervene', names: ['keep', 'restart', 'replace', 'release', 'abort', 'retire'] },
   { title: 'Test and maintain', names: ['check', 'notify', 'rehearse', 'package', 'remove', 'watch', 'help'] },
 ];
 

@@ -9,6 +9,7 @@ import { actionOfStep, type Eviction } from '../core/model/stored/eviction.ts';
 import { type Failover, reasonToUndo } from '../core/model/stored/failover.ts';
 import { describeOperation, FAILOVER_PHASES, REPLACEMENT_PHASES } from '../text/operations.ts';
 import { list } from './list.ts';
+import { quarantineViewsOf } from './quarantine.ts';
 
 const CommandView = v.object({
   id: v.string(),
@@ -60,6 +61,8 @@ export const CommandsReport = v.object({
   retirement: v.nullable(v.object({ instanceId: v.string(), phase: v.string() })),
   /** The restarts in progress, each with a human-readable description. */
   restarts: list(v.object({ instanceId: v.string(), words: v.string() })),
+  /** The members in quarantine, each with a human-readable description. The previous release reports none. */
+  quarantines: v.optional(list(v.object({ instanceId: v.string(), words: v.string() })), []),
   failover: v.nullable(FailoverView),
   lastTickMs: v.nullable(v.number()),
 });
@@ -99,6 +102,7 @@ export const commandsReportOf = (fleet: string, { state, orders }: Row): Command
       instanceId: restart.instanceId,
       words: describeOperation({ kind: 'restart', record: restart }),
     })),
+    quarantines: quarantineViewsOf(state).map(({ instanceId, words }) => ({ instanceId, words })),
     failover: failoverViewOf(state?.failover ?? null),
     lastTickMs: state === null ? null : activeGroupState(state).lastTickMs,
   };

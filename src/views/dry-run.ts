@@ -35,3 +35,11 @@ export const dryRunResultOf = ({ state }: StepResult, undecided: string): DryRun
   if (record === undefined) return { status: 'unknown', detail: `not decided: ${undecided}` };
   return { status: record.status === 'refused' ? 'refused' : 'accepted', detail: record.detail };
 };
+
+export const UNDECIDED = 'the command would wait until the cluster can be evaluated, or a short block has ended';
+
+export const dryRunOfMember = (
+  evaluation: FleetEvaluation,
+  kind: OperatorCommand['kind'],
+  instanceId: string,
+): DryRunResult => dryRunResultOf(stepWithCommand(evaluation, { kind, instanceId }), UNDECIDED);

@@ -24,9 +24,11 @@ import { BlockJson, blocksAgainstMember, isRemovalWanted, storedStateOf } from '
 import { briefingOf } from './briefing/briefing.ts';
 import { caveatsOf } from './caveats.ts';
 import { BriefingJson, ClusterJson, clusterJsonOf } from './cluster.ts';
+import { DryRunResult, dryRunOfMember } from './dry-run.ts';
 import { evidenceOf, ProberEvidence } from './evidence.ts';
 import { list } from './list.ts';
 import { whatIsNext } from './next.ts';
+import { QuarantineView, quarantineViewsOf } from './quarantine.ts';
 import { ReportVerdict, verdictOfCluster, verdictOfMember, worstOf } from './verdict.ts';
 
 const Streak = v.object({
@@ -83,6 +85,8 @@ export const ExplainReport = v.object({
   cluster: ClusterJson,
   briefing: BriefingJson,
   nodes: list(MemberExplanation),
+  /** Those in Standby are not among `nodes`. `eviction` is the answer that `evict` would get. */
+  quarantines: v.optional(list(v.object({ ...QuarantineView.entries, eviction: DryRunResult })), []),
   caveats: list(v.string()),
 });
 export type ExplainReport = v.InferOutput<typeof ExplainReport>;
@@ -95,17 +99,26 @@ export const explain = (evaluation: FleetEvaluation, instanceId: InstanceId | nu
   const { fleet, observation, decision } = evaluation;
   const { condition } = decision.cluster;
   const wanted = decision.nodes.filter((member) => (instanceId ?? member.instanceId) === member.instanceId);
-  if (instanceId !== null && wanted.length === 0 && observation.inventory.ok) return null;
+  const quarantines = quarantineViewsOf(evaluation.before).filter(
+    (each) => (instanceId ?? each.instanceId) === each.instanceId,
+  );
+  if (instanceId !== null && wanted.length + quarantines.length === 0 && observation.inventory.ok) return null;
   const verdicts = wanted.map((member) =>
     decision.state.summary?.degrading?.some(isSame(member)) === true ? 'unhealthy' : verdictOfMember(member.condition),
   );
+  // A quarantined member is unhealthy, but its fleet is not once the successor serves.
+  if (instanceId !== null && quarantines.length > 0) verdicts.push('unhealthy');
   return {
     fleet,
     atMs: observation.nowMs,
-    verdict: wanted.length === 0 ? verdictOfCluster(condition) : worstOf(verdicts),
+    verdict: verdicts.length === 0 ? verdictOfCluster(condition) : worstOf(verdicts),
     cluster: clusterJsonOf(decision),
     briefing: briefingOf(storedStateOf(evaluation), observation.pause),
     nodes: wanted.map((member) => memberReport(evaluation, member)),
+    quarantines: quarantines.map((each) => ({
+      ...each,
+      eviction: dryRunOfMember(evaluation, 'evict', each.instanceId),
+    })),
     caveats: caveatsOf(evaluation),
   };
 };

@@ -9,6 +9,7 @@ import { type Action, blocksOf, type SafetyBlock } from '../core/model/actions.t
 import type { Diagnosis } from '../core/model/diagnosis.ts';
 import type { Observation } from '../core/model/observation.ts';
 import { type InstanceRef, isSame } from '../core/model/observed/identity.ts';
+import { quarantineOf, quarantinesOf } from '../core/model/quarantines.ts';
 import { unfinishedRestarts } from '../core/model/restarts.ts';
 import type { Restart } from '../core/model/stored/restart.ts';
 import { FAILOVER_PROCESSES } from '../core/remediation/reversible/suspensions.ts';
@@ -16,6 +17,7 @@ import { blocksDestruction } from '../core/safety/gate.ts';
 import { describeBlock } from '../core/safety/names.ts';
 import { blocksFor } from '../core/safety/permit.ts';
 import { type StepResult, step } from '../core/step.ts';
+import { listMembers } from '../text/affected-members.ts';
 import { list } from './list.ts';
 
 const ManualStep = v.object({ what: v.string(), commands: list(v.string()) });
@@ -104,8 +106,13 @@ const decide = (evaluation: FleetEvaluation): ManualDecision | null => {
   const decision = step(policy, evaluation.before, observation);
   const { plan, state, learnt, nodes, cluster } = decision;
   const assessment = withFacts({ policy, state: learnt, observation, nodes, cluster });
-  const acts = plan.kind === 'act' ? plan.acts : [];
   if (state.failover?.path === 'move') return { summary: FAILOVER };
+  const begun = quarantinesOf(state).filter(({ instanceId }) => !quarantineOf(evaluation.before, instanceId));
+  if (begun.length > 0) return { summary: quarantine(begun) };
+  // The steps of a quarantine include fences and kills, which would be taken for an eviction below.
+  const acts = (plan.kind === 'act' ? plan.acts : []).filter(
+    (action) => !('target' in action && quarantineOf(state, action.target.instanceId)),
+  );
   if (state.failover !== null && acts.some(({ kind }) => kind === 'replace')) {
     return rebuild(evaluation, decision, acts);
   }
@@ -204,6 +211,9 @@ const NO_FENCE =
   'Quorate would have its peers fence it, which is not safe by hand. They wait for it until their heartbeat timeout.';
 const FAILOVER =
   'Quorate would fail over to the standby group, which no AWS CLI command can do. Set mode: act, run npx --no-install quorate deploy and then npx --no-install quorate failover --reason "why". Or rebuild in place: see "Act by hand" in the runbook.';
+
+const quarantine = (members: readonly InstanceRef[]): string =>
+  `Quorate would quarantine ${listMembers(members.map(({ instanceId }) => instanceId))}: suspend the process, reset its connections, and move the instance to Standby, so that a successor starts. That takes more than commands. Set mode: act and deploy. Or evict by hand, which destroys the entries that no other member holds: see "Act by hand" in the runbook.`;
 
 const graceful = ({ instanceId }: Pick<InstanceRef, 'instanceId'>): string =>
   `Quorate would replace ${instanceId} gracefully, which takes more than commands. Set mode: act and deploy, or replace the instance as your deployments do.`;

@@ -6,16 +6,20 @@ import type { FleetEvaluation } from '../controller/evaluate-once.ts';
 import { blocksOf, type Plan, type SafetyBlock } from '../core/model/actions.ts';
 import { type Diagnosis, EVICTABLE } from '../core/model/diagnosis.ts';
 import { type InstanceId, isSame } from '../core/model/observed/identity.ts';
+import { quarantineOf } from '../core/model/quarantines.ts';
 import { operationsOf } from '../core/operations.ts';
 import { ruleOf } from '../core/safety/names.ts';
 import { seconds } from '../core/seconds.ts';
 import { describeRemedy } from '../text/degrading.ts';
 import { describeOperation } from '../text/operations.ts';
+import { describeQuarantinePhase } from '../text/quarantine.ts';
 import { describeDeregistered, describeDistinctBlocks, describeFailover } from '../text/tick.ts';
 
 export const whatIsNext = (evaluation: FleetEvaluation, member: Diagnosis, blocks: readonly SafetyBlock[]): string => {
   const { before, observation, decision } = evaluation;
   const { instanceId } = member;
+  const quarantine = quarantineOf(before, instanceId);
+  if (quarantine !== undefined) return `in quarantine: ${describeQuarantinePhase(quarantine)}`;
   // While a host is deciding whether to kill its member (`witnessedKill`), the eviction is looked up in the new state.
   // If the host has killed it, an eviction begins without any action in the plan.
   const eviction = (before.witnessedKill ? decision.state : before).evictions.find(isSame(member));
@@ -83,7 +87,7 @@ const describePendingEviction = (
   if (suspicion === null) return remedy ?? `nothing, ${again}${blockedSuffix(ofRemedy, nowMs)}`;
   const leftMs = suspicion.ripeAtMs - nowMs;
   if (leftMs > 0 && condition !== 'Starting') {
-    return `in ${seconds(leftMs)} its tolerance is over; if it still fails then and a second source confirms it, it is evicted${blockedSuffix(blocks, nowMs)}${remedy === null ? '' : `; otherwise, ${remedy}`}`;
+    return `in ${seconds(leftMs)} its tolerance is over; if it still fails then and a second source confirms it, it is ${blocks.some(({ code }) => code === 'awaited') ? 'quarantined after a wait' : 'evicted'}${blockedSuffix(blocks, nowMs)}${remedy === null ? '' : `; otherwise, ${remedy}`}`;
   }
   return blocks.length === 0 || !EVICTABLE.includes(condition)
     ? `nothing while it is ${condition}, ${again}`

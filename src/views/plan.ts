@@ -19,6 +19,7 @@ import { caveatsOf } from './caveats.ts';
 import { BriefingJson, ClusterJson, clusterJsonOf } from './cluster.ts';
 import { list } from './list.ts';
 import { ManualPlan } from './manual.ts';
+import { QuarantineView, quarantineViewsOf } from './quarantine.ts';
 import { ReportVerdict, verdictOfCluster } from './verdict.ts';
 
 const PlannedStep = v.object({
@@ -35,6 +36,8 @@ const PlannedStep = v.object({
        * unresponsive.
        */
       ifSilentAtMs: v.optional(v.number()),
+      /** The host only renews a quarantine that is in place. */
+      isRenewal: v.optional(v.boolean()),
     }),
   ),
   reason: v.string(),
@@ -79,6 +82,7 @@ export const PlanReport = v.object({
   manual: v.optional(v.nullable(ManualPlan), null),
   /** The unhealthy or suspect members, whether or not an action is planned. */
   troubles: list(MemberProblem),
+  quarantines: v.optional(list(QuarantineView), []),
   /** The status of the session snapshots. `null`: the fleet has none. */
   vault: v.nullable(v.string()),
   nextCheckAtMs: v.number(),
@@ -102,6 +106,7 @@ export const planOf = (evaluation: FleetEvaluation, manual: ManualPlan | null = 
     unheld: unblockedStepOf(evaluation),
     manual,
     troubles: nodes.filter(hasProblem).map((member) => problemOf(evaluation, member)),
+    quarantines: quarantineViewsOf(evaluation.before),
     vault: describeSnapshots(state.vault, nowMs),
     nextCheckAtMs: plan.nextCheckAtMs,
     sentence: describeTick({
@@ -152,6 +157,7 @@ const stepOf = ({
                 ...targetOf(action.target),
                 side: null,
                 ...('ifSilentAtMs' in action && { ifSilentAtMs: action.ifSilentAtMs }),
+                ...('isRenewal' in action && { isRenewal: true }),
               }
             : { kind: action.kind, instanceId: null, address: null, side: action.side },
         ),
@@ -198,5 +204,6 @@ const problemOf = (evaluation: FleetEvaluation, member: Diagnosis): v.InferOutpu
   };
 };
 
-/** Whether the plan only takes a session snapshot, which indicates no fault and does not change the cluster. */
-const isUpkeep = (plan: Plan): boolean => plan.kind === 'act' && plan.acts.every(({ kind }) => kind === 'keep');
+/** Whether the plan only takes a session snapshot or renews a quarantine. Neither changes the cluster. */
+const isUpkeep = (plan: Plan): boolean =>
+  plan.kind === 'act' && plan.acts.every((action) => action.kind === 'keep' || 'isRenewal' in action);

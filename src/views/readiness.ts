@@ -2,6 +2,7 @@
  * Whether it is safe to take a member away: all members are healthy, backups are in sync, and a copy of everything
  * remains. The answers about backups and copies are the controller's own, from its backup record.
  */
+
 import * as v from 'valibot';
 import { backupSyncOf } from '../core/diagnosis/backup-sync.ts';
 import { backupsOf } from '../core/diagnosis/backups.ts';
@@ -9,6 +10,7 @@ import { expectedIdleMembers, idleMembers } from '../core/diagnosis/no-traffic.t
 import { backupConfigOf, configuredCopiesOf } from '../core/model/backup-config.ts';
 import { knownBackupCountOf } from '../core/model/backup-count.ts';
 import { copyRemains, currentCountsOf, mapsLackingCopies, SHORT_COUNTS } from '../core/model/copies.ts';
+import { quarantinesOf } from '../core/model/quarantines.ts';
 import { activeGroupState, type State } from '../core/model/state.ts';
 import { awaitsTermination, operationsOf } from '../core/operations.ts';
 import { DEFAULT_POLICY } from '../core/policy.ts';
@@ -57,6 +59,8 @@ const obstacleOf = (state: State): string | null => {
   const { summary, evictions } = state;
   const operation = operationsOf(state).find((each) => !awaitsTermination(each));
   if (operation !== undefined) return describeOperation(operation);
+  const merging = quarantinesOf(state).find(({ phase }) => ['release', 'merge', 'stop'].includes(phase));
+  if (merging !== undefined) return `${merging.instanceId} is leaving its quarantine`;
   const members = Object.entries(nodes).filter(([id]) => evictions.every(({ instanceId }) => instanceId !== id));
   for (const [id, { condition, worksSinceMs }] of members) {
     if (condition !== 'Healthy') return `${id} is ${condition}`;

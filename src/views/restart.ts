@@ -4,10 +4,11 @@ import * as v from 'valibot';
 import type { FleetEvaluation } from '../controller/evaluate-once.ts';
 import { withFacts } from '../core/derived/assess.ts';
 import { type InstanceId, isSame } from '../core/model/observed/identity.ts';
+import { quarantinesOf } from '../core/model/quarantines.ts';
 import { evictionLoss } from '../core/safety/expected-loss.ts';
 import { clusterLabelOf } from '../text/conditions.ts';
 import { ClusterJson } from './cluster.ts';
-import { DryRunResult, dryRunResultOf, stepWithCommand, VERDICTS } from './dry-run.ts';
+import { DryRunResult, dryRunResultOf, stepWithCommand, UNDECIDED, VERDICTS } from './dry-run.ts';
 import { ReportVerdict } from './verdict.ts';
 
 export const RestartReport = v.object({
@@ -26,12 +27,13 @@ export type RestartReport = v.InferOutput<typeof RestartReport>;
 /** @returns `null` if the fleet has no such member */
 export const restartReport = (evaluation: FleetEvaluation, instanceId: InstanceId): RestartReport | null => {
   const { fleet, policy, observation, decision } = evaluation;
-  if (observation.inventory.ok && !decision.nodes.some(isSame({ instanceId }))) return null;
+  if (
+    observation.inventory.ok &&
+    ![...decision.nodes, ...quarantinesOf(evaluation.before)].some(isSame({ instanceId }))
+  )
+    return null;
   const commanded = stepWithCommand(evaluation, { kind: 'restart', instanceId });
-  const answer = dryRunResultOf(
-    commanded,
-    'the command would wait until the cluster can be evaluated, or a short block has ended',
-  );
+  const answer = dryRunResultOf(commanded, UNDECIDED);
   const { condition, because } = decision.cluster;
   const plan = {
     isGraceful: !commanded.state.evictions.some(isSame({ instanceId })),

@@ -14,6 +14,7 @@ import { usersClaimOf } from '../text/claims.ts';
 import { canaryCaveat, describeProtectedInstances } from './caveats.ts';
 import { copiesOf } from './copies.ts';
 import { majorityRestartOf } from './majority-restart.ts';
+import { quarantineViewsOf } from './quarantine.ts';
 import { readinessOf } from './readiness.ts';
 import { type FleetStatus, isStale } from './status.ts';
 import { type ReportVerdict, verdictOfCluster } from './verdict.ts';
@@ -121,6 +122,7 @@ export const statusReport = (status: FleetStatus) => {
     evictions,
     retirement: state?.retirement ?? null,
     restarts: state?.restarts ?? [],
+    quarantines: quarantineViewsOf(state),
     deregistered: (state?.aside ?? []).filter(isConfirmedOut).map(({ instanceId }) => instanceId),
     active: state?.active ?? null,
     failover: failoverOf(state),

@@ -2,12 +2,14 @@
 
 import * as v from 'valibot';
 import { quorateCommand, shell } from '../../core/shell.ts';
+import { describeGivenUp } from '../../text/quarantine.ts';
+import { VERDICTS } from '../../views/dry-run.ts';
 import { ExplainReport } from '../../views/explain.ts';
 import type { ReportVerdict } from '../../views/verdict.ts';
 import { labelled } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
 import { paintMember } from './colours.ts';
-import { headLines, safetyBlockLines } from './report-lines.ts';
+import { dryRunLines, headLines, safetyBlockLines } from './report-lines.ts';
 
 /**
  * An `explain` report without the safety blocks that an operator's `evict` or `replace` command overrides. If any block
@@ -16,6 +18,8 @@ import { headLines, safetyBlockLines } from './report-lines.ts';
 export const EvictionReport = v.pipe(
   ExplainReport,
   v.transform((report) => {
+    const [quarantine] = report.quarantines;
+    if (quarantine !== undefined) return { ...report, nodes: [], verdict: VERDICTS[quarantine.eviction.status] };
     const nodes = report.nodes.map((node) => {
       const holds = node.holds.filter(({ override }) => override?.name !== 'evict' && override?.name !== 'replace');
       return { ...node, holds };
@@ -28,11 +32,17 @@ export const EvictionReport = v.pipe(
 
 /** @param flags the flags that make a printed command target this fleet */
 export const evictionLines = (
-  { nodes, atMs, ...head }: v.InferOutput<typeof EvictionReport>,
+  { nodes, quarantines, atMs, ...head }: v.InferOutput<typeof EvictionReport>,
   terminal: Terminal,
   flags: string,
 ): readonly string[] => [
   ...headLines(head, terminal),
+  ...quarantines.flatMap(({ instanceId, eviction, words, lostPercent }) => [
+    ...dryRunLines(eviction, quorateCommand(shell`evict ${instanceId}`, flags, '--reason "..."'), terminal),
+    ...labelled('would do', `kill the member of ${instanceId} without resuming it, and terminate its instance`),
+    ...labelled('would lose', describeGivenUp(lostPercent)),
+    ...labelled('member', `in quarantine: ${words}`),
+  ]),
   ...nodes.flatMap(({ instanceId, condition, because, suspected, holds, next, expectedLoss }) => [
     ...labelled(
       'command',

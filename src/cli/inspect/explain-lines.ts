@@ -7,6 +7,7 @@ import { labelled, listed, wrapped } from '../shared/layout.ts';
 import type { Terminal } from '../shared/terminal.ts';
 import { problemLines } from './briefing-lines.ts';
 import { paintMember } from './colours.ts';
+import { quarantineLines } from './quarantine-lines.ts';
 import { caveatLines, headLines, memberHeading, safetyBlockLines } from './report-lines.ts';
 
 /**
@@ -32,6 +33,7 @@ export const explainLines = (
     ...headLines(report, terminal),
     ...problemLines(report.briefing, flags, 'explain'),
     ...paragraphs.flatMap((lines, index) => (index === 0 ? lines : ['', ...lines])),
+    ...quarantineLines(report.quarantines, atMs, flags, terminal).slice(nodes.length === 0 ? 1 : 0),
     ...caveatLines(report.caveats, terminal),
   ];
 };

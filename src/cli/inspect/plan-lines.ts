@@ -7,6 +7,7 @@ import type { Terminal } from '../shared/terminal.ts';
 import { problemLines } from './briefing-lines.ts';
 import { paintMember } from './colours.ts';
 import { manualLines } from './manual-lines.ts';
+import { quarantineLines } from './quarantine-lines.ts';
 import { caveatLines, headLines, safetyBlockLines } from './report-lines.ts';
 
 export const planLines = (report: PlanReport, terminal: Terminal, flags = ''): readonly string[] => {
@@ -19,6 +20,7 @@ export const planLines = (report: PlanReport, terminal: Terminal, flags = ''): r
     ...labelled('next probe', `in ${span(nextCheckAtMs - atMs)}`),
     ...(vault === null ? [] : labelled('snapshot', vault)),
     ...troubles.flatMap((trouble) => ['', ...unhealthyMemberLines(trouble, report, terminal)]),
+    ...quarantineLines(report.quarantines, atMs, flags, terminal),
     ...caveatLines(caveats, terminal),
     ...manualLines(report.manual, atMs),
   ];
@@ -54,9 +56,10 @@ const stepLines = ({ acts, reason, lastLook, holds }: PlannedStep, nowMs: number
   ];
 };
 
-const describeAction = ({ kind, instanceId, address, side, ifSilentAtMs }: PlannedStep['acts'][number]): string => {
+const describeAction = (action: PlannedStep['acts'][number]): string => {
+  const { kind, instanceId, address, side, ifSilentAtMs, isRenewal } = action;
   const what = instanceId === null ? (side ?? '') : `${instanceId} (${address ?? ''})`;
-  return `${kind} ${what}${ifSilentAtMs === undefined ? '' : ' if it stays silent'}`.trim();
+  return `${isRenewal === true ? 'renew the quarantine of' : kind} ${what}${ifSilentAtMs === undefined ? '' : ' if it stays silent'}`.trim();
 };
 
 /**

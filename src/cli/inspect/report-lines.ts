@@ -8,6 +8,7 @@ import type { StoredBlock } from '../../core/model/stored/history.ts';
 import { ruleName, ruleOf, willPass } from '../../core/safety/names.ts';
 import { quorateCommand } from '../../core/shell.ts';
 import { span } from '../../text/span.ts';
+import type { DryRunResult } from '../../views/dry-run.ts';
 import { labelled, listed, wrapped } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
 import { paintCondition } from './colours.ts';
@@ -19,6 +20,16 @@ interface ReportHeading {
 
 export const headLines = ({ fleet, cluster }: ReportHeading, terminal: Terminal): readonly string[] =>
   wrapped(`${paint(terminal, 'bold', fleet)}  ${paintCondition(terminal, cluster.label)}: ${cluster.because}`);
+
+/** @param command what to run if it would be accepted */
+export const dryRunLines = (
+  { status, detail }: DryRunResult,
+  command: string,
+  terminal: Terminal,
+): readonly string[] =>
+  status === 'accepted'
+    ? [...labelled('command', paint(terminal, 'green', 'would be accepted')), ...labelled('to run it', command)]
+    : labelled('command', status === 'refused' ? `would be refused: ${detail}` : detail);
 
 export const memberHeading = (
   { instanceId, address, zone = '' }: Readonly<{ instanceId: string; address: string; zone?: string }>,

@@ -2,8 +2,8 @@
 import { quorateCommand, shell } from '../../core/shell.ts';
 import type { RestartReport } from '../../views/restart.ts';
 import { labelled } from '../shared/layout.ts';
-import { paint, type Terminal } from '../shared/terminal.ts';
-import { headLines } from './report-lines.ts';
+import type { Terminal } from '../shared/terminal.ts';
+import { dryRunLines, headLines } from './report-lines.ts';
 
 /** @param flags the flags that make a printed command target this fleet */
 export const restartLines = (
@@ -11,15 +11,12 @@ export const restartLines = (
   terminal: Terminal,
   flags: string,
 ): readonly string[] => {
-  if (plan === null) {
-    const text = answer.status === 'refused' ? `would be refused: ${answer.detail}` : answer.detail;
-    return [...headLines(head, terminal), ...labelled('command', text)];
-  }
+  const command = quorateCommand(shell`restart ${instanceId}`, flags, '--reason "..."');
+  const first = [...headLines(head, terminal), ...dryRunLines(answer, command, terminal)];
+  if (plan === null) return first;
   const end = plan.isGraceful ? 'stop its member gracefully' : 'kill its member';
   return [
-    ...headLines(head, terminal),
-    ...labelled('command', paint(terminal, 'green', 'would be accepted')),
-    ...labelled('to run it', quorateCommand(shell`restart ${instanceId}`, flags, '--reason "..."')),
+    ...first,
     ...labelled(
       'would do',
       `deregister ${instanceId}, ${end}, and start it again; replace the instance if the member does not come back`,

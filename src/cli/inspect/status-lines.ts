@@ -31,6 +31,7 @@ import { RETIRE } from '../../views/briefing/change-rows.ts';
 import { launchFailureOf } from '../../views/briefing/reasons.ts';
 import { canaryCaveat } from '../../views/caveats.ts';
 import type { CommandView } from '../../views/commands.ts';
+import { quarantineViewsOf } from '../../views/quarantine.ts';
 import { type FleetStatus, isStale, tickAgeOf } from '../../views/status.ts';
 import { statusCaveats, statusVerdict } from '../../views/status-report.ts';
 import { labelled } from '../shared/layout.ts';
@@ -41,6 +42,7 @@ import { paintCondition, paintMember } from './colours.ts';
 import { countLines } from './count-lines.ts';
 import { lastDoctorLines } from './doctor-lines.ts';
 import { type DetailedStatus, SHADOW_SCORE_WINDOW_MS } from './incidents.ts';
+import { quarantineLines } from './quarantine-lines.ts';
 import { caveatLines } from './report-lines.ts';
 
 /** The display order of member conditions. */
@@ -85,6 +87,7 @@ export const statusLines = (
     ...followingLines(state),
     '',
     ...memberLines(state, nowMs, terminal),
+    ...quarantineLines(quarantineViewsOf(state), nowMs, flags, terminal),
     '',
     ...degradedLines(state),
     ...operationLines(state, nowMs),

@@ -93,6 +93,18 @@ export const addActionCommands = (program: Command, { terminal, setExit, options
       } else if (instanceId === undefined) setExit(await restartAll(await withReason(own), terminal));
       else await submit({ kind: 'restart', instanceId }, own);
     });
+  actionCommand(program, 'release', "merge a quarantined member's entries back, which also undoes logouts")
+    .argument('<instance>', 'instance id')
+    .option('--dry-run', 'show its price, and whether it would be refused; change nothing')
+    .option(...REASON_UNLESS_DRY)
+    .action(async (instanceId: string, { dryRun, ...own }: DryRunFlags) => {
+      const { previewRelease, release } = await import('./release.ts');
+      setExit(
+        dryRun === true
+          ? await previewRelease(instanceId, { ...(await optionsOf({ isReadOnly: true })), ...own }, terminal)
+          : await release(instanceId, await withReason(own), terminal),
+      );
+    });
   actionCommand(program, 'failover', FAILOVER)
     .option('--dry-run', 'show the steps and the expected session loss; change nothing')
     .option('--planned', 'switch a healthy cluster over to the standby group; needs sessions.maps')

@@ -48,7 +48,8 @@ export const follow = async (
     for (const line of lines) printedLines.add(line);
     const end = reply.ok ? completionOf(reply.report, requestId, terminal.nowMs()) : null;
     if (end !== null) return end;
-    if (!reply.ok && failures >= FAILURES_MAX) return reply;
+    if (!reply.ok && failures >= FAILURES_MAX)
+      return { ...reply, message: `${reply.message}. The action continues: see npx --no-install quorate status` };
     await sleep(terminal, POLL_MS);
   }
   return refusal('unknown', 'stopped waiting: the action continues, see npx --no-install quorate status');
@@ -61,6 +62,8 @@ const progressOf = (report: CommandsReport, requestId: string): readonly string[
   if (command === undefined || command.status === 'done' || command.status === 'refused') return [];
   if (failover !== null && failover.orderId === requestId) return [failoverLine(failover)];
   const restart = report.restarts.find(({ instanceId }) => instanceId === command.instanceId);
+  const quarantine = report.quarantines.find(({ instanceId }) => instanceId === command.instanceId);
+  if (quarantine !== undefined && command.status === 'accepted') return [`${command.kind}: ${quarantine.words}`];
   if (restart !== undefined) return [restart.words];
   const eviction = report.evictions.find(({ instanceId }) => instanceId === command.instanceId);
   return eviction === undefined ? [`${command.status}: ${command.detail}`] : evictionProgressLines(eviction);
@@ -93,7 +96,9 @@ const completionOf = (report: CommandsReport, requestId: string, nowMs: number):
   const isInProgress =
     command.instanceId === null
       ? failover?.orderId === requestId
-      : [...report.evictions, ...report.restarts, retirement].some((each) => each?.instanceId === command.instanceId);
+      : [...report.evictions, ...report.restarts, ...report.quarantines, retirement].some(
+          (each) => each?.instanceId === command.instanceId,
+        );
   return command.status === 'waiting' || isRetire(command) || isInProgress
     ? null
     : refusal('unknown', 'the action is no longer in progress: see npx --no-install quorate explain');

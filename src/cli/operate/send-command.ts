@@ -1,5 +1,5 @@
 /**
- * `quorate evict`, `replace`, `restart`, `failover`, `abort` and `retire`: sends the command to the controller, waits
+ * `quorate evict`, `replace`, `restart`, `release`, `failover`, `abort` and `retire`: sends the command to the controller, waits
  * for its decision, and follows the action to completion.
  */
 
@@ -9,6 +9,7 @@ import type { CommandRequest } from '../../api/command.ts';
 import { InstanceName, Reason, RequestId } from '../../api/text-fields.ts';
 import { quorateCommand } from '../../core/shell.ts';
 import { printable } from '../../text/printable.ts';
+import { RELEASE_PRICE } from '../../text/quarantine.ts';
 import { printProse } from '../shared/answer.ts';
 import { type BackendOptions, openBackend, parseCommandReply } from '../shared/backend.ts';
 import { caller } from '../shared/caller.ts';
@@ -39,7 +40,7 @@ export const DECISION_TIMEOUT_MS = 25_000;
 
 /** The command and its target instance. `instanceId` is `null` if the command applies to the whole fleet. */
 export type ActionRequest =
-  | { readonly kind: 'evict' | 'replace' | 'restart'; readonly instanceId: string }
+  | { readonly kind: 'evict' | 'replace' | 'restart' | 'release'; readonly instanceId: string }
   | { readonly kind: 'failover' | 'move' | 'abort' | 'retire'; readonly instanceId: null };
 
 const CONSEQUENCES: Readonly<Record<ActionRequest['kind'], string>> = {
@@ -47,12 +48,15 @@ const CONSEQUENCES: Readonly<Record<ActionRequest['kind'], string>> = {
   replace: 'removes it gracefully once a spare has joined the cluster, or kills it at once if it is unhealthy',
   restart:
     'stops its member, or kills one that is unhealthy, and starts it again. If the member does not come back, the instance is replaced',
+  release: `lets Hazelcast merge its entries into the cluster, then stops it and terminates its instance.\nThe price: ${RELEASE_PRICE}`,
   failover: 'routes all traffic to a new cluster, or rebuilds it in place; --dry-run shows which',
   move: 'routes all traffic to a new cluster in the standby group, and retires this one',
   abort: 'rolls back the failover in progress',
   retire:
     'terminates the group that was kept running after the last failover. All data that only its members hold is destroyed; quorate status says what that may be',
 };
+
+const RELEASE_TAKES = 'this can take many minutes, and continues if you stop waiting';
 
 const verbOf = ({ kind, instanceId }: ActionRequest): string =>
   instanceId === null ? FLEET_ACTION_VERBS[kind] : `${kind} ${instanceId}`;
@@ -113,6 +117,7 @@ export const sendCommand = async (request: ActionRequest, options: ActionOptions
       return exit;
     }
     terminal.error(`accepted: ${message}`);
+    if (request.kind === 'release') terminal.error(RELEASE_TAKES);
     const end = await follow(backend, { fleet, requestId, terminal });
     return end.ok ? printSuccess(end, terminal) : printRefusal(end, terminal);
   } finally {

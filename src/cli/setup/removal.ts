@@ -6,6 +6,7 @@
 import { type Fleet, fleetOn, withFollowed } from '../../config/fleet.ts';
 import { confirmedImpacts } from '../../core/alerting/impact.ts';
 import type { GroupColor } from '../../core/model/observed/identity.ts';
+import { quarantinesOf } from '../../core/model/quarantines.ts';
 import type { State } from '../../core/model/state.ts';
 import { awaitsOperator, operationsOf } from '../../core/operations.ts';
 import { suspensionsOf } from '../../core/remediation/reversible/suspension-records.ts';
@@ -57,6 +58,9 @@ export const leftovers = (fleet: Fleet, state: State | null): readonly string[] 
         `Auto Scaling processes are suspended: ${shell`aws autoscaling resume-processes --auto-scaling-group-name ${groupOf(side)} --scaling-processes ${processes}`}`,
     ),
     ...(retained === undefined ? [] : [`the old group ${shell`${groupOf(retained.side)}`} is still running`]),
+    ...quarantinesOf(state).map(
+      ({ instanceId }) => `${instanceId} is in quarantine: see docs/runbook.md for how to end that without Quorate`,
+    ),
     ...aside.map(({ instanceId }) => `${instanceId} is deregistered from its target groups`),
   ].map((text) => `fleet ${fleet.name}: ${text}`);
 };

@@ -24,7 +24,8 @@ export const expandId = (text: string, ids: readonly string[], where: string): s
   return matches[0] ?? (OLD_ID.test(text) ? text : refusal('refused', `${text} matches no instance of ${where}`));
 };
 
-const Members = v.object({ nodes: v.array(v.object({ instanceId: v.string() })) });
+const Instances = v.array(v.object({ instanceId: v.string() }));
+const Members = v.object({ nodes: Instances, quarantines: v.optional(Instances, []) });
 
 /** Looks among the members that `status` lists. A whole id needs no request. */
 export const expandMemberId = async (
@@ -38,7 +39,7 @@ export const expandMemberId = async (
   if (reply.ok)
     return expandId(
       text,
-      reply.report.nodes.map(({ instanceId }) => instanceId),
+      [...new Set([...reply.report.nodes, ...reply.report.quarantines].map(({ instanceId }) => instanceId))],
       `fleet ${fleet}`,
     );
   return OLD_ID.test(text)

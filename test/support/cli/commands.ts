@@ -14,6 +14,7 @@ export const COMMANDS: readonly (readonly [lead: string, ...args: readonly strin
   ['cannot tell: ', 'audit'],
   ['nothing was begun: ', 'evict', NODE, ...WHY, '--yes'],
   ['nothing was begun: ', 'restart', NODE, ...WHY, '--yes'],
+  ['nothing was begun: ', 'release', NODE, ...WHY, '--yes'],
   ['nothing was begun: ', 'failover', ...WHY, '--yes'],
   ['nothing was begun: ', 'abort', ...WHY, '--yes'],
   ['nothing was begun: ', 'retire', ...WHY, '--yes'],

@@ -1,9 +1,11 @@
 /** Records the commands of a test as an operator sees them, for comparison with a golden file. */
+
 import { copyFileSync, mkdirSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, vi } from 'vitest';
+import type { Terminal } from '../../../src/cli/shared/terminal.ts';
 import { FLEETS, FOLDER, newFile, quorateAt, type Ran } from './cli.ts';
 
 /** The operator who runs every recorded command. */
@@ -25,8 +27,9 @@ const PROGRESS = /^2> waiting for .*, \d+ s so far$/;
 /**
  * Runs each test of a file as `OPERATOR`, in a folder whose `fleets.yml` defines the fleet `api`. Output wraps at 80
  * columns, so the length of a real user name or path would move the line breaks.
+ * @param own replaces parts of the terminal, such as its clock
  */
-export const useTranscript = (): Recorder => {
+export const useTranscript = (own: Partial<Terminal> = {}): Recorder => {
   let lines: string[] = [];
   beforeEach(() => {
     lines = [];
@@ -46,7 +49,7 @@ export const useTranscript = (): Recorder => {
     };
     lines.push(['$ quorate', ...args.map(quoted)].join(' '));
     const terminal = { out: printTo(out, ''), error: printTo(error, '2> '), ask: answer === null ? null : ask };
-    const { exit } = await quorateAt(terminal, args);
+    const { exit } = await quorateAt({ ...terminal, ...own }, args);
     lines.push(`[exit ${exit}]`, '');
     return { exit, out: out.join('\n'), error: error.join('\n') };
   };

@@ -56,6 +56,8 @@ const withThird = (scene: Scene, more: Parameters<typeof instance>[1]): Scene =>
     each.instanceId === 'i-3' ? { ...each, ...more } : each,
   ),
 });
+/** Two members have crashed, so they hold no data that a quarantine could keep. */
+const CRASHED: Scene = { ...LOST, sights: { ...LOST.sights, 2: killed, 3: killed } };
 const KEPT = { kept: { reason: 'heap dump', untilMs: null } };
 
 describe('the manual plan', () => {
@@ -116,7 +118,7 @@ describe('the manual plan', () => {
   });
 
   it('rebuilds without quorum, and resumes only what it suspends', async () => {
-    const manual = await manualOf({ ...LOST, inventory: { suspended: ['AZRebalance'] } });
+    const manual = await manualOf({ ...CRASHED, inventory: { suspended: ['AZRebalance'] } });
     expect(manual?.summary).toContain('expected loss: about 33 %');
     expect(commandsIn(manual?.steps)).toEqual([
       'suspend HealthCheck,ReplaceUnhealthy',
@@ -128,8 +130,12 @@ describe('the manual plan', () => {
     expect(commandsIn(manual?.afterwards)).toEqual(['unsuspend HealthCheck,ReplaceUnhealthy']);
   });
 
+  it('has only words for members that Quorate would quarantine', async () => {
+    expect(await manualOf(LOST)).toMatchObject({ steps: [], summary: expect.stringContaining('quarantine i-2, i-3') });
+  });
+
   it('leaves a kept instance out of a rebuild', async () => {
-    const commands = await commandsFor(withThird(LOST, KEPT));
+    const commands = await commandsFor(withThird(CRASHED, KEPT));
     expect(commands.slice(1)).toEqual(['kill i-2', 'replace i-2']);
   });
 
@@ -163,7 +169,7 @@ describe('the pasted script', () => {
     clients.retried.autoScaling.config.region = async () => await Promise.resolve('eu-west-1');
     const settings = { ...SETTINGS, target: { account: ACCOUNT, region: 'eu-west-1', stage: 'a' } };
     const cli = createCliWriter({ fleet: { ...FLEET, group: GROUP }, settings, clients });
-    const lines = manualLines(await manualOf(LOST, { cli }), T0);
+    const lines = manualLines(await manualOf(CRASHED, { cli }), T0);
     clients.destroy();
     const from = lines.findIndex((line) => line.startsWith('AWS_PAGER'));
     const script = `
@@ -191,7 +197,7 @@ describe('the pasted script', () => {
     expect(JSON.parse(calls[2]?.find((word) => word.startsWith('{')) ?? '')).toMatchObject({
       InstanceId: ['i-2'],
       Fence: ['1'],
-      StartedBefore: [`${T0 - 4_000}`],
+      StartedBefore: [`${T0 + 1_000}`],
       NotAfter: [`${T0 + 361_000}`],
     });
   });
