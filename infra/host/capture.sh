@@ -54,8 +54,7 @@ capture() {
 capture_within() {
   log=
   [ "$((10#$SSM_CaptureMs))" -gt 0 ] || return 0
-  captured_at_ms=$(now_ms)
-  deadline_ms=$((captured_at_ms + 10#$SSM_CaptureMs))
+  deadline_ms=$(($(now_ms) + 10#$SSM_CaptureMs))
   folder=$(writable_folder "$root/var/log/quorate" "$root/run/quorate") || return 0
   log=$folder/fence-$fence
   # Without the lock and without this script's output, so that nothing waits for a straggler.

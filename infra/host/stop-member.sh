@@ -44,10 +44,10 @@ capture_before_stop() {
   # A command that is about to expire has no time for evidence.
   [ -n "$pids" ] && [ "$((10#$SSM_NotAfter - $(now_ms)))" -gt 1000 ] || return 0
   [ "$((10#$SSM_CaptureMs))" -le 700 ] || SSM_CaptureMs=700
-  read -r -t 0.9 captured_at_ms log < <(
+  read -r -t 0.9 log < <(
     exec 9>&- 2>/dev/null </dev/null
     capture_within
-    echo "${captured_at_ms-0} $log"
+    echo "$log"
   ) || log=
 }
 

@@ -7,6 +7,7 @@ import * as v from 'valibot';
 import { StateUnreadable, StoreUnavailable } from '../controller/errors.ts';
 import { evaluateOnce, loadRow, observeOnce, type Watchable } from '../controller/evaluate-once.ts';
 import { commandsReportForPrevious } from '../controller/previous-release.ts';
+import { withQuarantinesKnown } from '../core/diagnosis/quarantined.ts';
 import { readableMembersOf } from '../core/failover/sessions.ts';
 import type { InstanceId } from '../core/model/observed/identity.ts';
 import { quarantinesOf, withoutQuarantined, withQuarantines } from '../core/model/quarantines.ts';
@@ -71,11 +72,7 @@ export const answerQuery = async (event: unknown, fleets: readonly Watchable[]):
 /** The reports read the group as the decision did: without the quarantined instances in Standby. */
 const evaluate: typeof evaluateOnce = async (fleet, needs) => {
   const evaluation = await evaluateOnce(fleet, needs);
-  const { observation, before } = evaluation;
-  return {
-    ...evaluation,
-    observation: { ...observation, inventory: withoutQuarantined(observation.inventory, before) },
-  };
+  return { ...evaluation, observation: withQuarantinesKnown(evaluation.before, evaluation.observation) };
 };
 
 const runQuery = async (query: Query, fleet: Watchable): Promise<QueryReply> => {

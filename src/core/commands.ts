@@ -63,6 +63,8 @@ export const decideOperatorCommand = (tick: PlanContext): PlanAndState | null =>
   if (order.kind === 'retire') return decideRetire(tick, order);
   const { instanceId } = order;
   if (instanceId === null) return decideFleetCommand(tick, order);
+  if (order.kind === 'release' && quarantineOf(state, instanceId) === undefined)
+    return refused(tick, order, `${instanceId} is not in quarantine`);
   const node = nodes.find(isSame({ instanceId }));
   const holds = blocksMemberCommand(tick, order, instanceId);
   if (awaitsBlocks(tick, order, holds)) return null;
@@ -195,7 +197,6 @@ const blocksMemberCommand = (
   const { state, nodes } = tick;
   const quarantine = quarantineOf(state, instanceId);
   if (quarantine !== undefined) return blocksQuarantineCommand(tick, kind, quarantine);
-  if (kind === 'release') return [blockedBy('I1', `${instanceId} is not in quarantine`, instanceId)];
   const node = nodes.find(isSame({ instanceId }));
   const blocksKill = (purpose: 'eviction' | 'nextStep'): readonly SafetyBlock[] =>
     blocksFor(tick, { kind: 'kill', purpose, instanceId, isCommanded: true });

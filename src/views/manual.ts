@@ -87,6 +87,10 @@ export const manualPlanOf = async (
   };
 };
 
+/** By hand, an eviction begins with its kill. */
+const withoutQuarantine = (action: Action): Action =>
+  action.kind === 'quarantine' ? { ...action, kind: 'kill' } : action;
+
 /**
  * Computes what Quorate would do in mode `act`. Only two restrictions are lifted: shadow mode, and the approval that
  * `failover: tell` requires, which the operator gives by running the commands. Every other safety rule applies, and so
@@ -110,9 +114,9 @@ const decide = (evaluation: FleetEvaluation): ManualDecision | null => {
   const begun = quarantinesOf(state).filter(({ instanceId }) => !quarantineOf(evaluation.before, instanceId));
   if (begun.length > 0) return { summary: quarantine(begun) };
   // The steps of a quarantine include fences and kills, which would be taken for an eviction below.
-  const acts = (plan.kind === 'act' ? plan.acts : []).filter(
-    (action) => !('target' in action && quarantineOf(state, action.target.instanceId)),
-  );
+  const acts = (plan.kind === 'act' ? plan.acts : [])
+    .filter((action) => !('target' in action && quarantineOf(state, action.target.instanceId)))
+    .map(withoutQuarantine);
   if (state.failover !== null && acts.some(({ kind }) => kind === 'replace')) {
     return rebuild(evaluation, decision, acts);
   }

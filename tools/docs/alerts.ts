@@ -71,6 +71,7 @@ const timesOf = (): Readonly<Record<Section, Times>> => {
     'instance-refresh-halted': ['', 'At once', true],
     'large-refresh-batches': ['At once', ''],
     'failover-failed': atOnce,
+    quarantine: ['A daily reminder', 'When it needs a decision, or something has broken it'],
     'sessions-lost': [
       '',
       `Once it is [measured](notifications.md#session-loss), which takes at most ${time(ALERT_TIMES.lossMeasuredMs)}`,

@@ -156,7 +156,11 @@ const commandSpecOf = (fleet: Fleet, act: HostAction): HostCommandSpec => {
       };
     case 'quarantine':
     case 'release':
-      return { document: 'quarantine-member', hosts: [act.target.instanceId], parameters: quarantineParameters(fleet, act) };
+      return {
+        document: 'quarantine-member',
+        hosts: [act.target.instanceId],
+        parameters: quarantineParameters(fleet, act),
+      };
     case 'fence':
     case 'lift':
       return {
@@ -182,7 +186,11 @@ const quarantineParameters = (
   InstanceId: act.target.instanceId,
   ...(act.kind === 'release'
     ? { Mode: 'release' }
-    : { Mode: act.isRenewal ? 'renew' : 'begin', StartedBefore: Math.floor(act.startedBeforeMs), CaptureMs: Math.floor(policy.captureMs) }),
+    : {
+        Mode: act.isRenewal ? 'renew' : 'begin',
+        StartedBefore: Math.floor(act.startedBeforeMs),
+        CaptureMs: Math.floor(policy.captureMs),
+      }),
 });
 
 const WITHOUT_AGENT =

@@ -96,7 +96,8 @@ export const acceptedRequestsOf = ({
 const ownsMember = ({ kind, record, instanceId }: Operation, act: Action, target: string): boolean => {
   if (act.kind === 'replace' && act.shrink) return kind === 'replacement';
   if (instanceId !== target) return false;
-  if (act.kind === 'kill' || act.kind === 'quarantine') return (kind === 'eviction' || kind === 'witnessedKill') && record.fence === act.fence;
+  if (act.kind === 'kill' || act.kind === 'quarantine')
+    return (kind === 'eviction' || kind === 'witnessedKill') && record.fence === act.fence;
   if (act.kind === 'start') return kind === 'restart';
   return kind !== 'witnessedKill' && kind !== (act.kind === 'stop' ? 'eviction' : 'restart');
 };

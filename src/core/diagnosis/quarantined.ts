@@ -29,12 +29,13 @@ const asSilence = (finding: ProbeResult): ProbeResult => {
 export const withQuarantinesKnown = (state: State, observation: Observation): Observation => {
   const suspended = maybeSuspendedIn(state);
   if (state.quarantines === undefined && suspended.length === 0) return observation;
-  const corrected = (round: Round): Round => ({
-    ...round,
-    findings: Object.fromEntries(
-      Object.entries(round.findings).map(([id, each]) => [id, suspended.includes(id) ? asSilence(each) : each]),
-    ),
-  });
+  const corrected = (round: Round): Round => {
+    if ('failed' in round) return round;
+    const findings = Object.entries(round.findings).map(
+      ([id, each]) => [id, suspended.includes(id) ? asSilence(each) : each] as const,
+    );
+    return { ...round, findings: Object.fromEntries(findings) };
+  };
   const known = <Group extends Pick<Observation, 'inventory' | 'rounds'>>(group: Group): Group => ({
     ...group,
     inventory: withoutQuarantined(group.inventory, state),

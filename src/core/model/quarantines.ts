@@ -37,8 +37,8 @@ export const withoutQuarantined = (inventory: Fallible<Inventory>, state: Quaran
   if (!inventory.ok || state.quarantines === undefined) return inventory;
   const isSetAside = (instance: Instance): boolean => {
     const record = quarantineOf(state, instance.instanceId);
-    if (record === undefined || record.phase === 'asked') return false;
-    return isInForeignStandby(instance) || (record.isSetAside === true && instance.lifecycle !== 'InService');
+    if (record?.isSetAside === true) return instance.lifecycle !== 'InService';
+    return record !== undefined && record.phase !== 'asked' && isInForeignStandby(instance);
   };
   const { instances } = inventory.value;
   const quarantined = instances.filter(isSetAside);

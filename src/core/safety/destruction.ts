@@ -77,7 +77,12 @@ export const destructionOf = (situation: Assessment, planned: State, act: Action
       // A quarantine that has begun is completed and renewed. One that begins an eviction passes the rules of its kill.
       return quarantineOf(state, act.target.instanceId)
         ? null
-        : onMember(state, planned, quarantineOf(planned, act.target.instanceId) ? act.kind : 'kill', act.target.instanceId);
+        : onMember(
+            state,
+            planned,
+            quarantineOf(planned, act.target.instanceId) ? act.kind : 'kill',
+            act.target.instanceId,
+          );
     case 'replace': {
       const { instanceId } = act.target;
       const instance = instanceIn(situation.observation, instanceId);

@@ -108,7 +108,9 @@ const commandsIn = ({ before, report }: TickRecord): readonly Omit<PendingComman
   const outcomes = report.outcome?.kind === 'acted' ? report.outcome.outcomes : [];
   const kills = before.evictions.flatMap((eviction) => {
     const kill = evictionStepOf(eviction, 'kill');
-    return kill === undefined || kill.isQuarantine ? [] : [{ ...kill, kind: 'kill' as const, instanceId: eviction.instanceId }];
+    return kill === undefined || kill.isQuarantine
+      ? []
+      : [{ ...kill, kind: 'kill' as const, instanceId: eviction.instanceId }];
   });
   return [...outcomes, ...stopsIn(before), ...kills].flatMap(({ kind, commandId, instanceId, startedAtMs: atMs }) => {
     if ((kind !== 'kill' && kind !== 'stop') || commandId === null || instanceId === null) return [];

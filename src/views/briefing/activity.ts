@@ -1,6 +1,5 @@
 /** What Quorate is doing about a fleet, or why it does nothing. */
 
-import { actionOfStep } from '../../core/model/stored/eviction.ts';
 import { mainBlock } from '../../core/alerting/blocks.ts';
 import { stallingMembersOf } from '../../core/alerting/culprit.ts';
 import { impactOf } from '../../core/alerting/impact.ts';
@@ -10,6 +9,7 @@ import { awaitedIdleMembers, type IdleMember, idleMembers } from '../../core/dia
 import { forecastOf, isForecast } from '../../core/failover/forecast.ts';
 import { isSame } from '../../core/model/observed/identity.ts';
 import { unfinishedRestarts } from '../../core/model/restarts.ts';
+import { actionOfStep } from '../../core/model/stored/eviction.ts';
 import type { Progress } from '../../core/model/stored/history.ts';
 import { stallsPeers } from '../../core/model/symptoms.ts';
 import { awaitsTermination, operationsOf } from '../../core/operations.ts';

@@ -2,7 +2,6 @@
 import { isSame } from '../../core/model/observed/identity.ts';
 import { awaitsDecision, quarantinesOf } from '../../core/model/quarantines.ts';
 import type { Quarantine } from '../../core/model/stored/quarantine.ts';
-import { seconds } from '../../core/seconds.ts';
 import { shell } from '../../core/shell.ts';
 import { listMembers } from '../../text/affected-members.ts';
 import type { Row, Step, Wording } from './row.ts';
@@ -14,11 +13,11 @@ const BREACHES: Readonly<Record<string, string>> = {
   unmerged: 'its release has failed, so Quorate suspends it again',
 };
 
-const stepFor = ({ instanceId, phase, isSetAside }: Quarantine): Step => ({
+const stepFor = ({ instanceId, phase, isSetAside }: Quarantine, count = 1): Step => ({
   text:
     phase === 'asked'
       ? 'bring its host back, or give up the entries that only it holds'
-      : 'decide for each member. To give up the entries that only it holds',
+      : `decide${count > 1 ? ' for each member' : ''}. To give up the entries that only it holds`,
   command: shell`evict ${instanceId} --reason "..."`,
   ...(phase === 'held' && {
     option: {
@@ -28,7 +27,7 @@ const stepFor = ({ instanceId, phase, isSetAside }: Quarantine): Step => ({
   }),
 });
 
-const undecided = (records: readonly Quarantine[], first: Quarantine, nowMs: number): Wording => {
+const undecided = (records: readonly Quarantine[], first: Quarantine): Wording => {
   const names = listMembers(records.map(({ instanceId }) => instanceId));
   const percent = Math.max(...records.map(({ lostPercent = 0 }) => lostPercent));
   const held = percent > 0 ? `about ${percent} % of the sessions` : 'some data';
@@ -46,17 +45,16 @@ const undecided = (records: readonly Quarantine[], first: Quarantine, nowMs: num
     title: `${names} ${records.length === 1 ? 'is' : 'are'} in quarantine`,
     why: [
       `${first.instanceId} ${first.because}`,
-      `suspended ${seconds(nowMs - first.startedAtMs)} ago, and may hold the only copy of ${held}`,
-      'if nobody acts, the entries stay out of reach, you pay for each instance, and an instance refresh waits for it',
+      `${records.length > 1 ? 'they' : 'it'} may hold the only copy of ${held}. If nobody acts, that stays out of reach, and you pay for each instance`,
     ],
-    idle: 'keeps them suspended until you decide',
-    step: stepFor(first),
+    idle: `keeps ${records.length > 1 ? 'them' : 'it'} suspended until you decide, which holds up an instance refresh`,
+    step: stepFor(first, records.length),
     isManual: true,
   };
 };
 
 export const QUARANTINES = {
-  quarantine: ({ state, nowMs }, { topic, victims }) => {
+  quarantine: ({ state }, { topic, victims }) => {
     const all = quarantinesOf(state);
     const named = victims
       ? all.filter((each) => victims.some((instanceId) => isSame(each)({ instanceId })))
@@ -68,7 +66,6 @@ export const QUARANTINES = {
       return undecided(
         records.filter(({ phase }) => phase === first.phase),
         first,
-        nowMs,
       );
     return {
       title: `the quarantine of ${listMembers(records.map(({ instanceId }) => instanceId))} was broken`,

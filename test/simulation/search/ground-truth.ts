@@ -39,7 +39,7 @@ export const unhealthySinceMs = (node: Node, atMs: number): number =>
 
 /** The action of Quorate's that took the member out of the cluster, if one did. */
 export const causeOf = (played: Played, { node, atMs }: Departure): Done | undefined =>
-  actionsOn(played, node, 'kill', 'fence', 'stop').findLast(
+  actionsOn(played, node, 'kill', 'quarantine', 'fence', 'stop').findLast(
     (each) => each.atMs <= atMs && atMs <= each.atMs + HOST_COMMAND_MS,
   ) ??
   actionsOn(played, node, 'replace', 'terminate').find((each) => each.atMs <= atMs && atMs >= node.terminatedAtMs) ??

@@ -11,7 +11,7 @@ const EXCUSED_FOR_MS = 180_000;
 /** How much more traffic than the twin an overloaded fleet may reject. */
 const MORE_REJECTED_MS = 30_000;
 
-const ENDING: readonly string[] = ['kill', 'fence', 'stop', 'enterStandby', 'replace', 'terminate'];
+const ENDING: readonly string[] = ['kill', 'quarantine', 'fence', 'stop', 'enterStandby', 'replace', 'terminate'];
 
 const hasSuffered = ({ users, truth }: World, toMs: number): boolean =>
   [...users.requests.filter(({ failed }) => failed > 0), ...users.lostShares]

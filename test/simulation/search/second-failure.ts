@@ -1,5 +1,3 @@
-/** The conditions of the trade-offs `second-failure` and `wrong-responses` (trade-offs.ts). */
-import { T0 } from '../../support/core/observations.ts';
 import type { Departure } from '../world/data.ts';
 import type { Node } from '../world/node.ts';
 import type { Done } from '../world/stage.ts';
@@ -80,18 +78,18 @@ export const isSecondFailure = (judged: Judged): boolean => {
   );
 };
 
-/** Each loss came when Quorate took out a member that had responded wrongly for its whole wait. */
-export const isWrongAfterWait = (judged: Judged): boolean => {
+/**
+ * Quorate destroyed nothing, and sessions went missing when it quarantined a member that had had its wait, or whose peer
+ * failed afterwards. Without Quorate, the requests for those sessions fail instead, or the member returns.
+ */
+export const isLoggedOutByQuarantine = (judged: Judged): boolean => {
   const { played, comparison } = judged;
-  const endsWithZombie = (loss: Loss): boolean => {
-    const last = loss.at(-1);
-    const cause = last && causeOf(played, last);
-    if (last === undefined || cause === undefined) return false;
-    const isZombie = faultsDuring(judged, 'node', T0, cause.atMs).some(
-      (each) => each.fault.kind === 'zombie' && played.truth.hit(each, last.node),
-    );
-    return isZombie && cause.atMs - unhealthySinceMs(last.node, cause.atMs) >= played.truth.policy.lastCopyWaitMs;
-  };
+  const isByQuarantine = (loss: Loss): boolean => loss.some((each) => causeOf(played, each)?.act.kind === 'quarantine');
   const losses = departuresOfLosses(played);
-  return comparison!.losesMore && losses.length > 0 && losses.every(endsWithZombie);
+  return (
+    comparison!.by === 'sessions' &&
+    !comparison!.destroysMore &&
+    losses.some(isByQuarantine) &&
+    !losses.some((loss) => wasPremature(judged, loss))
+  );
 };

@@ -11,7 +11,7 @@ import type { Node } from '../world/node.ts';
 import { EQUAL_WITHIN_MS, missedShareOf, type World } from '../world/twin.ts';
 import type { Judged } from './findings.ts';
 import { actionsOn, blockedReplacements, faultsDuring, wasUnhealthy } from './ground-truth.ts';
-import { isSecondFailure, isWrongAfterWait } from './second-failure.ts';
+import { isLoggedOutByQuarantine, isSecondFailure } from './second-failure.ts';
 import { ordinaryStory } from './stories.ts';
 
 export interface TradeOff {
@@ -70,7 +70,7 @@ const isReplacementBooting = (judged: Judged): boolean => {
   // A fault lasts for the load balancer until the targets have passed their health checks again.
   const recheckMs = (script.healthCheck?.intervalMs ?? 0) * (script.healthCheck?.healthyCount ?? 0);
   const periods = played.truth.nodes.flatMap((node) => {
-    const [removal] = actionsOn(played, node, 'kill', 'fence', 'replace', 'enterStandby');
+    const [removal] = actionsOn(played, node, 'kill', 'quarantine', 'fence', 'replace', 'enterStandby');
     const [launch] = actionsOn(played, node, 'replace', 'enterStandby', 'start');
     if (removal === undefined || launch === undefined) return [];
     const bootMs = launch.act.kind === 'start' ? 0 : script.bootMs;
@@ -99,7 +99,7 @@ const isLeftBehind = ({ played, comparison }: Judged): boolean => {
 export const TRADE_OFFS: readonly TradeOff[] = [
   {
     holds: isSecondFailure,
-    story: ordinaryStory('second-failure', { resyncMs: 45_000, policy: { restart: true } }, [
+    story: ordinaryStory('second-failure', { resyncMs: 45_000, hidesBackupCount: true, policy: { restart: true } }, [
       processFault({ kind: 'pause', lastsMs: 25_000 })(2, 20),
       FAULTS.crash(3, 60),
     ]),
@@ -125,10 +125,10 @@ export const TRADE_OFFS: readonly TradeOff[] = [
     ]),
   },
   {
-    holds: isWrongAfterWait,
-    story: ordinaryStory('wrong-responses', { resyncMs: 45_000, placesByZone: false }, [
-      FAULTS['host-gone'](1, 17),
-      processFault({ kind: 'zombie', goodIn10: 3 })(2, 33),
+    holds: isLoggedOutByQuarantine,
+    story: ordinaryStory('quarantine', { heartbeatMs: 300_000 }, [
+      processFault({ kind: 'pause', lastsMs: 120_000 })(2, 20),
+      processFault({ kind: 'pause', lastsMs: 120_000 })(3, 20),
     ]),
   },
 ];

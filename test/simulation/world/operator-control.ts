@@ -29,7 +29,8 @@ export const overruledForGroup = (truth: Truth, act: Action): Violation | null =
 
 /** Checks that the action respects an operator's tags, and a stop that the operator meant. */
 export const overruledForMember = (truth: Truth, act: Action, target: Node, record: State | null): Violation | null => {
-  if (!ON_PROCESS_OR_INSTANCE.includes(act.kind)) return null;
+  const isFirstQuarantine = act.kind === 'quarantine' && target.quarantine === null && !act.isRenewal;
+  if (!ON_PROCESS_OR_INSTANCE.includes(act.kind) && !isFirstQuarantine) return null;
   // An instance that EC2 has terminated has no tags, and nothing left to harm.
   const isThere = truth.nowMs < target.terminatedAtMs;
   if (isThere && truth.afflicts('untagged', target, TICK_MS)) return violation('opt-in-tag', 'has no opt-in tag');

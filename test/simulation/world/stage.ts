@@ -4,8 +4,8 @@ import { saveBackupReading } from '../../../src/controller/backup-reading.ts';
 import { runLoop } from '../../../src/controller/loop.ts';
 import type { Deps, TickReport } from '../../../src/controller/ports.ts';
 import type { Action, ActionResult } from '../../../src/core/model/actions.ts';
-import { awaitsDecision } from '../../../src/core/model/quarantines.ts';
 import { isSame } from '../../../src/core/model/observed/identity.ts';
+import { awaitsDecision } from '../../../src/core/model/quarantines.ts';
 import type { State } from '../../../src/core/model/state.ts';
 import { instanceOf } from '../../support/core/observations.ts';
 import { MemoryStore } from '../../support/fakes/memory-store.ts';
@@ -179,7 +179,10 @@ export class Stage {
   /** Operators give up the members that wait for their decision. */
   evictQuarantinedMembers(): void {
     for (const { instanceId } of (this.state?.quarantines ?? []).filter(awaitsDecision))
-      this.truth.command({ what: 'command', kind: 'evict', at: this.truth.nowMs, node: 0 }, this.truth.find(instanceId)!);
+      this.truth.command(
+        { what: 'command', kind: 'evict', at: this.truth.nowMs, node: 0 },
+        this.truth.find(instanceId)!,
+      );
   }
 
   /** Ends the running invocation, and runs the later ones with another version of the controller. */
@@ -245,13 +248,14 @@ export class Stage {
     for (const act of acts) {
       const target = this.truth.find(instanceOf(act));
       const byStop = target && isAutomaticStop(act, this.state) ? this.#guarantee.checkStop(target) : null;
-      const wrong = byStop ?? harmOf(this.truth, act, this.state, this.#remedies);
+      const judged = this.#asJudged(act);
+      const wrong = byStop ?? harmOf(this.truth, judged, this.state, this.#remedies);
       const about = (node: Node) => ({
         member: { ...node },
         wasFailingUsers: this.truth.failsApplication(node, 'users'),
       });
       const own = wrong === null ? [] : [{ ...wrong, ...(target && about(target)) }];
-      for (const each of [...this.#guarantee.check(act, this.state), ...own])
+      for (const each of [...this.#guarantee.check(judged, this.state), ...own])
         this.harms.push({ ...each, atMs: startedAtMs, act });
       ('isRenewal' in act ? this.queries : this.acts).push({ atMs: startedAtMs, act });
     }
@@ -264,6 +268,12 @@ export class Stage {
     }
     this.#dieIfDue('settle');
     return results;
+  }
+
+  /** The quarantine that begins an eviction needs the same grounds as a kill. */
+  #asJudged(act: Action): Action {
+    const isOfEviction = act.kind === 'quarantine' && !this.state?.quarantines?.some(isSame(act.target));
+    return isOfEviction ? { ...act, kind: 'kill' } : act;
   }
 
   async #call(acts: readonly Action[]): Promise<readonly ActionResult[]> {

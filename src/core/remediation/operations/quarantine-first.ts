@@ -28,7 +28,7 @@ export const beginsWithQuarantine = (situation: Assessment, eviction: Eviction):
     holdsCopies(situation, eviction) &&
     node?.facts.isListed === true &&
     node.condition !== 'Island' &&
-    node.hostSilent !== true &&
+    !node.hostSilent &&
     !node.facts.isLeaving &&
     count === 1 &&
     !isAssumed &&

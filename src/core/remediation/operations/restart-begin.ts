@@ -4,10 +4,12 @@ import { awaitsSnapshot } from '../../data/snapshot.ts';
 import { losesPackets } from '../../diagnosis/packet-loss.ts';
 import { standingOf } from '../../facts/instance.ts';
 import { hasProcessJoined } from '../../facts/membership.ts';
+import { killStateOf } from '../../facts/operation.ts';
 import type { Assessment, Member, PlanAndState, PlanContext } from '../../model/actions.ts';
 import { idlePlan } from '../../model/actions.ts';
 import { instanceIn } from '../../model/observation.ts';
 import { type InstanceId, type InstanceRef, isSame, targetOf } from '../../model/observed/identity.ts';
+import { quarantineOf } from '../../model/quarantines.ts';
 import { isRestarting, isUnfinished, restartOf, restartsAwaitingTarget, withRestart } from '../../model/restarts.ts';
 import { activeGroupState, hostOf, type State } from '../../model/state.ts';
 import { causeOf, type Eviction, evictionStepOf, isQuarantinedFirst } from '../../model/stored/eviction.ts';
@@ -154,16 +156,23 @@ const mayStart = (tick: PlanContext, { instanceId, facts }: Member): boolean => 
 /**
  * Whether starting processes now could create a second, empty cluster beside a member that may still hold data. They
  * cannot join while such a member is unresponsive, and need one that is healthy and on their side of any network
- * partition. A stalled member still takes part in a join (lab scenario `poison-call-master`).
+ * partition. A stalled member still takes part in a join (lab scenario `poison-call-master`), and a quarantined one that
+ * the others have dropped does not hold it up.
  */
-export const mayFormOwnCluster = ({ state, nodes, facts: { cluster } }: Assessment): boolean => {
+export const mayFormOwnCluster = ({ state, nodes, observation, facts: { cluster } }: Assessment): boolean => {
   const holders = nodes.filter(({ instanceId, facts }) => {
     const isMember =
       hasProcessJoined(activeGroupState(state).nodes[instanceId]) && (facts.isListed || !cluster.canServe);
     return isMember && facts.mayBeRunning && !isRestarting(state, instanceId);
   });
-  const admitsJoins = ({ facts }: Member): boolean =>
-    facts.isHealthy || (facts.isResponsive && facts.suspicion?.evidence === 'stuck');
+  const isQuarantined = (node: Member): boolean =>
+    quarantineOf(state, node.instanceId)?.phase === 'held' ||
+    killStateOf(state.evictions.find(isSame(node)), observation) === 'quarantined';
+  const admitsJoins = (node: Member): boolean =>
+    node.facts.isHealthy ||
+    (node.facts.isResponsive
+      ? node.facts.suspicion?.evidence === 'stuck'
+      : !node.facts.isListed && isQuarantined(node));
   const isReachable = ({ facts }: Member): boolean => facts.isHealthy && facts.failingProbers === 0;
   return holders.length > 0 && !(holders.every(admitsJoins) && holders.some(isReachable));
 };
@@ -177,6 +186,7 @@ export const restartsNeedProtection = (tick: PlanContext): boolean =>
   tick.state.evictions.some((each) => {
     const killedAtMs = evictionStepOf(each, 'kill')?.startedAtMs ?? each.startedAtMs;
     return (
-      isQuarantinedFirst(each) || (tick.observation.nowMs - killedAtMs < KILL_TO_RESTART_MS && endsInRestart(tick, each))
+      isQuarantinedFirst(each) ||
+      (tick.observation.nowMs - killedAtMs < KILL_TO_RESTART_MS && endsInRestart(tick, each))
     );
   });

@@ -38,9 +38,9 @@ export const blocksQuarantineCommand = (
   const general = [...tick.holds, ...blocksKept(all, instanceId)];
   if (general.length > 0) return general;
   // A release can take minutes, and its member may fail again meanwhile.
-  const isWaiting = (record.orderId === null && ['asked', 'held'].includes(phase)) || (phase === 'merge' && kind === 'evict');
-  if (!isWaiting)
-    return block('I1', `the quarantine of ${instanceId} is being ended already`);
+  const isWaiting =
+    (record.orderId === null && ['asked', 'held'].includes(phase)) || (phase === 'merge' && kind === 'evict');
+  if (!isWaiting) return block('I1', `the quarantine of ${instanceId} is being ended already`);
   if (kind === 'evict') return policy.fleetKillsMax > 0 ? [] : block('I9', 'fleetKillsMax is 0');
   if (kind !== 'release') return block('I13', `${instanceId} is in quarantine: evict it, or release it`);
   if (record.side !== state.active) return block('I13', `${instanceId} is in the old group, which serves nobody`);
@@ -109,6 +109,9 @@ const endProcess = (it: Case): Progress => {
   const isStop = record.phase === 'stop';
   const stopMs = tick.policy.stopDeadlineMs;
   if (answer?.status === 'succeeded') return { record: inPhase(record, 'terminate', nowMs) };
+  // The time in which an operator keeps the instance does not count.
+  if (answer === null && record.commandId === null && it.instance.kept !== undefined)
+    return { record: inPhase(record, record.phase, nowMs) };
   const isOverdue =
     record.sentAtMs !== undefined && nowMs - record.phaseSinceMs >= 2 * ANSWERED_WITHIN_MS + (isStop ? stopMs : 0);
   if (answer !== null || isOverdue) {

@@ -9,6 +9,7 @@
  */
 import { latestStartOf } from '../../diagnosis/host-reports.ts';
 import { standingOf } from '../../facts/instance.ts';
+import { isOutOfService } from '../../facts/targets.ts';
 import type {
   Action,
   ActionOutcome,
@@ -19,7 +20,6 @@ import type {
   Upkeep,
 } from '../../model/actions.ts';
 import { withoutEviction } from '../../model/evictions.ts';
-import { isOutOfService } from '../../facts/targets.ts';
 import { instanceIn, inventoryOf } from '../../model/observation.ts';
 import { isSame, targetOf } from '../../model/observed/identity.ts';
 import { quarantinesOf, withQuarantine, withQuarantines } from '../../model/quarantines.ts';
