@@ -16,11 +16,12 @@ const reminder = (topic: keyof typeof ALERT_TIMES.firstReminderMs): string => ti
 
 type Times = readonly [notification: string, page: string, isRepeated?: true];
 
+const atOnce: Times = ['', 'At once'];
+
 const timesOf = (): Readonly<Record<Section, Times>> => {
   const quorum: Times = ['', `${after(ALERT_TIMES.quorumPageMs)}, or when a failover starts`, true];
   const outage: Times = [after(ALERT_TIMES.outageNotifyMs), after(ALERT_TIMES.outagePageMs), true];
   const unrouted: Times = ['', after(ALERT_TIMES.unroutedPageMs), true];
-  const atOnce: Times = ['', 'At once'];
   return {
     'split-brain': quorum,
     'quorum-lost': quorum,

@@ -2,6 +2,7 @@
 
 import type { Message } from '../../core/alerting/message.ts';
 import { type Situation, situationOf } from '../../core/alerting/problem.ts';
+import { awaitsDecision, quarantinesOf } from '../../core/model/quarantines.ts';
 import { restartOf } from '../../core/model/restarts.ts';
 import { activeGroupState, type State } from '../../core/model/state.ts';
 import { shell } from '../../core/shell.ts';
@@ -16,6 +17,7 @@ import { type Briefing, briefingOf } from './briefing.ts';
 import { RETIRE } from './change-rows.ts';
 import { exitLines } from './exits.ts';
 import { READ_NAMES } from './member-rows.ts';
+import { quarantineStepOf } from './quarantine-rows.ts';
 import { diagnosesOf } from './reasons.ts';
 import { check, type Step } from './row.ts';
 import { stepAfterLoss } from './steps.ts';
@@ -72,7 +74,7 @@ export const closingOf = ({ state, pause, sinceMs, done }: Message): Closing => 
       problem: null,
       users,
       data,
-      step: stepOf(state, isVerified) ?? stepAfterLoss(state),
+      step: stepOf(state, isVerified) ?? quarantineStepOf(state) ?? stepAfterLoss(state),
     },
   };
 };
@@ -99,6 +101,7 @@ const OUTCOMES = {
   restarted: { one: 'was restarted', many: 'were restarted' },
   recovered: { one: 'has recovered', many: 'have recovered' },
   replaced: { one: 'was replaced by a new instance', many: 'were replaced by new instances' },
+  quarantined: { one: 'is still in quarantine', many: 'are still in quarantine' },
   left: { one: 'has left the cluster', many: 'have left the cluster' },
 } as const;
 
@@ -107,7 +110,11 @@ const memberLines = (situation: Situation, sinceMs: number, done: Message['done'
   const { state, group, summary, told } = situation;
   // If a failover left the old group running, its members have not been replaced.
   const hasNoOutcome = summary.isScaledToZero === true || isOldGroupRunning(state, sinceMs);
+  const undecided = quarantinesOf(state)
+    .filter(awaitsDecision)
+    .map(({ instanceId }) => instanceId);
   const outcomeOf = (id: string): (typeof OUTCOMES)[keyof typeof OUTCOMES] => {
+    if (undecided.includes(id)) return OUTCOMES.quarantined;
     if (group.nodes[id]?.condition !== 'Healthy')
       return hasNewMember(state, sinceMs) ? OUTCOMES.replaced : OUTCOMES.left;
     // A restart has no entry if an earlier version carried it out.

@@ -1,6 +1,7 @@
 /** The words for members in quarantine. */
 import { isSame } from '../../core/model/observed/identity.ts';
 import { awaitsDecision, quarantinesOf } from '../../core/model/quarantines.ts';
+import type { State } from '../../core/model/state.ts';
 import type { Quarantine } from '../../core/model/stored/quarantine.ts';
 import { shell } from '../../core/shell.ts';
 import { listMembers } from '../../text/affected-members.ts';
@@ -26,6 +27,12 @@ const stepFor = ({ instanceId, phase, isSetAside }: Quarantine, count = 1): Step
     },
   }),
 });
+
+/** The decision that is still due when the fleet has recovered. */
+export const quarantineStepOf = (state: State): Step | null => {
+  const [first, ...others] = quarantinesOf(state).filter(awaitsDecision);
+  return first === undefined ? null : stepFor(first, 1 + others.length);
+};
 
 const undecided = (records: readonly Quarantine[], first: Quarantine): Wording => {
   const names = listMembers(records.map(({ instanceId }) => instanceId));
