@@ -36,7 +36,7 @@ export const MANUAL_STORIES: readonly Story[] = [
   story('five', 8, { ...FIVE, calmMs: 360_000 }, TWO_HANG),
   story('wait', 8, { ...FLEET, calmMs: 360_000 }, TWO_HANG),
   story('heartbeat', 12, { ...FLEET, heartbeatMs: 300_000, calmMs: 600_000 }, TWO_HANG),
-  story('data', 8, { ...FLEET, calmMs: 420_000, policy: { restart: true, prefer: 'data' } }, TWO_HANG),
+  story('data', 4, { ...FLEET, backupCount: 2, calmMs: 420_000, policy: { restart: true, prefer: 'data' } }, TWO_HANG),
   story('failover', 6, { ...FLEET, failover: 'standby' }, TWO_HANG),
   story('switchover', 6, { ...FLEET, failover: 'standby' }, [command('move')(0)]),
   story('majority', 4, { ...FLEET, backupCount: 2, policy: { restart: true, restartMajority: true } }, TWO_HANG),

@@ -89,8 +89,9 @@ const isOverRateLimit = ({ truth: { policy }, earlierOutages, last }: Situation)
   last !== undefined &&
   blocksOf(last.plan).some(({ rail }) => rail === 'I9');
 
-const lacksCountedCopies = ({ truth: { fleet } }: Situation): boolean =>
+const lacksCountedCopies = ({ truth: { fleet, policy } }: Situation): boolean =>
   [
+    policy.prefer === 'data',
     !fleet.reportsBackups,
     fleet.hidesBackupCount,
     fleet.hidesEntryCounts,
@@ -126,17 +127,15 @@ export const EXCEPTIONS: Readonly<Record<string, (it: Situation) => boolean>> = 
     truth.maintenance.isActive ||
     truth.aws.isRefreshing ||
     truth.staying().some((node) => isStopped(node, truth.nowMs)),
-  'The fleet has `prefer: data`, no backups or one member.': ({ truth }) =>
-    truth.policy.prefer === 'data' || truth.fleet.backupCount === 0 || truth.staying().length <= 1,
-  'Half or more of the members fail, and several hang.': (it) =>
-    2 * countOf(it, 'hung', 'stalled', 'down') >= it.truth.staying().length && countOf(it, 'hung', 'stalled') > 1,
+  'The fleet has no backups or one member.': ({ truth }) => truth.fleet.backupCount === 0 || truth.staying().length <= 1,
+  'No member is healthy, or the hosts cannot quarantine.': (it) =>
+    countOf(it, 'hung', 'stalled') > 0 &&
+    (countOf(it, 'hung', 'stalled', 'down') >= it.truth.staying().length || it.truth.fleet.cannotQuarantine === true),
   // Until backups are in sync, the member that has left counts as a failure too.
-  'Several members fail without counted copies.': (it) =>
-    (it.broken.size > 1 || !areBackupsInSync(it)) && lacksCountedCopies(it),
-  'Backups were never confirmed to be in sync.': ({ truth: { fleet }, brokenSinceMs }) =>
-    !fleet.reportsBackups && brokenSinceMs - fleet.startAtMs < ASSUMED_IN_SYNC_MS,
-  'Several members are slow, stalled or pause.': (it) => countOf(it, 'slow', 'stalled') > 1,
-  'A member is stalled while backups are being rebuilt.': (it) => countOf(it, 'stalled') > 0 && !areBackupsInSync(it),
+  'A member is slow or its application fails beside another failure, and copies are not counted or not trusted.': (it) =>
+    countOf(it, 'slow', 'application') > 0 && (it.broken.size > 1 || !areBackupsInSync(it)) && lacksCountedCopies(it),
+  'A member is slow or pauses beside one that is slow, stalled or pauses.': (it) =>
+    countOf(it, 'slow') > 0 && countOf(it, 'slow', 'stalled') > 1,
   'A member stalls within 5 minutes of the eviction of another stalled member.': (it) =>
     stalledIn(it).some((node) => followsStall(it, node)),
   'A slow or pausing member was replaced, and its successor has the same symptom.': (it) =>
