@@ -92,7 +92,7 @@ export const probeMember = async (
     isByRest || client === null
       ? await probeBackupSafety(member.version, target.endpoint, left())
       : await client.copies(target.endpoint, left().deadlineMs);
-  const readPromotions = isAnswering ? extras.listen?.(target.endpoint) : undefined;
+  const readPromotions = extras.listen?.(target.endpoint, isAnswering);
   const [listed, told, safe] = await Promise.all([
     view === null ? probeList(target, first.client === undefined ? client : null) : { view },
     canary({

@@ -7,12 +7,14 @@ import type { Endpoint } from './attempt.ts';
 import { type Listener, openListener } from './client/listener.ts';
 import { isOpenConnection } from './client/login.ts';
 import { type ConnectionPool, createPool, endpointOf, type HostPort } from './client/pool.ts';
+import { hasSpareSockets } from './sockets.ts';
 
 /**
- * Call this for a member that has just responded. It works in the background, so it never prolongs a round.
+ * Call this for each member in each round. It works in the background, so it never prolongs a round.
+ * @param isAnswering the member has just responded
  * @returns a function that reads what is known by then
  */
-export type Listen = (endpoint: Endpoint) => () => Promotions | undefined;
+export type Listen = (endpoint: Endpoint, isAnswering: boolean) => () => Promotions | undefined;
 
 /** @param probes the connections of the other probes, which know the partition table */
 export const createListeners = (probes: ConnectionPool, cluster: string): { listen: Listen; close: () => void } => {
@@ -21,23 +23,27 @@ export const createListeners = (probes: ConnectionPool, cluster: string): { list
     () => performance.now(),
   );
   const listenerOn = async (hostPort: HostPort): Promise<Listener | undefined> => {
+    if (listeners.peek(hostPort) === undefined && !hasSpareSockets()) return undefined;
     const connection = await probes.kept(hostPort);
     // A member that rejects clients logs each attempt, so it does not get a second one.
     if (!isOpenConnection(connection)) return undefined;
     const listener = await listeners.kept(hostPort);
     if (!isOpenConnection(listener)) return undefined;
     if (listener.uuid === connection.uuid) {
-      listener.ping(connection.isOwned());
+      listener.ping(connection);
       return listener;
     }
     // One of the connections leads to a host that has vanished. TCP finds out which, once something is sent on it.
-    listener.ping(false);
+    listener.alert();
+    listener.ping({ layout: connection.layout, isOwned: () => false });
     return undefined;
   };
   return {
-    listen: ({ address, port }) => {
+    listen: ({ address, port }, isAnswering) => {
+      const hostPort: HostPort = `${address}:${port}`;
       let listener: Listener | undefined;
-      void listenerOn(`${address}:${port}`).then((found) => (listener = found));
+      if (isAnswering) void listenerOn(hostPort).then((found) => (listener = found));
+      else listeners.peek(hostPort)?.alert();
       return () => listener?.read();
     },
     close: listeners.close,

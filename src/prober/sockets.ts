@@ -19,9 +19,10 @@ export const IDLE_MS = 120_000;
 
 /**
  * What a kept socket waits for. An `answer` can be asked for again. `evidence` is an unanswered read on which a verdict
- * rests: closing the socket would restart the stall's clock, and queue more reads on the member.
+ * rests: closing the socket would restart the stall's clock, and queue more reads on the member. A socket that waits
+ * for `events` serves no probe, so it only gets what the probes leave of the budget.
  */
-export type PendingUse = 'nothing' | 'answer' | 'evidence';
+export type PendingUse = 'events' | 'nothing' | 'answer' | 'evidence';
 
 interface SocketOwner {
   readonly awaits: () => PendingUse;
@@ -46,6 +47,10 @@ const open = new Set<Socket>();
 /** When each kept socket was last used. */
 const kept = new Map<SocketOwner, number>();
 const rounds = new Set<{ readonly begunMs: number; shortage: string | null }>();
+let shrunkAtMs = -Infinity;
+
+/** Whether the budget has sufficed lately. Otherwise a socket for events would soon be closed again. */
+export const hasSpareSockets = (): boolean => performance.now() - shrunkAtMs > IDLE_MS;
 
 /** @param isSecure uses TLS without verifying the certificate: it is issued for a name, and probes connect by address */
 export const openSocket = (
@@ -95,6 +100,7 @@ const noteError = (error: Error): void => {
 
 const shrinkTo = (count: number): void => {
   if (countOpen() <= count) return;
+  shrunkAtMs = performance.now();
   for (const [at, owner] of closingOrder().entries()) {
     if (at % CLOSED_AT_ONCE === 0 && countOpen() <= count) return;
     kept.delete(owner);
@@ -122,9 +128,9 @@ const closingOrder = (): readonly SocketOwner[] => {
     rank: nowMs - usedAtMs > IDLE_MS ? 0 : RANKS[owner.awaits()],
   }));
   return ranked
-    .filter(({ usedAtMs, rank }) => usedAtMs < inUseFromMs && rank < RANKS.evidence)
+    .filter(({ usedAtMs, rank }) => rank === RANKS.events || (usedAtMs < inUseFromMs && rank < RANKS.evidence))
     .toSorted((a, b) => a.rank - b.rank || b.usedAtMs - a.usedAtMs)
     .map(({ owner }) => owner);
 };
 
-const RANKS: Readonly<Record<PendingUse, number>> = { nothing: 1, answer: 2, evidence: 3 };
+const RANKS: Readonly<Record<PendingUse, number>> = { events: 1, nothing: 2, answer: 3, evidence: 4 };

@@ -57,6 +57,8 @@ interface ConnectBackoff {
 export interface ConnectionPool<Line = MemberConnection> {
   /** Returns the pooled connection, opening one if necessary, or the reason why the last attempt failed. */
   readonly kept: (hostPort: HostPort) => Promise<Line | ConnectFailure>;
+  /** Returns the pooled connection, if there is one. That does not count as a use. */
+  readonly peek: (hostPort: HostPort) => Line | undefined;
   /** Opens a new connection as a candidate replacement. An earlier candidate is closed. */
   readonly fresh: (hostPort: HostPort) => Promise<Line | ConnectFailure>;
   /** Replaces the pooled connection with a candidate on which the member has responded. */
@@ -137,6 +139,7 @@ export const createPool = <Line extends Poolable>(
       found.socket.use();
       return found.line;
     },
+    peek: (hostPort) => kept.get(hostPort)?.line,
     fresh: async (hostPort) => await once('fresh', hostPort),
     promote: (hostPort, line) => {
       const candidate = fresh.get(hostPort);
