@@ -60,6 +60,18 @@ describe.runIf(process.platform === 'linux')('a prober process', () => {
     expect(after.connections - before.connections).toBeLessThan(4 * 300);
   });
 
+  it.each([
+    { fleets: 6, listening: 300, does: 'keeps a listener on each' },
+    { fleets: 12, listening: expect.toSatisfy((count: number) => count > 0 && count < 350), does: 'listens to some' },
+  ])('$does of the members of $fleets fleets of 50, and reopens no connection', async ({ fleets, listening }) => {
+    const { stubs, round } = await start({ fleets, members: 50 });
+    for (const _ of [1, 2]) await round();
+    const { findings } = await round();
+    expect(Object.values(findings).filter(({ promotions }) => promotions !== undefined).length).toEqual(listening);
+    const ofProbes = [...stubs.clientConnections].map(([id, count]) => count - (stubs.listeners.get(id) ?? 0));
+    expect(new Set([...ofProbes, ...stubs.listeners.values()])).toEqual(new Set([1]));
+  });
+
   it('keeps the connection of a stalled member while it closes others', async () => {
     // Without protection, the connections of the fleets that are probed last would be closed first.
     const faultOf = (fleet: number, member: number) => (fleet >= 18 && member === 49 ? 'stuck' : undefined);

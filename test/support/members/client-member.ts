@@ -29,6 +29,10 @@ export interface MemberBehavior {
   readonly isStuck?: boolean;
   /** The maps that exist. If absent, the member does not respond to a listing. */
   readonly maps?: readonly string[];
+  /** The member responds to a subscription to lost partitions with an error. */
+  readonly refusesListener?: boolean;
+  /** Sees each request before the member responds to it. */
+  readonly onRequest?: (type: number, socket: Socket) => void;
 }
 
 const NOTHING = Buffer.alloc(0);
@@ -62,6 +66,12 @@ const answer = (asked: ProtocolMessage, fields: Buffer, values: readonly Value[]
 
 const event = (type: number, values: readonly Value[]): Buffer => encode({ type, fields: intBytes(1), values }, 0);
 
+/** The event for a partition that the member has taken over. A real one also names the member. */
+export const promotionEvent = (...fields: readonly [partition: number, lostBackups?: number]): Buffer =>
+  encode({ type: 0x00_06_02, fields: intBytes(...fields.filter((each) => each !== undefined)) }, 0);
+
+export const memberListEvent = (members: MemberBehavior['members']): Buffer => viewsOf({ members }).members;
+
 /** The byte offset of the correlation ID, which follows the frame length, the frame flags and the message type. */
 const CORRELATION_AT = 10;
 
@@ -70,6 +80,8 @@ const inReplyTo = (asked: ProtocolMessage, message: Buffer): Buffer => {
   bytes.writeBigInt64LE(BigInt(correlationOf(asked)), CORRELATION_AT);
   return bytes;
 };
+
+const errorFor = (asked: ProtocolMessage, text: string): Buffer => inReplyTo(asked, event(0, [Buffer.from(text)]));
 
 const memberValue = ({ host, uuid }: MemberBehavior['members'][number]): Value => [
   Buffer.concat([uuidBytes(uuid), Buffer.from([0])]),
@@ -93,7 +105,7 @@ const answersToRead = (
 ): readonly Buffer[] => [
   ...(membersOnRead ? [viewsOf({ members: membersOnRead }).members] : []),
   ...(ownersOnRead ? [viewsOf({ members: ownersOnRead }).partitions] : []),
-  readError === undefined ? answer(asked, Buffer.from([0])) : inReplyTo(asked, event(0, [Buffer.from(readError)])),
+  readError === undefined ? answer(asked, Buffer.from([0])) : errorFor(asked, readError),
 ];
 
 const answersTo = (
@@ -110,6 +122,10 @@ const answersTo = (
     }
     case 0x00_03_00:
       return [inReplyTo(asked, views.members), answer(asked, NOTHING), inReplyTo(asked, views.partitions)];
+    case 0x00_06_00:
+      return [behavior.refusesListener ? errorFor(asked, 'AccessControlException') : answer(asked, uuidBytes(uuid))];
+    case 0x00_0b_00:
+      return [answer(asked, NOTHING)];
     case 0x00_08_00: {
       const objects = behavior.maps?.map((map) => [Buffer.from('hz:impl:mapService'), Buffer.from(map)]);
       return objects === undefined ? [] : [answer(asked, NOTHING, [objects])];
@@ -145,10 +161,14 @@ export const createMember = (behavior: MemberBehavior): ((socket: Socket, first:
   viewsByList.set(behavior.members, views);
   return (socket, first) => {
     const read = createReader();
+    const respond = (asked: ProtocolMessage): void => {
+      behavior.onRequest?.(typeOf(asked), socket);
+      socket.write(Buffer.concat(answersTo(asked, behavior, views)));
+    };
     const hear = (chunk: Buffer): void => {
       const messages = chunk.length === 0 ? [] : read(chunk);
       if (typeof messages === 'string') socket.destroy();
-      else for (const each of messages) socket.write(Buffer.concat(answersTo(each, behavior, views)));
+      else for (const each of messages) respond(each);
     };
     hear(first.subarray(3));
     socket.on('data', hear);

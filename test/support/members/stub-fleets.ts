@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import type { Fleet } from '../../../src/config/fleet.ts';
 import type { InstanceRef } from '../../../src/core/model/observed/identity.ts';
+import { SUBSCRIBE_TO_PROMOTIONS } from '../../../src/prober/client/messages.ts';
 import { createMember, type MemberBehavior } from './client-member.ts';
 import { fleetAt } from './members.ts';
 
@@ -31,6 +32,8 @@ export interface StubFleets {
   readonly fleets: readonly StubFleet[];
   /** How many client connections each instance has accepted. */
   readonly clientConnections: ReadonlyMap<string, number>;
+  /** How many of them were listeners for lost partitions. */
+  readonly listeners: ReadonlyMap<string, number>;
   readonly stop: () => void;
 }
 
@@ -52,6 +55,7 @@ const listsOf = (members: MemberBehavior['members']): ((uuid: string) => string)
 
 export const startStubFleets = async (options: StubOptions): Promise<StubFleets> => {
   const clientConnections = new Map<string, number>();
+  const listeners = new Map<string, number>();
   const servers: Server[] = [];
   const sockets = new Set<Socket>();
   const health = `Hazelcast-NodeState: ACTIVE\r\nHazelcast-ClusterState: ACTIVE\r\nHazelcast-ClusterSize: ${options.members}\r\n`;
@@ -66,7 +70,10 @@ export const startStubFleets = async (options: StubOptions): Promise<StubFleets>
     let port = 0;
     for (const [n, { instanceId, host, uuid }] of members.entries()) {
       const fault = options.faultOf?.(at, n);
-      const speak = createMember({ uuid, members, migrations: 0, isStuck: fault === 'stuck' });
+      const onRequest = (type: number): void => {
+        if (type === SUBSCRIBE_TO_PROMOTIONS.type) listeners.set(instanceId, (listeners.get(instanceId) ?? 0) + 1);
+      };
+      const speak = createMember({ uuid, members, migrations: 0, isStuck: fault === 'stuck', onRequest });
       const serve = (socket: Socket, first: Buffer): void => {
         const head = first.toString('latin1', 0, 40);
         if (head.startsWith('CP2')) {
@@ -99,5 +106,5 @@ export const startStubFleets = async (options: StubOptions): Promise<StubFleets>
     for (const socket of sockets) socket.destroy();
     for (const server of servers) server.close();
   };
-  return { fleets, clientConnections, stop };
+  return { fleets, clientConnections, listeners, stop };
 };
