@@ -26,6 +26,7 @@ const commands = {
     const { user, system } = process.cpuUsage(begun);
     return { text, cpuMs: (user + system) / 1000 };
   },
+  cpu: () => process.cpuUsage(),
   usage: () => {
     gc();
     const heapMb = process.memoryUsage().heapUsed / 2 ** 20;
@@ -53,6 +54,8 @@ export interface ProberUsage {
 
 export interface BuiltProber {
   readonly invoke: (request: unknown) => Promise<{ readonly text: string; readonly cpuMs: number }>;
+  /** The CPU time of the process so far, which includes the work between rounds. */
+  readonly cpuMs: () => Promise<number>;
   readonly usage: () => Promise<ProberUsage>;
   /** Takes up all free descriptors of the process but `count`. */
   readonly leaveDescriptors: (count: number) => Promise<unknown>;
@@ -83,6 +86,10 @@ export const startBuiltProber = async (
   await answer();
   return {
     invoke: async (request) => await call('invoke', request),
+    cpuMs: async () => {
+      const { user, system } = await call<NodeJS.CpuUsage>('cpu');
+      return (user + system) / 1_000;
+    },
     usage: async () => await call('usage'),
     leaveDescriptors: async (count) => await call('leave', count),
     signal: (signal) => void child.kill(signal),
