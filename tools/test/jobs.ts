@@ -217,7 +217,10 @@ const RELEASE: readonly Job[] = [
     title: 'probes against Hazelcast 2.6 and 5.7, and the sessions of one framework',
     tier: 'release',
     needs: ['lab'],
-    paths: ['test/e2e/hazelcast/{versions,client-probe,read-member,entry-counts,zones,replication/frameworks}.test.ts'],
+    paths: [
+      'test/e2e/hazelcast/{versions,client-probe,read-member,entry-counts,lost-partitions,zones}.test.ts',
+      'test/e2e/hazelcast/replication/frameworks.test.ts',
+    ],
     isSample: true,
   },
   {

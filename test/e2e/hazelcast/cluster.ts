@@ -129,7 +129,7 @@ export const startCluster = async (
       `-Djdk.net.hosts.file=${hosts}`,
     ];
     const program = ['-cp', classPath, 'quorate.versions.Member', config];
-    const args = [...FLAGS, `-Xmx${heapMb}m`, ...OPENS, ...own, ...program];
+    const args = [...FLAGS, `-Xmx${heapMb}m`, ...OPENS, ...(release.javaOptions ?? []), ...own, ...program];
     const child = spawn('setpriv', ['--pdeathsig', 'KILL', java, ...args], {
       stdio: ['pipe', 'pipe', log.fd],
     });

@@ -1,6 +1,6 @@
 /**
- * Runs the decision code on real members: real probes, a fake inventory, and a clock that advances one second per
- * round.
+ * Runs the decision code on real members: real probes, a fake inventory, and either a clock that advances one second
+ * per round, or the real one.
  */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
@@ -10,18 +10,20 @@ import { knownOf } from '../../../src/core/diagnosis/process.ts';
 import type { Diagnosis } from '../../../src/core/model/diagnosis.ts';
 import type { InstanceRef } from '../../../src/core/model/observed/identity.ts';
 import type { Instance } from '../../../src/core/model/observed/inventory.ts';
-import { activeGroupState, INITIAL_STATE } from '../../../src/core/model/state.ts';
+import { activeGroupState, INITIAL_STATE, type State } from '../../../src/core/model/state.ts';
 import type { Policy } from '../../../src/core/policy.ts';
 import type { StepResult } from '../../../src/core/step.ts';
 import * as w from '../../support/core/observations.ts';
 import type { Round } from '../../support/members/evaluated.ts';
 import { step } from '../../support/members/evaluated.ts';
+import type { RoundReply } from '../../support/members/wire.ts';
 import type { Member } from './cluster.ts';
 import { type ClusterProber, createClusterProber } from './prober.ts';
 import { CLUSTER, PORT, type Release } from './releases.ts';
 
 /** All actions are enabled. The startup grace is a minute, because these members boot in seconds. */
 const POLICY: Policy = { ...w.POLICY, failover: 'act', startupGraceMs: 60_000 };
+const SHADOW: Policy = { ...POLICY, mode: 'shadow' };
 /**
  * Enough probe rounds to cover the startup grace period, twice the time for which an unhealthy member is tolerated, and
  * the confirmation of a loss.
@@ -102,6 +104,59 @@ export const startWatcher = async (
       for (const server of servers) server.close();
     },
   };
+};
+
+export interface LiveWatcher {
+  /** The decision of each round so far, and what the prober had reported in it. */
+  readonly ticks: readonly (StepResult & { readonly reply: RoundReply })[];
+  /** @throws Error if a round has failed */
+  close(): Promise<void>;
+}
+
+/**
+ * Runs a round every second in the background, on the real clock, which the ages in the prober's reports need. It runs
+ * in shadow mode, because nothing performs its actions.
+ */
+export const startLiveWatcher = (
+  release: Release,
+  members: readonly (InstanceRef & Pick<Instance, 'zone'>)[],
+  initial: State,
+): LiveWatcher => {
+  const observer = createClusterProber(release);
+  const instances = members.map((each) => ({ ...instanceOf(each, Date.now() - 3_600_000), zone: each.zone }));
+  const ticks: LiveWatcher['ticks'][number][] = [];
+  const closing = new AbortController();
+  const run = async (): Promise<void> => {
+    while (!closing.signal.aborted) {
+      const state = ticks.at(-1)?.state ?? initial;
+      const group = activeGroupState(state);
+      const startedAtMs = Date.now();
+      const scene = w.observationAt(startedAtMs, { sights: {}, instances });
+      const questions = questionsFor(group, scene.inventory, startedAtMs);
+      const reply = await observer.see(members, questions, knownOf(group, startedAtMs)).catch(unlessStarved);
+      if (reply === null) continue;
+      const { sighted, sights, crossings } = reply;
+      const rounds = ['probe-a', 'probe-b'].map((name): Round => ({ observer: name, sighted, sights, crossings }));
+      ticks.push({ ...step(SHADOW, state, { ...scene, nowMs: Date.now(), rounds }), reply });
+      await sleep(Math.max(0, startedAtMs + ROUND_INTERVAL_MS - Date.now()));
+    }
+  };
+  const running = run();
+  // `close` reports the failure.
+  running.catch(() => {});
+  return {
+    ticks,
+    close: async () => {
+      closing.abort();
+      await running.finally(() => observer.close());
+    },
+  };
+};
+
+/** On a busy machine, a prober discards a round in which it stood still itself. The controller then goes on too. */
+const unlessStarved = (error: unknown): null => {
+  if (String(error).includes('stood still')) return null;
+  throw error;
 };
 
 const instanceOf = ({ instanceId, address }: InstanceRef, launchedAtMs: number): Instance => ({

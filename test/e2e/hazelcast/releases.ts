@@ -10,6 +10,7 @@ export interface Release {
   readonly hasRest?: false;
   /** The session maps that the fleets file names, if any. */
   readonly maps?: readonly string[];
+  readonly javaOptions?: readonly string[];
   /** The configuration of one member of a cluster. */
   readonly config: (own: string, all: readonly string[]) => string;
 }

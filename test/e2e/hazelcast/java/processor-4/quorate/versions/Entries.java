@@ -29,6 +29,7 @@ final class Entries {
       case "fill" -> {
         for (int n = 3; n < words.length; n++) fill(instance.getMap(words[n]), number);
       }
+      case "empty" -> System.out.println("empty " + number + "=" + emptyPartitions(instance, words[3]));
       case "backups" -> instance.getConfig().getMapConfigs().get("default").setBackupCount(number);
       case "raise" -> raise(instance, words[3], number);
       case "rate" -> rate = number;
@@ -42,6 +43,13 @@ final class Entries {
     var engine = ((HazelcastInstanceProxy) instance).getOriginal().node.nodeEngine;
     MapService maps = engine.getService(MapService.SERVICE_NAME);
     maps.getMapServiceContext().getMapContainer(map).setMapConfig(new MapConfig(map).setBackupCount(backups));
+  }
+
+  private static long emptyPartitions(HazelcastInstance instance, String map) {
+    var partitions = instance.getPartitionService();
+    var keys = instance.getMap(map).keySet().stream();
+    long used = keys.map(key -> partitions.getPartition(key).getPartitionId()).distinct().count();
+    return partitions.getPartitions().size() - used;
   }
 
   private static void fill(IMap<Integer, byte[]> map, int count) {
