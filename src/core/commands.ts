@@ -5,7 +5,7 @@
  * rate limit.
  */
 
-import { replacementOf } from './facts/operation.ts';
+import { killStateOf, replacementOf } from './facts/operation.ts';
 import { begin, chooseRecoveryPath, force, type RecoveryPath, requiredSize } from './failover/begin.ts';
 import { beginRetiringGroup, blocksRetiringGroup } from './failover/retained.ts';
 import { abort } from './failover/transitions.ts';
@@ -220,11 +220,12 @@ const blocksMemberCommand = (
 const NOT_HEALTHY = 'is not healthy, and the command restarts only a healthy member';
 const NOT_RESTARTABLE = 'an island, or an instance that is impaired or leaving, can only be replaced';
 
-/** Only an operator can take this member's removal further. */
+/** Only an operator can take this member's removal further now. */
 const awaitsOperator = (tick: PlanContext, node: Diagnosis): boolean => {
   const instance = instanceIn(tick.observation, node.instanceId);
-  const isDetachedVictim = instance !== undefined && isDetached(instance) && tick.state.evictions.some(isSame(node));
-  return isDetachedVictim || isStoppedAtGate(tick, node);
+  const eviction = tick.state.evictions.find(isSame(node));
+  const isDetachedVictim = instance !== undefined && isDetached(instance) && eviction !== undefined;
+  return isDetachedVictim || killStateOf(eviction, tick.observation) === 'quarantined' || isStoppedAtGate(tick, node);
 };
 
 /**

@@ -63,14 +63,13 @@ export const dataOutcomeOf = (tick: DataLossContext): DataOutcome => {
 const withHeardLoss = (tick: DataLossContext, estimate: Estimate | null): Estimate | null => {
   const { measurement } = tick.learnt.summary ?? {};
   const known = tick.before.incident?.loss;
-  const { lost, of, doubtful } = lostPartitionsOf(measurement);
+  const { lost, of, doubtful, percent } = lostPartitionsOf(measurement);
   if (
     measurement === undefined ||
     lost === 0 ||
     (estimate === null && isResultAwaited({ ...tick, state: tick.learnt }, HEARD_WITHIN_MS))
   )
     return estimate;
-  const percent = Math.max(1, Math.round((100 * lost) / of));
   const isExact = isMeasured(measurement);
   const heard = { partitions: { lost, of }, ...(isExact && { isMeasured: isExact }) };
   const isTold = estimate === null && known?.partitions?.lost === lost && (known.isMeasured === true || !isExact);

@@ -45,15 +45,18 @@ export const problemsOf = (situation: Situation): readonly Problem[] => {
     ...memberProblemsOf(situation, block !== null || (progress !== null && !isStuck)),
     degrading(situation),
   ];
+  const quarantines = quarantineProblemsOf(situation);
   return [
     ...impacts.filter(({ kind }) => kind === 'unrouted').map((each) => ofImpact(situation, each)),
     ...failoverProblemsOf(situation),
-    ...quarantineProblemsOf(situation),
+    ...quarantines,
     quorum,
     ...departureProblemsOf(situation),
     ...(quorum?.level === 'page' ? [failing?.level === 'notice' ? failing : null] : symptoms),
     // A loss is part of the page for lost quorum or for a quarantine, if one follows within seconds.
-    quorum?.level === 'quiet' || isQuarantinePageNear(situation) ? null : lostSessions(situation),
+    quarantines.length === 0 && (quorum?.level === 'quiet' || isQuarantinePageNear(situation))
+      ? null
+      : lostSessions(situation),
     progress,
     ...remindersOf(situation),
   ]

@@ -6,7 +6,9 @@ import type { Problem, Situation } from './problem.ts';
 const SETTLES_WITHIN_MS = 10_000;
 
 export const isQuarantinePageNear = ({ state, nowMs }: Situation): boolean =>
-  quarantinesOf(state).some(({ needsDecision, startedAtMs }) => !needsDecision && nowMs - startedAtMs < SETTLES_WITHIN_MS);
+  quarantinesOf(state).some(
+    ({ needsDecision, startedAtMs }) => !needsDecision && nowMs - startedAtMs < SETTLES_WITHIN_MS,
+  );
 
 export const quarantineProblemsOf = ({ state, nowMs }: Situation): readonly Problem[] => {
   const all = quarantinesOf(state);
@@ -34,7 +36,7 @@ export const quarantineProblemsOf = ({ state, nowMs }: Situation): readonly Prob
           {
             ...about,
             topic: 'quarantine',
-            keys: undecided.map(({ instanceId, phase }) => `${phase} ${instanceId}`),
+            keys: undecided.map(({ instanceId }) => `quarantine ${instanceId}`),
             victims: undecided.map(({ instanceId }) => instanceId),
           },
         ]),

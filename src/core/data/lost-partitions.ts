@@ -38,9 +38,12 @@ export interface LostPartitions {
   readonly of: number;
   /** How many of the lost partitions a second backup would have kept, if the maps may have one. */
   readonly doubtful: number;
+  /** The lost share, which is at least 1 if any is lost. */
+  readonly percent: number;
 }
 
 export const lostPartitionsOf = ({ partitions = '' }: Pick<Measurement, 'partitions'> = {}): LostPartitions => {
   const count = (mark: string): number => partitions.split(mark).length - 1;
-  return { lost: partitions.length - count(KEPT), of: partitions.length, doubtful: count(DOUBTFUL) };
+  const [lost, of] = [partitions.length - count(KEPT), partitions.length];
+  return { lost, of, doubtful: count(DOUBTFUL), percent: lost && Math.max(1, Math.round((100 * lost) / of)) };
 };

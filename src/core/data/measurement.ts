@@ -6,6 +6,7 @@
 
 import { areBackupsInSync, backupsOf } from '../diagnosis/backups.ts';
 import { isMemberListConfirmed } from '../diagnosis/membership.ts';
+import { RESTART_MS } from '../diagnosis/process.ts';
 import { promotionsOf } from '../facts/probes.ts';
 import type { Diagnosed } from '../model/actions.ts';
 import { backupCountOf } from '../model/backup-count.ts';
@@ -21,6 +22,8 @@ import { losesSessions, withLostPartitions } from './lost-partitions.ts';
 export const HEARD_WITHIN_MS = 15_000;
 /** Promotions wait until a silent member is dropped, by default after 60 s. The estimate waits no longer than that. */
 export const MEASURED_WITHIN_MS = 60_000 + HEARD_WITHIN_MS;
+/** A single tick can be answered by younger sandboxes of the probers, while the older ones still listen. */
+const UNHEARD_MS = 5_000;
 /** A member pushes its new member list to the prober within this time. Until then, the old owners look present. */
 const PUSHED_WITHIN_MS = 500;
 /** The longest time from a prober's report until the end of its tick. */
@@ -63,12 +66,17 @@ const withoutPast = ({ state: { incident }, nowMs }: Tick, record: Measurement):
 const isListed = (node: MemberState | undefined): boolean => (node?.listedSinceMs ?? null) !== null;
 
 /** Forgets the leavers that are back or gone, and notes whether one of them has brought its sessions back. */
-const withReturns = ({ group, before }: Tick, known: Measurement): Measurement => {
+const withReturns = ({ group, before, nowMs }: Tick, known: Measurement): Measurement => {
   const out = known.leavers.filter(({ instanceId }) => before.nodes[instanceId]?.listedSinceMs === null);
   const hasRunOn = ({ instanceId, atMs }: Measurement['leavers'][number]): boolean =>
     (group.nodes[instanceId]?.refusedAtMs ?? 0) < atMs;
+  // A process can wake and merge between two ticks. If it was restarted instead, a prober would have been refused.
+  const wasHanging = ({ instanceId }: Measurement['leavers'][number]): boolean =>
+    nowMs - before.lastTickMs <= RESTART_MS &&
+    Object.values(before.nodes[instanceId]?.streaks ?? {}).some(({ reached }) => reached);
   const hasMerged = out.some(
-    (each) => each.isLoss && each.isAwake && hasRunOn(each) && isListed(group.nodes[each.instanceId]),
+    (each) =>
+      each.isLoss && (each.isAwake ?? wasHanging(each)) && hasRunOn(each) && isListed(group.nodes[each.instanceId]),
   );
   const leavers = out.map((each) =>
     group.nodes[each.instanceId]?.strayingSinceMs == null ? each : { ...each, isAwake: true as const },
@@ -134,12 +142,22 @@ const reportsOn = (
   return isServing ? promotionsOf(observation, id) : [];
 };
 
+/**
+ * Since when the process has been in the cluster. A tick without a healthy member makes all of them leavers, but one that
+ * has really left and returned has a new UUID.
+ */
+const memberSinceOf = (id: InstanceId, node: MemberState, open: OpenDepartures | undefined): number | null => {
+  const { listedSinceMs, uuid, uuidSinceMs } = node;
+  const hasStayed = open?.leavers.includes(id) === true && uuid !== '' && uuidSinceMs <= (open.periods[0]?.fromMs ?? 0);
+  return listedSinceMs !== null && hasStayed ? uuidSinceMs : listedSinceMs;
+};
+
 /** Unites the probers' reports. */
 const withPromotions = (tick: Tick, known: Measurement | undefined): Measurement | undefined => {
   const { state, group, before, nowMs } = tick;
   const fromMs = (known?.open?.periods[0]?.fromMs ?? before.lastTickMs) - REPORT_DELAY_MS;
-  const reports = Object.entries(group.nodes).flatMap(([id, { listedSinceMs }]) => {
-    const ageMaxMs = nowMs - Math.max(fromMs, listedSinceMs ?? Infinity);
+  const reports = Object.entries(group.nodes).flatMap(([id, node]) => {
+    const ageMaxMs = nowMs - Math.max(fromMs, memberSinceOf(id, node, known?.open) ?? Infinity);
     return reportsOn(tick, id)
       .map((each) => ({ ...each, batches: each.batches.filter(({ ageMs }) => ageMs < ageMaxMs) }))
       .filter(({ batches }) => batches.length > 0);
@@ -165,17 +183,17 @@ const withPromotions = (tick: Tick, known: Measurement | undefined): Measurement
 type Hearing = 'heard' | 'pending' | 'unheard';
 
 /** A member that joined after the departures was not promoted in them, so it need not be heard. */
-const hearingsOf = (
-  tick: Diagnosed & Pick<Tick, 'group'>,
-  { periods, leavers }: OpenDepartures,
-): readonly Hearing[] => {
+const hearingsOf = (tick: Diagnosed & Pick<Tick, 'group'>, open: OpenDepartures): readonly Hearing[] => {
+  const { periods, leavers } = open;
   const { group, observation } = tick;
   const { nowMs, startedAtMs } = observation;
   const dueAtMs = (periods.at(-1)?.toMs ?? nowMs) + PUSHED_WITHIN_MS;
   const members = Object.entries(group.nodes).filter(([, node]) => isListed(node));
   const responding = new Set(tick.nodes.filter(({ isResponsive }) => isResponsive).map(({ instanceId }) => instanceId));
-  const hearings = members.flatMap(([id, { listedSinceMs, uuid, uuidSinceMs, failingSinceMs }]): Hearing | [] => {
-    const first = periods.find(({ toMs }) => toMs >= Math.max(listedSinceMs ?? 0, uuid === '' ? 0 : uuidSinceMs));
+  const hearings = members.flatMap(([id, node]): Hearing | [] => {
+    const { uuid, uuidSinceMs, failingSinceMs } = node;
+    const sinceMs = Math.max(memberSinceOf(id, node, open) ?? 0, uuid === '' ? 0 : uuidSinceMs);
+    const first = periods.find(({ toMs }) => toMs >= sinceMs);
     if (first === undefined) return [];
     const isInTime = ({ listenedMs }: Promotions): boolean => nowMs - listenedMs <= first.fromMs;
     const isComplete = ({ completeAgoMs = Infinity }: Promotions): boolean => startedAtMs - completeAgoMs >= dueAtMs;
@@ -201,8 +219,10 @@ const withResult = (tick: Tick, record: Measurement): Measurement => {
   const { nowMs } = tick;
   const hearings = hearingsOf(tick, open);
   const isHeard = hearings.every((each) => each === 'heard');
-  const isFailed = waitedMsOf(open, nowMs) >= HEARD_WITHIN_MS && hearings.includes('unheard');
-  if (!isHeard && !isFailed) return record;
+  const { unheardSinceMs = nowMs, ...awaited } = open;
+  const isUnheard = hearings.includes('unheard');
+  const isFailed = isUnheard && waitedMsOf(open, nowMs) >= HEARD_WITHIN_MS && nowMs - unheardSinceMs >= UNHEARD_MS;
+  if (!isHeard && !isFailed) return { ...record, open: { ...awaited, ...(isUnheard && { unheardSinceMs }) } };
   // What the earlier leavers hold may now be the last copy.
   const isHarmless = isHeard && (open.cost ?? 'nothing') === 'nothing';
   const earlier = record.leavers

@@ -32,7 +32,7 @@ export type Process = Pick<MemberState, 'uuid' | 'uuidSinceMs' | 'refusedAtMs'> 
 };
 
 /** A member may restart unobserved when probe rounds are further apart than this. */
-const RESTART_MS = 8_000;
+export const RESTART_MS = 8_000;
 
 /**
  * The process that answered in this round, with the probes that it had answered before.

@@ -2,6 +2,7 @@
 
 import { dataAccountOf } from '../data/account.ts';
 import { type LostShare, lossWithOnly } from '../data/loss.ts';
+import { lostPartitionsOf } from '../data/lost-partitions.ts';
 import { latestSnapshotAgeMs } from '../data/snapshot.ts';
 import type { Assessment } from '../model/actions.ts';
 import { describeBackups } from '../model/backup-count.ts';
@@ -44,7 +45,9 @@ export const forecastLoss = (situation: Assessment, path: 'repair' | Failover['p
   if (share === null || (isPending && lost > share.percent)) return lossSoFar(state);
   const { backups } = dataAccountOf(state);
   const assumption = backups.isAssumed ? `, ${describeBackups(backups)}` : '';
-  return shareOfSessions(share, `held only by the ${share.gone} failed members${assumption}`);
+  // Partitions are not spread evenly, so the measured share can exceed the calculated one.
+  const percent = Math.max(share.percent, lostPartitionsOf(state.summary?.measurement).percent);
+  return shareOfSessions({ percent }, `held only by the ${share.gone} failed members${assumption}`);
 };
 
 /** The forecast if no further session is at risk. */

@@ -1,9 +1,10 @@
 /** The rules for an unresponsive member that may hold the last copy of some data. It cannot hand that data over, but it may come back. */
 import { copiedLeaversOf } from '../data/measurement.ts';
 import { isResyncAssumed } from '../diagnosis/backups.ts';
+import { killStateOf } from '../facts/operation.ts';
 import { type Assessment, blockedBy, blockedUnlessEvicted, type SafetyBlock, withOverride } from '../model/actions.ts';
 import type { MemberFacts } from '../model/derived-facts.ts';
-import type { InstanceId } from '../model/observed/identity.ts';
+import { type InstanceId, isSame } from '../model/observed/identity.ts';
 import { quarantineOf } from '../model/quarantines.ts';
 import { activeGroupState, type State } from '../model/state.ts';
 import { lastCopyRisk } from './last-copy.ts';
@@ -37,7 +38,7 @@ export const withRechecksDue = (situation: Assessment, planned: State): State =>
   const { rechecksDue: _, ...state } = planned;
   const { failover, sides } = state;
   const isKilled = (instanceId: InstanceId): boolean =>
-    state.evictions.some((each) => each.instanceId === instanceId && each.confirmedAtMs !== null);
+    ['pending', 'done'].includes(killStateOf(state.evictions.find(isSame({ instanceId })), situation.observation));
   const active = situation.nodes
     .filter(({ facts }) => needsRecheck(situation, facts) && !isKilled(facts.instanceId))
     .map(({ instanceId }) => instanceId);

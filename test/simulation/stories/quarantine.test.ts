@@ -22,13 +22,16 @@ const play = async (minutes: number, fleet: Settings, ...troubles: readonly Trou
   return Object.assign(played, { comparison });
 };
 const servingIn = ({ truth }: Played) => truth.staying().filter((node) => truth.isGood(node)).length;
-const phasesIn = ({ state }: Played) => (state?.quarantines ?? []).map((each) => `${each.instanceId} ${each.phase}`);
+const phasesIn = ({ state }: Played) =>
+  (state?.quarantines ?? [])
+    .filter(({ phase }) => phase !== 'terminate')
+    .map((each) => `${each.instanceId} ${each.phase}`);
 const pagesOf = ({ messages }: Played) => messages.filter(({ kind }) => kind === 'page').map(({ subject }) => subject);
 const onMember = (atS: number, member: number, change: 'resume' | 'end') =>
   event(atS, ({ truth }) => {
     const node = truth.nodes[member - 1]!;
     if (change === 'resume') release(node, truth.nowMs);
-    else truth.groups.blue.harm(node, { kind: 'kill' }, truth.nowMs);
+    else truth.groups.blue.killFromOutside(node, truth.nowMs);
   });
 
 describe('members that fail together', () => {
@@ -46,7 +49,10 @@ describe('members that fail together', () => {
     expect([actionsOf(played, ...ENDING), servingIn(played)]).toEqual([[], fleet.nodes ?? 3]);
     expect(played.comparison?.destroysMore).toBe(false);
     expect(pagesOf(played).filter((subject) => subject.includes('are in quarantine; about'))).toHaveLength(1);
-    expect(played.messages.at(-1)).toMatchObject({ kind: 'closing', text: expect.stringContaining('still in quarantine') });
+    expect(played.messages.at(-1)).toMatchObject({
+      kind: 'closing',
+      text: expect.stringContaining('still in quarantine'),
+    });
   });
 
   it('are left alone if they return within their wait', async () => {
@@ -65,10 +71,12 @@ describe('members that fail together', () => {
     expect(pagesOf(played)).toContainEqual(expect.stringContaining('is not confirmed'));
   });
 
-  it('are fenced if their hosts are unreachable, and get no successor', async () => {
-    const away = (member: number): Trouble => ({ at: at(1), what: 'severed', node: member - 1, lastsMs: 600_000 });
-    const played = await play(3, { nodes: 5, heartbeatMs: 300_000 }, away(2), away(3));
-    expect(actionsOf(played, 'enterStandby', ...ENDING)).toEqual([]);
+  it('are fenced while their hosts take no commands, and get successors only afterwards', async () => {
+    const silent: Trouble = { at: at(0), what: 'agentDown', nodes: [1, 4], lastsMs: 180_000 };
+    const played = await play(6, { nodes: 5, heartbeatMs: 300_000 }, silent, hang(2, 1), hang(5, 1));
+    expect([...new Set(actionsOf(played, 'fence', ...ENDING))]).toEqual(['fence i-2', 'fence i-5']);
+    expect(secondOf(played, 'enterStandby')).toBeGreaterThan(180);
+    expect(servingIn(played)).toBe(5);
   });
 
   it('lose no more than without Quorate if Auto Scaling is terminating one of them', async () => {
@@ -85,7 +93,11 @@ describe('members that fail together', () => {
 
   it('stay in the old group of a failover, and are killed before that is retired', async () => {
     const played = await play(8, { failover: 'standby' }, hang(2, 1), hang(3, 1), command('retire')(300));
-    expect(actionsOf(played, 'enterStandby', 'kill', 'scale').slice(-3)).toEqual(['kill i-2', 'kill i-3', 'scale blue to 0']);
+    expect(actionsOf(played, 'enterStandby', 'kill', 'scale').slice(-3)).toEqual([
+      'kill i-2',
+      'kill i-3',
+      'scale blue to 0',
+    ]);
     expect([actionsOf(played, 'enterStandby'), phasesIn(played)]).toEqual([[], []]);
   });
 });
@@ -114,7 +126,10 @@ describe('a quarantine', () => {
   ])('begins again if a release fails because %s', async (_, troubles) => {
     const played = await play(16, {}, ...troubles, command('release')(240, 2));
     expect([actionsOf(played, ...ENDING), phasesIn(played).toSorted()]).toEqual([[], ['i-2 held', 'i-3 held']]);
-    expect([played.truth.nodes[1]?.quarantine === null, played.state?.orders.at(-1)?.status]).toEqual([false, 'refused']);
+    expect([played.truth.nodes[1]?.quarantine === null, played.state?.orders.at(-1)?.status]).toEqual([
+      false,
+      'refused',
+    ]);
   });
 
   it.each([
@@ -132,7 +147,11 @@ describe('a single failure with one backup', () => {
 
   it('is quarantined first, and killed once backups are in sync', async () => {
     const played = await play(3, SLOW_BACKUPS, hang(2, 1));
-    expect(actionsOf(played, 'quarantine', 'start', 'enterStandby', ...ENDING)).toEqual(['quarantine i-2', 'kill i-2', 'start i-2']);
+    expect(actionsOf(played, 'quarantine', 'start', 'enterStandby', ...ENDING)).toEqual([
+      'quarantine i-2',
+      'kill i-2',
+      'start i-2',
+    ]);
     expect(secondOf(played, 'kill')! - secondOf(played, 'quarantine')!).toBeGreaterThan(45);
     expect([pagesOf(played), servingIn(played)]).toEqual([[], 3]);
   });

@@ -13,6 +13,8 @@ const OpenDepartures = v.looseObject({
    * map; or `sessions`. Absent: no promotion was heard.
    */
   cost: v.exactOptional(v.string()),
+  /** Since when some survivor has had no prober that listened early enough. */
+  unheardSinceMs: v.exactOptional(Ms),
 });
 export type OpenDepartures = DataOf<typeof OpenDepartures>;
 

@@ -1,5 +1,6 @@
 /** The failed members that have had their time to return, and that may not be evicted for the sake of data or quorum. */
 
+import { lostPartitionsOf } from '../../data/lost-partitions.ts';
 import { killStateOf } from '../../facts/operation.ts';
 import type { Member, PlanContext } from '../../model/actions.ts';
 import { isEvictable } from '../../model/diagnosis.ts';
@@ -24,8 +25,19 @@ export const lastCopyHolders = (tick: PlanContext): readonly Member[] => {
       isEvictable(node, observation.nowMs) &&
       hasFailedWithData(tick, node) &&
       !isBeingEnded(tick, node) &&
-      (observation.nowMs >= lastCopyWaitEndOf(tick, node.facts) || mayStallSurvivors(tick, node.facts)) &&
+      hasWaited(tick, node) &&
       mustBeKept(tick, node),
+  );
+};
+
+/** One that its eviction has quarantined cannot return, so once sessions are lost there is nothing to wait for. */
+const hasWaited = (tick: PlanContext, node: Member): boolean => {
+  const { state, observation } = tick;
+  const isHeld = killStateOf(state.evictions.find(isSame(node)), observation) === 'quarantined';
+  return (
+    observation.nowMs >= lastCopyWaitEndOf(tick, node.facts) ||
+    mayStallSurvivors(tick, node.facts) ||
+    (isHeld && lostPartitionsOf(state.summary?.measurement).lost > 0)
   );
 };
 
