@@ -147,7 +147,8 @@ const isTakenOver = (record: ActionRecord, command: GivenCommand, entry: Entry):
   const dueAtMs = (stop?.atMs ?? Infinity) + (stop?.result === 'failed' ? 0 : record.stopDeadlineMs);
   return own.some(
     ({ action, result, atMs }) =>
-      atMs < dueAtMs && (action === 'kill' || (action === 'killIfSilent' && result === 'done')),
+      atMs < dueAtMs &&
+      (action === 'kill' || action === 'quarantine' || (action === 'killIfSilent' && result === 'done')),
   );
 };
 

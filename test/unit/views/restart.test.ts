@@ -111,9 +111,11 @@ describe('a hang', () => {
   });
 
   it('ends with events that report that the instance stays', () => {
-    expect(evictionEvents(played.hang).slice(-4)).toEqual([
-      'start',
+    expect(evictionEvents(played.hang).slice(-6)).toEqual([
+      'quarantine',
       'MemberEvicted',
+      'kill',
+      'start',
       'EvictionEnded, restarted',
       'register',
     ]);

@@ -222,14 +222,27 @@ export const nextEvictionStep = (before: Eviction, context: EvictionContext): Ev
   if (first?.isQuarantine === true && (first.outcome === 'done' || first.outcome === 'failed'))
     return afterQuarantine(known, first.outcome === 'done', context);
   if (isLateKillRepeated(known, context)) return repeatLateKill(known, context);
-  if (known.evictedAtMs !== null)
-    return isKillResultAwaited(known, context) ? wait(known, context) : startTermination(known, 'replace', context);
+  if (known.evictedAtMs !== null) return afterDeparture(known, context);
   const { eviction, step } = advanceFence(known, context);
   if (step !== null) return step;
   const kill = evictionStepOf(eviction, 'kill');
   const isKillOver = kill === undefined || kill.outcome === 'failed' || context.nowMs >= kill.deadlineMs;
   if (!isKillOver) return retryFirstSteps(eviction, kill, context);
   return isDepartureAwaited(eviction, context)
+    ? wait(eviction, context)
+    : startTermination(eviction, 'replace', context);
+};
+
+/** No member lists the victim any more. */
+const afterDeparture = (eviction: Eviction, context: EvictionContext): EvictionProgress => {
+  const kill = evictionStepOf(eviction, 'kill');
+  // A quarantine that SSM never reports counts as failed. Without a kill, the eviction would hold up the next one
+  // until the instance is gone.
+  if (kill?.isQuarantine === true && context.fence === null && !context.hostSilent)
+    return context.nowMs < kill.deadlineMs + KILL_RESULT_MS
+      ? wait(eviction, context)
+      : afterQuarantine(eviction, false, context);
+  return isKillResultAwaited(eviction, context)
     ? wait(eviction, context)
     : startTermination(eviction, 'replace', context);
 };

@@ -264,7 +264,10 @@ const planIfDetached = (
   const isFencing = nowMs < (evictionStepOf(eviction, 'fence')?.deadlineMs ?? 0);
   const isMember = listedLast && cluster.core.includes(instanceId);
   if (isMember && !isFencing) return end('it has recovered, outside the group');
-  if ((evictedAtMs === null || kill === 'quarantined' || kill === 'pending') && !isReplacing) return null;
+  // After a quarantine, the victim has left before its kill is sent.
+  const followsDeparture = (evictionStepOf(eviction, 'kill')?.startedAtMs ?? 0) >= (evictedAtMs ?? Infinity);
+  const isKillToCome = kill === 'quarantined' || (kill === 'pending' && followsDeparture);
+  if ((evictedAtMs === null || isKillToCome) && !isReplacing) return null;
   return evictedAtMs !== null && kill === 'done'
     ? end(`out of the cluster; ${DETACHED_REASON}`)
     : blockedPlan(tick, state, [{ ...blockedBy('I11', DETACHED_REASON, instanceId), code: 'detached' }]);

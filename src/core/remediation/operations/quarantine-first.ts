@@ -33,8 +33,9 @@ export const beginsWithQuarantine = (situation: Assessment, eviction: Eviction):
     count === 1 &&
     !isAssumed &&
     group.seats.length >= MIN_MEMBERS_FOR_QUORUM &&
+    // A member that is left alone makes no backups until the victim is replaced.
+    backupsOf(group).members.length >= MIN_MEMBERS_FOR_QUORUM &&
     // Otherwise the members would not say when the new backups are made.
-    backupsOf(group).members.length > 0 &&
     backupsOf(group).isAssumed !== true &&
     state.failover === null &&
     quarantineOf(state, eviction.instanceId) === undefined

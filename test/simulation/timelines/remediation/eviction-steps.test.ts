@@ -9,6 +9,7 @@ import { describeTick } from '../../../../src/text/tick.ts';
 import * as w from '../../../support/core/observations.ts';
 import { settle } from '../../../support/core/settle.ts';
 import { FAULTS } from '../../stories/faults.ts';
+import { FIRST_STEPS } from '../../stories/first-steps.ts';
 import { actionsOf, play } from '../../stories/play.ts';
 import { at } from '../../world/faults.ts';
 
@@ -73,18 +74,21 @@ describe('the eviction sequence', () => {
     expect(inFlightOf(steps.at(-1)!.state)?.evictedAtMs).toBeNull();
   });
 
-  it('waits for proof, asks its peers, and replaces without proof when they are silent too', async () => {
-    const played = await play(0.6, {}, [
-      { at: at(-20), what: 'agentDown', nodes: [0, 1, 2], lastsMs: Infinity },
-      FAULTS.hang(3),
-    ]);
-    const steps = ['kill i-3', 'fence i-3', 'replace i-3', 'lift i-3'];
-    expect([...new Set(actionsOf(played, 'kill', 'fence', 'replace', 'lift'))]).toEqual(steps);
-    const replacing = played.reports.find(({ plan }) => acts(plan).includes('replace'));
-    expect(replacing?.plan).toMatchObject({
-      reason: expect.stringMatching(/not confirmed .* its peers could not fence it/),
-    });
-  });
+  it.each(FIRST_STEPS)(
+    'waits for proof of the %s, asks its peers, and replaces without proof when they are silent too',
+    async (first, fleet) => {
+      const played = await play(0.6, fleet, [
+        { at: at(-20), what: 'agentDown', nodes: [0, 1, 2], lastsMs: Infinity },
+        FAULTS.hang(3),
+      ]);
+      const steps = [`${first} i-3`, 'fence i-3', 'replace i-3', 'lift i-3'];
+      expect([...new Set(actionsOf(played, 'quarantine', 'kill', 'fence', 'replace', 'lift'))]).toEqual(steps);
+      const replacing = played.reports.find(({ plan }) => acts(plan).includes('replace'));
+      expect(replacing?.plan).toMatchObject({
+        reason: expect.stringMatching(/not confirmed .* its peers could not fence it/),
+      });
+    },
+  );
 
   it('continues at once when the host has no agent, and reports it', () => {
     const state = confirmed({ outcome: 'failed', detail: 'InvalidInstanceId', commandId: null });

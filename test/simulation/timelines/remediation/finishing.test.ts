@@ -3,6 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { POLICY } from '../../../support/core/observations.ts';
 import { afterAction, FAULTS, failingAction, processFault } from '../../stories/faults.ts';
+import { FIRST_STEPS } from '../../stories/first-steps.ts';
 import { actionsOf, lastBlocksOf, play, secondOf } from '../../stories/play.ts';
 import { reporting } from '../../stories/reporting.ts';
 import type { Script } from '../../world/drive.ts';
@@ -34,17 +35,52 @@ const UNCONFIRMED: Partial<Script> = {
   }),
 };
 
-describe('a member that hangs while an earlier victim drains', () => {
+const unreported = (...kinds: readonly string[]) =>
+  reporting({ command: ({ kind }) => kinds.includes(kind) && { status: 'pending' } });
+
+describe.each(FIRST_STEPS)('a member that hangs while the victim of an earlier %s drains', (first, fleet) => {
   it.each([
     ['reports', {}],
-    ['never reports', reporting({ command: ({ kind }) => kind === 'kill' && { status: 'pending' } })],
-  ])('is evicted as fast when SSM %s the kills, and both evictions end with their instances', async (_, ssm) => {
-    const played = await play(3, { drainMs: 70_000, ...ssm }, [hang(3), hang(2, 60)]);
+    ['never reports', unreported('quarantine', 'kill')],
+  ])('is evicted as fast when SSM %s the commands, and both evictions end with their instances', async (_, ssm) => {
+    const played = await play(3, { ...fleet, drainMs: 70_000, ...ssm }, [hang(3), hang(2, 60)]);
     expect(actionsOf(played, 'kill', 'replace')).toEqual(['kill i-3', 'replace i-3', 'kill i-2', 'replace i-2']);
-    expect(secondOf(played, 'kill i-2')).toBeLessThan(60 + PROMPT_S);
+    expect(secondOf(played, `${first} i-2`)).toBeLessThan(60 + PROMPT_S);
     expect(played.state).toMatchObject({ evictions: [], fences: [] });
   });
 });
+
+describe('a quarantine', () => {
+  it('that SSM never reports is followed by the kill, and so by a restart', async () => {
+    const played = await play(0.7, { policy: { restart: true }, ...unreported('quarantine') }, [hang(3)]);
+    const steps = ['quarantine i-3', 'kill i-3', 'start i-3'];
+    expect(actionsOf(played, 'quarantine', 'kill', 'fence', 'start', 'replace')).toEqual(steps);
+  });
+
+  it('whose response is lost is followed by the kill', async () => {
+    const played = await play(0.7, {}, [failingAction('quarantine', 'unknown', 1), hang(3)]);
+    expect(actionsOf(played, 'kill', 'fence', 'replace')).toEqual(['kill i-3', 'replace i-3']);
+  });
+
+  it('whose kill SSM throttles ends in a replacement', async () => {
+    const played = await play(0.9, {}, [failingAction('kill', 'deferred'), hang(3)]);
+    expect(actionsOf(played, 'quarantine', 'fence', 'replace')).toEqual(['quarantine i-3', 'replace i-3']);
+  });
+});
+
+it.each(FIRST_STEPS)(
+  'ends without a block or a termination if the victim is detached during the %s',
+  async (first, fleet) => {
+    const detached = reporting({
+      instance: ({ instanceId }, s) => instanceId === 'i-3' && s > 13 && { lifecycle: 'Detached' },
+    });
+    const played = await play(0.7, { ...fleet, ...detached }, [hang(3)]);
+    expect(secondOf(played, first)).toBeLessThan(13);
+    expect(actionsOf(played, 'kill', 'replace', 'terminate')).toEqual(['kill i-3']);
+    expect(played.reports.filter(({ plan }) => plan.kind === 'hold')).toEqual([]);
+    expect(played.state?.evictions).toEqual([]);
+  },
+);
 
 describe('a member that fails just after another one was killed', () => {
   it.each([
@@ -72,14 +108,19 @@ it('retries a replacement that AWS deferred', async () => {
   expect(actionsOf(played, 'replace', 'terminate')).toEqual(Array(4).fill('replace i-3'));
 });
 
-it('goes on when the inventory has left the victim out for a while', async () => {
-  const played = await play(1.6, {}, [
-    hang(3),
-    afterAction('kill', { at: at(), what: 'leftOut', node: 2, lastsMs: 58_000 }),
-  ]);
-  expect(actionsOf(played, 'kill', 'replace')).toEqual(['kill i-3', 'replace i-3']);
-  expect(secondOf(played, 'replace')).toBeGreaterThan(70);
-});
+it.each(FIRST_STEPS)(
+  'goes on when the inventory has left the victim out for a while after the %s',
+  async (first, fleet) => {
+    // After the gap, a process that still runs may be a new one, and gets its startup grace (I15).
+    const grace = first === 'quarantine' && { policy: { startupGraceMs: 30_000 } };
+    const played = await play(grace ? 2 : 1.6, { ...fleet, ...grace }, [
+      hang(3),
+      afterAction(first, { at: at(), what: 'leftOut', node: 2, lastsMs: 58_000 }),
+    ]);
+    expect(actionsOf(played, 'kill', 'replace')).toEqual(['kill i-3', 'replace i-3']);
+    expect(secondOf(played, 'replace')).toBeGreaterThan(70);
+  },
+);
 
 describe('members that fail at the same time', () => {
   it.each([

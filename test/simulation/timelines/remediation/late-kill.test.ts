@@ -4,20 +4,23 @@ import type { State } from '../../../../src/core/model/state.ts';
 import * as w from '../../../support/core/observations.ts';
 import { settle } from '../../../support/core/settle.ts';
 import { FAULTS, failingAction } from '../../stories/faults.ts';
+import { FIRST_STEPS } from '../../stories/first-steps.ts';
 import { actionsOf, play } from '../../stories/play.ts';
 import { at } from '../../world/faults.ts';
 
 const { T0, POLICY, firstActionStep, withVictim } = w;
 
-describe('a kill that SSM throttles', () => {
+describe.each(FIRST_STEPS)('a %s that SSM throttles', (first, fleet) => {
   /** The victim's agent takes no commands, so that only the fence can remove the victim. */
   const throttled = async (times: number) => {
-    const played = await play(0.6, {}, [
+    const played = await play(0.6, fleet, [
       { at: at(-20), what: 'agentDown', nodes: [2], lastsMs: Infinity },
-      failingAction('kill', 'deferred', times),
+      failingAction(first, 'deferred', times),
       FAULTS.hang(3),
     ]);
-    const kills = played.acts.flatMap(({ atMs, act }) => (act.kind === 'kill' ? { ...act, atMs } : []));
+    const kills = played.acts.flatMap(({ atMs, act }) =>
+      act.kind === first && 'notAfterMs' in act ? { ...act, atMs } : [],
+    );
     const fence = played.acts.find(({ act }) => act.kind === 'fence')!;
     return { played, kills, fenceAfterMs: fence.atMs - kills.at(-1)!.atMs };
   };
@@ -26,10 +29,10 @@ describe('a kill that SSM throttles', () => {
     const { played, kills } = await throttled(Infinity);
     expect(kills.length).toBeGreaterThan(2);
     for (const { atMs, notAfterMs } of kills) expect(notAfterMs - atMs).toBeGreaterThan(POLICY.killDeadlineMs - 1_000);
-    expect(actionsOf(played, 'kill', 'fence').at(-1)).toBe('fence i-3');
+    expect(actionsOf(played, first, 'fence').at(-1)).toBe('fence i-3');
   });
 
-  it('delays the fence as long as a kill that was accepted at once', async () => {
+  it('delays the fence as long as one that was accepted at once', async () => {
     const { kills, fenceAfterMs } = await throttled(2);
     expect(kills).toHaveLength(3);
     expect(fenceAfterMs).toBeGreaterThanOrEqual(POLICY.fenceAfterMs);

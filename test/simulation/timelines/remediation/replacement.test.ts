@@ -90,8 +90,8 @@ describe('a member that is replaced gracefully', () => {
 
   it('keeps no other member from being evicted while its instance drains', async () => {
     const played = await play(1.7, { drainMs: 300_000 }, [REPLACE, hang(2, 80)]);
-    expect(actionsOf(played, 'replace', 'kill').slice(0, 2)).toEqual(['replace i-3', 'kill i-2']);
-    expect(secondOf(played, 'kill')).toBeLessThan(95);
+    expect(actionsOf(played, 'replace', 'quarantine').slice(0, 2)).toEqual(['replace i-3', 'quarantine i-2']);
+    expect(secondOf(played, 'quarantine')).toBeLessThan(95);
   });
 
   it('is killed when it does not stop in time', async () => {
@@ -120,7 +120,13 @@ describe('a member that is replaced gracefully', () => {
 describe('a member that fails while it is replaced gracefully', () => {
   it('is evicted, which ends the replacement, because the group already has the spare', async () => {
     const played = await play(2, {}, [REPLACE, hang(3, 8)]);
-    expect(actionsOf(played)).toEqual(['enterStandby i-3', 'deregister i-3', 'kill i-3', 'replace i-3']);
+    expect(actionsOf(played)).toEqual([
+      'enterStandby i-3',
+      'deregister i-3',
+      'quarantine i-3',
+      'kill i-3',
+      'replace i-3',
+    ]);
     expect(played.state).toMatchObject({ retirement: null, evictions: [], retireAfterMs: 0 });
     expect(played.truth.groups.blue.desired).toBe(3);
   });

@@ -84,7 +84,7 @@ describe('a member whose process restarts', () => {
 
   it('does not delay the eviction of a member that affects the others', async () => {
     const played = await play(0.7, { nodes: 5 }, [restart(3, 90), hang(4, 20)]);
-    expect(secondOf(played, 'kill i-4')).toBeLessThan(35);
+    expect(secondOf(played, 'quarantine i-4')).toBeLessThan(35);
     expect(actionsOf(played).filter((each) => each.endsWith('i-3'))).toEqual(['deregister i-3']);
   });
 });

@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { T0 } from '../../../support/core/observations.ts';
 import { afterAction, event, FAULTS, serviceFault } from '../../stories/faults.ts';
+import { FIRST_STEPS } from '../../stories/first-steps.ts';
 import { actionsOf, play, secondOf } from '../../stories/play.ts';
 import type { Played } from '../../world/drive.ts';
 import { at } from '../../world/faults.ts';
@@ -18,7 +19,7 @@ describe('a slow kill', () => {
   it.each([
     ['SSM takes 5 s', 2, { ssmMs: [5_000, 5_000] }],
     ['SSM delivers the first kill too late', 2, { ssmMs: [8_000, 8_000] }],
-    ['the JVM needs 3 s to die', 2, { dyingMs: 3_000 }],
+    ['the JVM needs 3 s to die', 2, { dyingMs: 3_000, hidesBackupCount: true }],
     ['the member is the master', 1, { ssmMs: [5_000, 5_000] }],
   ] as const)('ends in a restart after the fence is lifted, if %s', async (_, member, hosts) => {
     const played = await play(2, { ...RESTARTING, ...hosts }, [hang(member)]);
@@ -28,9 +29,18 @@ describe('a slow kill', () => {
     expect(played.state?.restarts).toMatchObject([{ phase: 'rejoined' }]);
   });
 
+  it('needs no fence after a quarantine', async () => {
+    const played = await play(0.6, { ...RESTARTING, dyingMs: 3_000 }, [hang(2)]);
+
+    expect(actionsOf(played, 'fence', 'start', 'replace')).toEqual(['start i-2']);
+  });
+
   it('ends in a replacement if a peer does not confirm the lift', async () => {
     const agentDown = { at: at(7.5), what: 'agentDown', nodes: [0], lastsMs: Infinity } as const;
-    const played = await play(2.5, { ...RESTARTING, dyingMs: 3_000 }, [hang(2), afterAction('kill', agentDown)]);
+    const played = await play(2.5, { ...RESTARTING, dyingMs: 3_000, hidesBackupCount: true }, [
+      hang(2),
+      afterAction('kill', agentDown),
+    ]);
 
     expect(actionsOf(played, 'start', 'replace')).toEqual(['replace i-2']);
     expect(played.state?.restarts).toMatchObject([{ detail: expect.stringContaining('did not lift their fence') }]);
@@ -70,19 +80,23 @@ describe('a stopped service', () => {
     expect(actionsOf(played, 'start', 'kill', 'replace')).toEqual(['start i-2']);
   });
 
-  it("is left down, with a page, if its host has no record of Quorate's kill", async () => {
-    const forgets = afterAction(
-      'kill',
-      event(3, ({ truth }) => Object.assign(truth.nodes[1]!, { stoppedAtMs: truth.nowMs })),
-    );
-    const played = await play(1.5, RESTARTING, [hang(2), forgets]);
+  it.each(FIRST_STEPS)(
+    "is left down, with a page, if its host has no record of Quorate's kill (first step: %s)",
+    async (_, fleet) => {
+      // The host kills after 2 s, and none of its later answers knows of that.
+      const forgets = afterAction(
+        'kill',
+        event(2.3, ({ truth }) => Object.assign(truth.nodes[1]!, { stoppedAtMs: truth.nowMs })),
+      );
+      const played = await play(1.5, { ...RESTARTING, ...fleet }, [hang(2), forgets]);
 
-    expect(actionsOf(played, 'replace')).toEqual([]);
-    expect(played.messages.at(-1)).toMatchObject({
-      kind: 'page',
-      text: expect.stringContaining('cannot tell whether'),
-    });
-  });
+      expect(actionsOf(played, 'replace')).toEqual([]);
+      expect(played.messages.at(-1)).toMatchObject({
+        kind: 'page',
+        text: expect.stringContaining('cannot tell whether'),
+      });
+    },
+  );
 
   it('is left down, with a page, if its host cannot tell the stop from a crash', async () => {
     const played = await play(0.5, RESTARTING, [serviceFault('unclearStop', 600_000)(2)]);

@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Instance } from '../../../../src/core/model/observed/inventory.ts';
 import { afterAction, command, FAULTS, once, processFault } from '../../stories/faults.ts';
+import { FIRST_STEPS } from '../../stories/first-steps.ts';
 import { actionsOf, lastBlocksOf, play, secondOf } from '../../stories/play.ts';
 import type { Script } from '../../world/drive.ts';
 import { at, type Trouble } from '../../world/faults.ts';
@@ -58,19 +59,23 @@ it('two islands are deregistered and spared, and registered when they have merge
   expect(actionsOf(played)).toEqual(['deregister i-4', 'deregister i-5', 'register i-4', 'register i-5']);
 });
 
-describe('an eviction whose kill failed', () => {
+describe.each(FIRST_STEPS)('an eviction whose %s failed', (first, fleet) => {
   const killFails: Trouble = { at: at(), what: 'agentDown', nodes: [2], lastsMs: Infinity };
-  const troubles = [killFails, stall(3), afterAction('kill', hang(2))];
+  const troubles = [killFails, stall(3), afterAction(first, hang(2))];
 
   it('is blocked when another member fails meanwhile, and does not delay that eviction', async () => {
     const outOfMemory = processFault({ kind: 'zombie', goodIn10: 0, isExhausted: true });
-    const played = await play(0.9, FIVE, [killFails, stall(3), afterAction('kill', outOfMemory(2))]);
-    expect(actionsOf(played, 'kill', 'fence', 'replace')).toEqual(['kill i-3', 'kill i-2', 'replace i-2']);
+    const played = await play(0.9, { ...FIVE, ...fleet }, [killFails, stall(3), afterAction(first, outOfMemory(2))]);
+    expect(actionsOf(played, 'quarantine', 'kill', 'fence', 'replace')).toEqual([
+      `${first} i-3`,
+      'kill i-2',
+      'replace i-2',
+    ]);
     expect(lastBlocksOf(played)).toEqual(['I13 i-3']);
   });
 
   it("continues on an operator's command", async () => {
-    const played = await play(0.8, FIVE, [...troubles, evict(25, 3)]);
+    const played = await play(0.8, { ...FIVE, ...fleet }, [...troubles, evict(25, 3)]);
     expect(secondOf(played, 'replace i-3')).toBeGreaterThan(25);
   });
 });

@@ -13,6 +13,7 @@ import {
   paused,
   serviceFault,
 } from '../../stories/faults.ts';
+import { FIRST_STEPS } from '../../stories/first-steps.ts';
 import { actionsOf, play, secondOf } from '../../stories/play.ts';
 import type { Played } from '../../world/drive.ts';
 import { at, type Trouble } from '../../world/faults.ts';
@@ -21,7 +22,7 @@ import { runningAs } from './support.ts';
 const { hang, crash, stall } = FAULTS;
 const GRACE_S = 60;
 const FLEET = { policy: { startupGraceMs: GRACE_S * 1_000 } };
-const harmsOf = (played: Played) => actionsOf(played, 'kill', 'fence', 'replace', 'terminate');
+const harmsOf = (played: Played) => actionsOf(played, 'quarantine', 'kill', 'fence', 'replace', 'terminate');
 const restart = (bootS: number) => serviceFault('restart', 0, bootS * 1_000);
 const stop = serviceFault('stop', 600_000);
 
@@ -65,41 +66,62 @@ describe('a member whose process is gone', () => {
   });
 });
 
-describe('a member that is restarted just as it is killed', () => {
+describe.each(FIRST_STEPS)('a member that is restarted just as its %s is sent', (first, more) => {
+  const fleet = { ...FLEET, ...more };
+
   it("is neither replaced nor killed again: the host's refusal is waited for, and it has its grace", async () => {
     // The host takes no queries, so only its refusal shows the new process.
-    const played = await play(1.2, FLEET, [failingAction('ask'), hang(3), afterAction('kill', restart(40)(3))]);
-    expect(actionsOf(played, 'kill', 'replace', 'register')).toEqual(['kill i-3', 'register i-3']);
+    const played = await play(1.2, fleet, [failingAction('ask'), hang(3), afterAction(first, restart(40)(3))]);
+    expect(actionsOf(played, 'quarantine', 'kill', 'replace', 'register')).toEqual([`${first} i-3`, 'register i-3']);
   });
 
   it('is killed when the new process does not come up within its grace', async () => {
-    const played = await play(1.5, FLEET, [hang(3), afterAction('kill', restart(600)(3))]);
-    expect(harmsOf(played)).toEqual(['kill i-3', 'kill i-3', 'replace i-3']);
-    expect(secondOf(played, 'replace')).toBeGreaterThan(secondOf(played, 'kill')! + GRACE_S);
-  });
-
-  it('has its grace too when it is restarted during a pause that follows the kill', async () => {
-    const unmask = event(27, ({ truth }) => Object.assign(truth.find('i-3')!, { isMasked: false }));
-    const played = await play(1.5, FLEET, [hang(3), afterAction('kill', paused(0, 33), unmask, restart(600)(3, 28))]);
-    expect(harmsOf(played)).toEqual(['kill i-3']);
+    const played = await play(1.5, fleet, [hang(3), afterAction(first, restart(600)(3))]);
+    expect(harmsOf(played)).toEqual([`${first} i-3`, 'kill i-3', 'replace i-3']);
+    expect(secondOf(played, 'replace')).toBeGreaterThan(secondOf(played, first)! + GRACE_S);
   });
 });
 
-describe("Quorate's own kill", () => {
-  it("is not taken for an operator's stop after a pause", async () => {
-    const played = await play(1, FLEET, [hang(3), afterAction('kill', paused(0, 33))]);
-    expect(harmsOf(played)).toEqual(['kill i-3', 'replace i-3']);
-    expect(secondOf(played, 'replace')).toBeGreaterThan(secondOf(played, 'kill')! + 33);
+describe('a member that is restarted after its quarantine', () => {
+  it('has its grace when the host refuses the kill', async () => {
+    const played = await play(1.8, FLEET, [hang(3), afterAction('kill', restart(600)(3))]);
+    expect(harmsOf(played)).toEqual(['quarantine i-3', 'kill i-3', 'kill i-3', 'replace i-3']);
+    expect(secondOf(played, 'replace')).toBeGreaterThan(secondOf(played, 'kill')! + GRACE_S);
+  });
+});
+
+describe.each(FIRST_STEPS)("Quorate's own %s", (first, more) => {
+  const fleet = { ...FLEET, ...more };
+  const killed = [...new Set([`${first} i-3`, 'kill i-3'])];
+
+  it('leaves its grace to a member that is restarted during a pause that follows the kill', async () => {
+    const unmask = event(27, ({ truth }) => Object.assign(truth.find('i-3')!, { isMasked: false }));
+    // The story ends within that grace.
+    const minutes = first === 'kill' ? 1.5 : 1.8;
+    const played = await play(minutes, fleet, [
+      hang(3),
+      afterAction('kill', paused(0, 33), unmask, restart(600)(3, 28)),
+    ]);
+    expect(harmsOf(played)).toEqual(killed);
   });
 
+  it.each([...new Set([first, 'kill'] as const)])(
+    "is not taken for an operator's stop after a pause that follows the %s",
+    async (step) => {
+      const played = await play(1.3, fleet, [hang(3), afterAction(step, paused(0, 33))]);
+      expect(harmsOf(played)).toEqual([...killed, 'replace i-3']);
+      expect(secondOf(played, 'replace')).toBeGreaterThan(secondOf(played, step)! + 33);
+    },
+  );
+
   it("does not explain an operator's stop that follows the host's refusal", async () => {
-    const played = await play(1, FLEET, [stall(3), afterAction('kill', restart(2)(3), stop(3, 9))]);
-    expect(harmsOf(played)).toEqual(['kill i-3']);
+    const played = await play(1, fleet, [stall(3), afterAction(first, restart(2)(3), stop(3, 9))]);
+    expect(harmsOf(played)).toEqual([`${first} i-3`]);
   });
 
   it('causes no block before the replacement', async () => {
-    const played = await play(0.4, FLEET, [hang(3)]);
-    expect(harmsOf(played)).toEqual(['kill i-3', 'replace i-3']);
+    const played = await play(0.7, fleet, [hang(3)]);
+    expect(harmsOf(played)).toEqual([...killed, 'replace i-3']);
     expect(played.reports.filter(({ plan }) => plan.kind === 'hold')).toEqual([]);
   });
 });
