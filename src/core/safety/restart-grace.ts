@@ -12,7 +12,7 @@ import { instanceIn } from '../model/observation.ts';
 import { isSame } from '../model/observed/identity.ts';
 import { isRestarting } from '../model/restarts.ts';
 import { hostOf } from '../model/state.ts';
-import { completesRemedy, evictionStepOf } from '../model/stored/eviction.ts';
+import { completesRemedy, evictionStepOf, isQuarantinedFirst } from '../model/stored/eviction.ts';
 import { blocksReplacement } from './operator-intent.ts';
 
 export const blocksDuringRestart = (situation: Assessment, member: MemberFacts): readonly SafetyBlock[] => {
@@ -35,7 +35,7 @@ const MAY_BE_STOPPED =
 
 /**
  * Whether the member is down because Quorate is removing it, in which case it gets no restart grace. That is so if
- * Quorate is replacing it gracefully and its spare has joined, has stopped or fenced it, or has sent a kill since its last start or reboot (`changedAtMs`).
+ * Quorate is replacing it gracefully and its spare has joined, has stopped, fenced or quarantined it, or has sent a kill since its last start or reboot (`changedAtMs`).
  * The kill must have succeeded, or have passed its deadline without the host refusing it. An instance that EC2 has
  * started during the failure is on its way back, whatever was done to the process that had failed.
  */
@@ -50,6 +50,7 @@ const isRemovedByQuorate = ({ state, observation }: Assessment, node: MemberFact
   if (isFenced && !isRestarting(state, node.instanceId)) return true;
   const eviction = state.evictions.find(isSame(node));
   if (eviction !== undefined && completesRemedy(eviction)) return true;
+  if (eviction?.wasQuarantined === true && isQuarantinedFirst(eviction)) return true;
   const deadlineMs = (eviction && evictionStepOf(eviction, 'kill')?.deadlineMs) ?? 0;
   return deadlineMs >= changedAtMs && isPossiblyKilled(killStateOf(eviction, observation));
 };

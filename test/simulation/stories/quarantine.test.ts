@@ -167,6 +167,11 @@ describe('a single failure with one backup', () => {
     expect([actionsOf(played, 'start', ...ENDING), phasesIn(played)]).toEqual([['kill i-2', 'start i-2'], []]);
   });
 
+  it('is started again although SSM throttles its kill', async () => {
+    const played = await play(2, {}, hang(2, 1), failingAction('kill', 'deferred', 2));
+    expect(actionsOf(played, 'start', ...ENDING)).toEqual(['kill i-2', 'kill i-2', 'kill i-2', 'start i-2']);
+  });
+
   it('is killed at once on a command', async () => {
     const played = await play(2, SLOW_BACKUPS, hang(2, 1), command('evict')(20, 2));
     expect(secondOf(played, 'kill')).toBeLessThan(25);

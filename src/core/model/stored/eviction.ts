@@ -129,6 +129,8 @@ export const Eviction = v.looseObject({
   stopFailure: v.exactOptional(v.string()),
   /** The eviction is to end in a restart, and not in a replacement. */
   isRestart: OptionalTrue,
+  /** The host has confirmed the quarantine that precedes the kill. */
+  wasQuarantined: OptionalTrue,
   /** Somebody else had already deregistered the victim. */
   wasOut: OptionalTrue,
   rungs: v.array(EvictionStep),
@@ -150,8 +152,12 @@ export const evictionStepOf = (eviction: Eviction, name: EvictionStepName): Evic
   eviction.rungs.find(({ rung }) => rung === name);
 
 /** Whether the host has quarantined the victim until its kill, or may have. */
-export const isQuarantinedFirst = (eviction: Eviction): boolean =>
-  eviction.rungs.some(({ isQuarantine, outcome }) => isQuarantine === true && outcome !== 'failed');
+export const isQuarantinedFirst = (eviction: Eviction): boolean => {
+  const kill = evictionStepOf(eviction, 'kill');
+  return kill?.isQuarantine === true
+    ? kill.outcome !== 'failed'
+    : eviction.wasQuarantined === true && kill?.outcome !== 'done';
+};
 
 /** The name of the step's action. */
 export const actionOfStep = ({ rung, isQuarantine }: EvictionStep): EvictionStepName | 'quarantine' =>

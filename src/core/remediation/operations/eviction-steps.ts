@@ -242,9 +242,10 @@ const afterDeparture = (eviction: Eviction, context: EvictionContext): EvictionP
     return context.nowMs < kill.deadlineMs + KILL_RESULT_MS
       ? wait(eviction, context)
       : afterQuarantine(eviction, false, context);
-  return isKillResultAwaited(eviction, context)
-    ? wait(eviction, context)
-    : startTermination(eviction, 'replace', context);
+  if (!isKillResultAwaited(eviction, context)) return startTermination(eviction, 'replace', context);
+  return kill !== undefined && eviction.wasQuarantined === true
+    ? retryFirstSteps(eviction, kill, context)
+    : wait(eviction, context);
 };
 
 /** A quarantine that has failed is followed by the kill at once, as if it had not been tried. */
@@ -305,7 +306,8 @@ const repeatLateKill = (before: Eviction, context: EvictionContext): EvictionPro
 const withCommand = (eviction: Eviction, { command }: EvictionContext): Eviction => {
   if (command === null || command.status === 'pending' || command.status === 'unknown') return eviction;
   const outcome = command.status === 'succeeded' ? 'done' : 'failed';
-  return withStepOutcome(eviction, 'kill', outcome, command.detail);
+  const isHeld = outcome === 'done' && evictionStepOf(eviction, 'kill')?.isQuarantine === true;
+  return withStepOutcome(isHeld ? { ...eviction, wasQuarantined: true } : eviction, 'kill', outcome, command.detail);
 };
 
 /**

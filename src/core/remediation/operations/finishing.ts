@@ -69,7 +69,7 @@ const requiresFinalCheck = (plan: Plan): boolean => plan.kind === 'act' && plan.
 const isPermanentlyOut = ({ state, facts, observation }: PlanContext, eviction: Eviction): boolean => {
   const fence = state.fences.find((each) => each.fence === eviction.fence);
   const isClosed = facts.members.get(eviction.instanceId)?.probes.port === 'closed';
-  const isKilled = isTakenDown(killStateOf(eviction, observation)) || isClosed;
+  const isKilled = isTakenDown(killStateOf(eviction, observation)) || isClosed || eviction.wasQuarantined === true;
   const isFenced = fence !== undefined && stateOfFence(fence) === 'holds';
   return eviction.evictedAtMs !== null && (isKilled || isFenced);
 };

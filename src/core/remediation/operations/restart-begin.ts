@@ -186,7 +186,7 @@ export const restartsNeedProtection = (tick: PlanContext): boolean =>
   tick.state.evictions.some((each) => {
     const killedAtMs = evictionStepOf(each, 'kill')?.startedAtMs ?? each.startedAtMs;
     return (
-      isQuarantinedFirst(each) ||
+      (isQuarantinedFirst(each) && evictionStepOf(each, 'replace') === undefined) ||
       (tick.observation.nowMs - killedAtMs < KILL_TO_RESTART_MS && endsInRestart(tick, each))
     );
   });
