@@ -81,9 +81,9 @@ export const REPLACEMENT_PHASES: Readonly<Record<GracefulReplacement['phase'], s
   undo: 'returning it to service and restoring the group size',
 };
 
-const evictionProgress = ({ rungs, confirmedAtMs, evictedAtMs }: Eviction): string => {
+const evictionProgress = ({ rungs, confirmedAtMs, evictedAtMs, wasQuarantined }: Eviction): string => {
   if (confirmedAtMs === null) return 'was interrupted and is being re-evaluated';
-  if (rungs.some(({ isQuarantine, outcome }) => isQuarantine && outcome === 'done'))
+  if (wasQuarantined === true && rungs.at(-1)?.rung !== 'replace' && rungs.some(({ isQuarantine }) => isQuarantine))
     return 'has quarantined it, and kills it once the others have made new backups';
   const [last] = rungs.slice(-1);
   switch (last?.rung) {

@@ -1,4 +1,5 @@
 /** Corrects an observation for the members that Quorate has quarantined. */
+import { killStateOf } from '../facts/operation.ts';
 import type { Observation } from '../model/observation.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
 import type { ProbeResult, Round } from '../model/observed/probes.ts';
@@ -10,12 +11,12 @@ import type { Quarantine } from '../model/stored/quarantine.ts';
 const SUSPENDED_PHASES: readonly Quarantine['phase'][] = ['held', 'release', 'kill'];
 
 /** A host may have carried out a command that it has not answered yet. */
-const maybeSuspendedIn = (state: State): readonly InstanceId[] =>
+const maybeSuspendedIn = (state: State, observation: Observation): readonly InstanceId[] =>
   [
     ...quarantinesOf(state).filter(({ phase, sentAtMs }) =>
       phase === 'asked' ? sentAtMs !== undefined : SUSPENDED_PHASES.includes(phase),
     ),
-    ...state.evictions.filter(isQuarantinedFirst),
+    ...state.evictions.filter((each) => isQuarantinedFirst(each) && killStateOf(each, observation) !== 'done'),
   ].map(({ instanceId }) => instanceId);
 
 /** The host resets every connection, which looks as if the process had ended. Only the host can tell whether it has. */
@@ -27,7 +28,7 @@ const asSilence = (finding: ProbeResult): ProbeResult => {
 };
 
 export const withQuarantinesKnown = (state: State, observation: Observation): Observation => {
-  const suspended = maybeSuspendedIn(state);
+  const suspended = maybeSuspendedIn(state, observation);
   if (state.quarantines === undefined && suspended.length === 0) return observation;
   const corrected = (round: Round): Round => {
     if ('failed' in round) return round;

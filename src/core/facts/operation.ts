@@ -30,6 +30,7 @@ export const killStateOf = (
   const status = commands.find(({ commandId }) => commandId === kill.commandId)?.status;
   if (kill.outcome === 'done' || status === 'succeeded') return kill.isQuarantine ? 'quarantined' : 'done';
   if (kill.outcome === 'failed' || status === 'failed') return 'failed';
+  if (kill.isQuarantine === true && eviction?.wasQuarantined === true) return 'quarantined';
   return nowMs >= kill.deadlineMs ? 'unknown' : 'pending';
 };
 

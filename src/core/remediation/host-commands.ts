@@ -18,6 +18,8 @@ export const describeFailure = ({ detail, exitCode }: Extract<CommandStatus, { s
 
 /** The exit codes of infra/host/quarantine-member.sh. */
 export const QUARANTINE_EXITS = {
+  /** The process may be suspended, but the host could not verify the quarantine. */
+  unverified: 20,
   /** Something had resumed the process, and the host has suspended it again. */
   resumed: 30,
   /** The process has ended. */

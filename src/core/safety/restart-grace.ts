@@ -12,7 +12,7 @@ import { instanceIn } from '../model/observation.ts';
 import { isSame } from '../model/observed/identity.ts';
 import { isRestarting } from '../model/restarts.ts';
 import { hostOf } from '../model/state.ts';
-import { completesRemedy, evictionStepOf, isQuarantinedFirst } from '../model/stored/eviction.ts';
+import { completesRemedy, evictionStepOf } from '../model/stored/eviction.ts';
 import { blocksReplacement } from './operator-intent.ts';
 
 export const blocksDuringRestart = (situation: Assessment, member: MemberFacts): readonly SafetyBlock[] => {
@@ -50,9 +50,10 @@ const isRemovedByQuorate = ({ state, observation }: Assessment, node: MemberFact
   if (isFenced && !isRestarting(state, node.instanceId)) return true;
   const eviction = state.evictions.find(isSame(node));
   if (eviction !== undefined && completesRemedy(eviction)) return true;
-  if (eviction?.wasQuarantined === true && isQuarantinedFirst(eviction)) return true;
+  const kill = killStateOf(eviction, observation);
+  if (kill === 'quarantined' || (eviction?.wasQuarantined === true && kill !== 'done')) return true;
   const deadlineMs = (eviction && evictionStepOf(eviction, 'kill')?.deadlineMs) ?? 0;
-  return deadlineMs >= changedAtMs && isPossiblyKilled(killStateOf(eviction, observation));
+  return deadlineMs >= changedAtMs && isPossiblyKilled(kill);
 };
 
 /** Killing a member whose process is gone helps only if another instance can replace it. */

@@ -14,6 +14,18 @@ const BREACHES: Readonly<Record<string, string>> = {
   unmerged: 'its release has failed, so Quorate suspends it again',
 };
 
+const OVERDUE: Readonly<Record<string, readonly [why: string, step: string]>> = {
+  unrenewed: [
+    'its host has not confirmed the quarantine for minutes, so Quorate would not notice if it were broken',
+    'check its host and its SSM agent',
+  ],
+  unreplaced: [
+    'its instance is still not in Standby, so it has no successor',
+    "let changes to the group finish, or look for a failed call in the group's scaling activities",
+  ],
+  unterminated: ['its instance has still not been terminated', 'terminate the instance yourself'],
+};
+
 const stepFor = ({ instanceId, phase, isSetAside }: Quarantine, count = 1): Step => ({
   text:
     phase === 'asked'
@@ -74,10 +86,14 @@ export const QUARANTINES = {
         records.filter(({ phase }) => phase === first.phase),
         first,
       );
+    const [, step] = OVERDUE[first.breach?.kind ?? ''] ?? [];
     return {
-      title: `the quarantine of ${listMembers(records.map(({ instanceId }) => instanceId))} was broken`,
-      why: records.map(({ instanceId, breach }) => `${instanceId}: ${BREACHES[breach?.kind ?? ''] ?? breach?.kind}`),
-      step: { text: "read the host's logs to find out what did that", command: 'status' },
+      title: `the quarantine of ${listMembers(records.map(({ instanceId }) => instanceId))} ${step ? 'is stuck' : 'was broken'}`,
+      why: records.map(
+        ({ instanceId, breach: { kind } = { kind: '' } }) =>
+          `${instanceId}: ${BREACHES[kind] ?? OVERDUE[kind]?.[0] ?? kind}`,
+      ),
+      step: { text: step ?? "read the host's logs to find out what did that", command: 'status' },
       isManual: true,
     };
   },

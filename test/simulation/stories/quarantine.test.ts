@@ -6,7 +6,17 @@ import type { Played } from '../world/drive.ts';
 import { at, type Trouble } from '../world/faults.ts';
 import { FASTEST_CHECK } from '../world/fleet.ts';
 import { release } from '../world/quarantine.ts';
-import { afterAction, command, event, FAULTS, failingAction, paused, processFault, terminating } from './faults.ts';
+import {
+  afterAction,
+  command,
+  event,
+  FAULTS,
+  failingAction,
+  once,
+  paused,
+  processFault,
+  terminating,
+} from './faults.ts';
 import { actionsOf, secondOf } from './play.ts';
 
 const { hang, crash, stall } = FAULTS;
@@ -142,6 +152,39 @@ describe('a quarantine', () => {
   });
 });
 
+describe('a quarantine that goes wrong', () => {
+  const inPhase = (phase: string, trouble: Trouble) =>
+    once(({ state }) => state?.quarantines?.some((each) => each.phase === phase && each.isSetAside) === true, trouble);
+
+  it('is kept if its member recovers while a command is on its way whose answer was lost', async () => {
+    const lost = failingAction('quarantine', 'lost');
+    const played = await play(3, { ssmMs: [6_000, 6_000] }, pause(62)(2, 1), pause(62)(3, 1), lost);
+    expect(played.users.destroyedShare).toBe(0);
+    expect(played.truth.nodes.filter((node) => node.quarantine !== null).length).toBe(phasesIn(played).length);
+  });
+
+  it.each<[string, number, readonly Trouble[]]>([
+    ['Standby is refused', 12, [failingAction('enterStandby')]],
+    ['its host takes no renewal', 11, [{ at: at(220), what: 'agentDown', nodes: [1], lastsMs: 900_000 }]],
+    ['the termination is refused', 15, [command('evict')(220, 2), failingAction('replace')]],
+  ])('pages once if %s', async (_, minutes, troubles) => {
+    const played = await play(minutes, {}, ...TWO_PAUSE, ...troubles);
+    expect(pagesOf(played).filter((subject) => subject.includes('is stuck'))).toHaveLength(1);
+    expect(played.queries.findLast(({ act }) => 'isRenewal' in act)?.atMs).toBeGreaterThan(at(60 * minutes - 70));
+  });
+
+  it('does not kill a released member that cannot be stopped', async () => {
+    const played = await play(10, {}, ...TWO_PAUSE, command('release')(240, 2), failingAction('stop'));
+    expect([actionsOf(played, 'kill', 'replace'), phasesIn(played).toSorted()]).toEqual([[], ['i-2 held', 'i-3 held']]);
+  });
+
+  it('removes the instance if the process ends after a failed release', async () => {
+    const failed = [command('release')(240, 2), failingAction('release'), inPhase('asked', onMember(0, 2, 'end'))];
+    const played = await play(9, {}, ...TWO_PAUSE, ...failed);
+    expect([actionsOf(played, 'replace'), phasesIn(played)]).toEqual([['replace i-2'], ['i-3 held']]);
+  });
+});
+
 describe('a single failure with one backup', () => {
   const SLOW_BACKUPS = { resyncMs: 45_000 };
 
@@ -160,6 +203,16 @@ describe('a single failure with one backup', () => {
     const played = await play(6, SLOW_BACKUPS, pause(15)(2, 1), crash(3, 26));
     expect([played.users.destroyedShare, phasesIn(played)]).toEqual([0, ['i-2 held']]);
     expect([actionsOf(played, 'start', ...ENDING), servingIn(played)]).toEqual([['start i-3'], 3]);
+  });
+
+  it.each<[string, Settings, readonly Trouble[]]>([
+    ['is lost', {}, [failingAction('quarantine', 'lost')]],
+    ['comes late', { ssmReportMs: 9_000 }, []],
+  ])("keeps them too if the host's answer %s", async (_, fleet, troubles) => {
+    const settings = { ...SLOW_BACKUPS, policy: { restart: false }, ...fleet };
+    const played = await play(3, settings, pause(15)(2, 1), crash(3, 35), ...troubles);
+    expect(actionsOf(played, ...ENDING).filter((each) => each.endsWith('i-2'))).toEqual([]);
+    expect(played.users.destroyedShare).toBe(0);
   });
 
   it('is killed after all if another member only pauses meanwhile', async () => {

@@ -129,7 +129,7 @@ export const Eviction = v.looseObject({
   stopFailure: v.exactOptional(v.string()),
   /** The eviction is to end in a restart, and not in a replacement. */
   isRestart: OptionalTrue,
-  /** The host has confirmed the quarantine that precedes the kill. */
+  /** The quarantine that precedes the kill has taken the victim out, or may have. */
   wasQuarantined: OptionalTrue,
   /** Somebody else had already deregistered the victim. */
   wasOut: OptionalTrue,
@@ -155,7 +155,7 @@ export const evictionStepOf = (eviction: Eviction, name: EvictionStepName): Evic
 export const isQuarantinedFirst = (eviction: Eviction): boolean => {
   const kill = evictionStepOf(eviction, 'kill');
   return kill?.isQuarantine === true
-    ? kill.outcome !== 'failed'
+    ? kill.outcome !== 'failed' || eviction.wasQuarantined === true
     : eviction.wasQuarantined === true && kill?.outcome !== 'done';
 };
 
@@ -170,7 +170,7 @@ export const commandInFlight = (eviction: Eviction): string | null => {
 };
 
 /** Resets an eviction to unconfirmed, so that it is diagnosed again and then resumed or rolled back. */
-export const asUnconfirmed = (eviction: Eviction): Eviction => ({
+export const asUnconfirmed = ({ wasQuarantined: _, ...eviction }: Eviction): Eviction => ({
   ...eviction,
   confirmedAtMs: null,
   evictedAtMs: null,

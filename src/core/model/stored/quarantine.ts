@@ -47,7 +47,12 @@ export const Quarantine = v.looseObject({
   isSetAside: OptionalTrue,
   /** Since when AWS has not listed the instance. */
   missingSinceMs: v.exactOptional(Ms),
-  /** What has happened against Quorate's will: `resumed`, `ended`, `lifted` or `unmerged`. */
+  /** How many renewals in a row the host has not confirmed. */
+  missedRenewals: v.exactOptional(Integer),
+  /**
+   * What has happened against Quorate's will (`resumed`, `ended`, `lifted`), or has not happened in time (`unmerged`,
+   * `unrenewed`, `unreplaced`, `unterminated`).
+   */
   breach: v.exactOptional(v.looseObject({ kind: v.string(), atMs: Ms })),
 });
 export type Quarantine = DataOf<typeof Quarantine>;

@@ -39,7 +39,7 @@ import {
   type Fence,
 } from '../../model/stored/eviction.ts';
 import { type Peers, refusalForFence } from '../../safety/fence-peers.ts';
-import { TOO_LATE } from '../host-commands.ts';
+import { QUARANTINE_EXITS, TOO_LATE } from '../host-commands.ts';
 import {
   beginFence,
   commandBatchesOf,
@@ -219,8 +219,12 @@ export const nextEvictionStep = (before: Eviction, context: EvictionContext): Ev
     return isOverdue ? startTermination(known, 'terminate', context) : followTermination(known, replace, context);
   }
   const first = evictionStepOf(known, 'kill');
-  if (first?.isQuarantine === true && (first.outcome === 'done' || first.outcome === 'failed'))
-    return afterQuarantine(known, first.outcome === 'done', context);
+  if (first?.isQuarantine === true) {
+    if (first.outcome === 'failed') return afterQuarantine(known, false, context);
+    // The host's answer may be late or lost. If the victim has left without one, it may be quarantined or fenced.
+    if (first.outcome === 'done' || (known.evictedAtMs !== null && !context.hostSilent))
+      return afterQuarantine({ ...known, wasQuarantined: true }, true, context);
+  }
   if (isLateKillRepeated(known, context)) return repeatLateKill(known, context);
   if (known.evictedAtMs !== null) return afterDeparture(known, context);
   const { eviction, step } = advanceFence(known, context);
@@ -236,12 +240,6 @@ export const nextEvictionStep = (before: Eviction, context: EvictionContext): Ev
 /** No member lists the victim any more. */
 const afterDeparture = (eviction: Eviction, context: EvictionContext): EvictionProgress => {
   const kill = evictionStepOf(eviction, 'kill');
-  // A quarantine that SSM never reports counts as failed. Without a kill, the eviction would hold up the next one
-  // until the instance is gone.
-  if (kill?.isQuarantine === true && context.fence === null && !context.hostSilent)
-    return context.nowMs < kill.deadlineMs + KILL_RESULT_MS
-      ? wait(eviction, context)
-      : afterQuarantine(eviction, false, context);
   if (!isKillResultAwaited(eviction, context)) return startTermination(eviction, 'replace', context);
   return kill !== undefined && eviction.wasQuarantined === true
     ? retryFirstSteps(eviction, kill, context)
@@ -306,7 +304,10 @@ const repeatLateKill = (before: Eviction, context: EvictionContext): EvictionPro
 const withCommand = (eviction: Eviction, { command }: EvictionContext): Eviction => {
   if (command === null || command.status === 'pending' || command.status === 'unknown') return eviction;
   const outcome = command.status === 'succeeded' ? 'done' : 'failed';
-  const isHeld = outcome === 'done' && evictionStepOf(eviction, 'kill')?.isQuarantine === true;
+  const isHeld =
+    command.status === 'failed' &&
+    command.exitCode === QUARANTINE_EXITS.unverified &&
+    evictionStepOf(eviction, 'kill')?.isQuarantine === true;
   return withStepOutcome(isHeld ? { ...eviction, wasQuarantined: true } : eviction, 'kill', outcome, command.detail);
 };
 

@@ -9,7 +9,17 @@ import { activeGroupState } from '../../model/state.ts';
 import type { Quarantine } from '../../model/stored/quarantine.ts';
 import { blocksKept } from '../../safety/operator-intent.ts';
 import { describeFailure, QUARANTINE_EXITS } from '../host-commands.ts';
-import { ANSWERED_WITHIN_MS, answerOf, type Case, commandTo, isRetryDue, type Progress, send } from './step.ts';
+import {
+  ANSWERED_WITHIN_MS,
+  answerOf,
+  type Case,
+  commandTo,
+  isRetryDue,
+  OVERDUE_MS,
+  type Progress,
+  send,
+  withBreach,
+} from './step.ts';
 
 /** By default Hazelcast first looks for a cluster to merge with after 5 min, and then every 2 min. */
 export const MERGES_WITHIN_MS = 600_000;
@@ -75,10 +85,14 @@ const release = (it: Case): Progress => {
 const failed = ({ tick, record }: Case, phase: Quarantine['phase'], kind: string, detail: string): Progress => {
   const { nowMs } = tick.observation;
   return {
-    record: { ...inPhase(record, phase, nowMs), orderId: null, breach: { kind, atMs: nowMs } },
+    record: withBreach({ ...inPhase(record, phase, nowMs), orderId: null }, kind, nowMs),
     result: { status: 'refused', detail },
   };
 };
+
+/** A member that has merged owns live partitions, so it leaves only a whole cluster. */
+const canSpareMember = ({ state, cluster }: PlanContext): boolean =>
+  cluster.condition === 'Quorate' && areBackupsInSync(activeGroupState(state));
 
 /** `sentAtMs` is when the cluster was first seen to list the member. */
 const awaitMerge = (it: Case): Progress => {
@@ -95,13 +109,13 @@ const awaitMerge = (it: Case): Progress => {
       : failed(it, 'asked', 'unmerged', 'it has not merged, and is in quarantine again');
   }
   const { sentAtMs = nowMs } = record;
-  const isSettled = nowMs - sentAtMs >= MERGING_MS && areBackupsInSync(group) && cluster.condition === 'Quorate';
+  const isSettled = nowMs - sentAtMs >= MERGING_MS && canSpareMember(tick);
   if (!isSettled && nowMs - sentAtMs >= MERGES_WITHIN_MS)
     return failed(it, 'asked', 'unmerged', 'the cluster has not settled since it joined, so it is in quarantine again');
   return { record: isSettled ? inPhase(record, 'stop', nowMs) : { ...record, sentAtMs } };
 };
 
-/** The phases `stop` and `kill`. A stop that fails is followed by a kill, and a kill that fails by a forced termination. */
+/** The phases `stop` and `kill`. A stop that fails is followed by a new quarantine, and a kill that fails by a forced termination. */
 const endProcess = (it: Case): Progress => {
   const { record, tick } = it;
   const { nowMs } = tick.observation;
@@ -116,9 +130,12 @@ const endProcess = (it: Case): Progress => {
     record.sentAtMs !== undefined && nowMs - record.phaseSinceMs >= 2 * ANSWERED_WITHIN_MS + (isStop ? stopMs : 0);
   if (answer !== null || isOverdue) {
     const failure = answer === null ? 'its host does not answer' : describeFailure(answer);
-    return { record: { ...inPhase(record, isStop ? 'kill' : 'terminate', nowMs), ...(!isStop && { failure }) } };
+    return isStop
+      ? failed(it, 'asked', 'unmerged', `it has merged, but could not be stopped: ${failure}`)
+      : { record: { ...inPhase(record, 'terminate', nowMs), failure } };
   }
   if (record.commandId !== null || !isRetryDue(it)) return { record };
+  if (isStop && !canSpareMember(tick)) return { record: inPhase(record, 'merge', nowMs) };
   return send(
     it,
     isStop ? { kind: 'stop', ...commandTo(it), stopMs } : { kind: 'kill', ...commandTo(it), startedBeforeMs: nowMs },
@@ -128,13 +145,16 @@ const endProcess = (it: Case): Progress => {
 /** An orderly shutdown of the instance could resume a process that is not known to be dead. */
 const terminate = (it: Case): Progress => {
   const { record, instance, tick } = it;
+  const { nowMs } = tick.observation;
   const isForced = record.failure !== undefined;
   if (isTerminating(instance) && !isForced)
     return {
       record,
       result: { status: 'done', detail: 'its process has ended, and its instance is being terminated' },
     };
-  if (tick.observation.nowMs - (record.sentAtMs ?? 0) < ANSWERED_WITHIN_MS) return { record };
+  if (nowMs - (record.sentAtMs ?? 0) < ANSWERED_WITHIN_MS) return { record };
+  if (nowMs - record.phaseSinceMs >= OVERDUE_MS && tick.holds.length === 0 && record.breach?.kind !== 'unterminated')
+    return { record: withBreach(record, 'unterminated', nowMs) };
   const on = { target: targetOf(record), ...(record.side !== tick.state.active && { side: record.side }) };
   const isListed = !instance.lifecycle.startsWith('Terminat');
   const progress = send(it, isForced ? { kind: 'terminate', ...on } : { kind: 'replace', ...on, shrink: false });

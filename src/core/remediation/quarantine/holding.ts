@@ -14,10 +14,22 @@ import { blocksSilentLastCopy } from '../../safety/silent-member.ts';
 import { describeFailure, QUARANTINE_EXITS } from '../host-commands.ts';
 import { beginFence, commandBatchesOf, fenceAct, mayBeApplied } from '../operations/fence.ts';
 import { isHostUnreached } from '../triggers/last-copy-holders.ts';
-import { ANSWERED_WITHIN_MS, answerOf, type Case, commandTo, isRetryDue, type Progress, send } from './step.ts';
+import {
+  ANSWERED_WITHIN_MS,
+  answerOf,
+  type Case,
+  commandTo,
+  isRetryDue,
+  OVERDUE_MS,
+  type Progress,
+  send,
+  withBreach,
+} from './step.ts';
 
 /** Flushed rules let the member stall its former peers, and keep successors from joining until they are back. */
 export const RENEW_EVERY_MS = 60_000;
+/** An SSM agent that restarts misses fewer. */
+const MISSED_RENEWALS_MAX = 5;
 
 const quarantineAct = (it: Case): Extract<Action, { kind: 'quarantine' }> => ({
   kind: 'quarantine',
@@ -35,11 +47,14 @@ export const awaitHost = (it: Case): Progress => {
     return { record: { ...confirmed, sentAtMs: nowMs } };
   }
   const hasEnded = answer?.exitCode === QUARANTINE_EXITS.ended || answer?.exitCode === NEWER_PROCESS;
+  if (hasEnded && record.isSetAside === true) return { record: afterProcessEnded(record, nowMs) };
   if (hasEnded || member?.facts.mayBeRunning === false) return { record: null };
   if (answer !== null) return { record: { ...record, commandId: null, failure: describeFailure(answer) } };
   const isFenced = tick.state.fences.some((each) => each.fence === record.fence && mayBeApplied(each));
   const isBack = member !== undefined && (member.suspicion === null || member.condition === 'Island');
-  if (isBack && !isFenced) return { record: isRetryDue(it) ? null : record };
+  // A command whose answer was lost can suspend the member until it expires.
+  if (isBack && !isFenced)
+    return { record: nowMs - (record.sentAtMs ?? -Infinity) < ANSWERED_WITHIN_MS ? record : null };
   const isOverdue = nowMs - record.startedAtMs >= ANSWERED_WITHIN_MS;
   const known = isOverdue ? withDecisionDue(it) : it;
   const isUnreached = member !== undefined && isHostUnreached(tick, member);
@@ -80,10 +95,32 @@ export const hold = (given: Case): Progress => {
   // The ordinary remedies take over an instance that is still in service.
   if (member?.facts.mayBeRunning === false) return { record: null };
   const it = awaitsMeasurement(given) ? given : withDecisionDue(given);
-  if (maySetAside(it)) return { record: it.record, acts: [{ kind: 'enterStandby', target: targetOf(record) }] };
-  const isRenewalDue = observation.nowMs - (record.sentAtMs ?? 0) >= RENEW_EVERY_MS;
-  return isRenewalDue ? send(it, { ...quarantineAct(it), isRenewal: true }) : { record: it.record };
+  if (observation.nowMs - (record.sentAtMs ?? 0) >= RENEW_EVERY_MS && tick.holds.length === 0) return renew(it);
+  return {
+    record: it.record,
+    ...(maySetAside(it) && { acts: [{ kind: 'enterStandby', target: targetOf(record) }] }),
+  };
 };
+
+/** A renewal also is the occasion to page for what is overdue, once. */
+const renew = (it: Case): Progress => {
+  const { tick, record, member } = it;
+  const { nowMs } = tick.observation;
+  const { missedRenewals = 0 } = record;
+  const isUnreplaced =
+    member !== undefined &&
+    tick.state.failover?.path !== 'move' &&
+    nowMs - record.phaseSinceMs >= OVERDUE_MS &&
+    record.breach === undefined;
+  const overdue = missedRenewals === MISSED_RENEWALS_MAX ? 'unrenewed' : isUnreplaced ? 'unreplaced' : null;
+  const counted = { ...record, missedRenewals: missedRenewals + 1 };
+  const next = overdue === null ? counted : withBreach(counted, overdue, nowMs);
+  return send({ ...it, record: next }, { ...quarantineAct(it), isRenewal: true });
+};
+
+/** systemd may have started a new process, which has joined the cluster and must hand its data over. */
+const afterProcessEnded = (record: Quarantine, nowMs: number): Quarantine =>
+  inPhase(withBreach(record, 'ended', nowMs), record.isSetAside === true ? 'merge' : 'lifted', nowMs);
 
 /** The record after the host's answer to a renewal; `null`: there is none. */
 const withAnswer = (it: Case): Quarantine | null => {
@@ -91,14 +128,12 @@ const withAnswer = (it: Case): Quarantine | null => {
   const { nowMs } = tick.observation;
   const answer = answerOf(it);
   if (answer === null) return null;
-  const { failure: _, ...known } = { ...record, commandId: null };
+  const { failure: _, missedRenewals: __, ...known } = { ...record, commandId: null };
   if (answer.status === 'succeeded') return known;
-  const breach = (kind: string): Quarantine => ({ ...known, breach: { kind, atMs: nowMs } });
-  if (answer.exitCode === QUARANTINE_EXITS.resumed) return breach('resumed');
-  if (answer.exitCode === QUARANTINE_EXITS.lifted) return inPhase(breach('lifted'), 'lifted', nowMs);
-  if (answer.exitCode !== QUARANTINE_EXITS.ended) return { ...known, failure: describeFailure(answer) };
-  // systemd may have started a new process, which has joined the cluster and must hand its data over.
-  return inPhase(breach('ended'), record.isSetAside === true ? 'merge' : 'lifted', nowMs);
+  if (answer.exitCode === QUARANTINE_EXITS.resumed) return withBreach(known, 'resumed', nowMs);
+  if (answer.exitCode === QUARANTINE_EXITS.lifted) return inPhase(withBreach(known, 'lifted', nowMs), 'lifted', nowMs);
+  if (answer.exitCode === QUARANTINE_EXITS.ended) return afterProcessEnded(known, nowMs);
+  return { ...record, commandId: null, failure: describeFailure(answer) };
 };
 
 /** Whether the measurement may yet permit an ordinary eviction, or has and that eviction is about to begin. */

@@ -35,6 +35,14 @@ export const ANSWERED_WITHIN_MS = COMMAND_EXPIRY_MS + RESULT_MS;
 /** The interval between attempts that SSM has not accepted. */
 const RETRY_MS = 3_000;
 
+/** The longest wait for AWS before a person is paged. */
+export const OVERDUE_MS = 600_000;
+
+export const withBreach = (record: Quarantine, kind: string, atMs: number): Quarantine => ({
+  ...record,
+  breach: { kind, atMs },
+});
+
 /** The host's answer to the last command, if it has arrived. */
 export const answerOf = ({ tick, record }: Case): Extract<CommandStatus, { status: 'succeeded' | 'failed' }> | null => {
   const result = record.commandId === null ? undefined : commandResult(tick, record.commandId);

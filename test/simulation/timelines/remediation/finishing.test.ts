@@ -111,9 +111,7 @@ it('retries a replacement that AWS deferred', async () => {
 it.each(FIRST_STEPS)(
   'goes on when the inventory has left the victim out for a while after the %s',
   async (first, fleet) => {
-    // After the gap, a process that still runs may be a new one, and gets its startup grace (I15).
-    const grace = first === 'quarantine' && { policy: { startupGraceMs: 30_000 } };
-    const played = await play(grace ? 2 : 1.6, { ...fleet, ...grace }, [
+    const played = await play(1.6, fleet, [
       hang(3),
       afterAction(first, { at: at(), what: 'leftOut', node: 2, lastsMs: 58_000 }),
     ]);
