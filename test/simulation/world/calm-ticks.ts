@@ -4,6 +4,7 @@
  * keeps its time. search/calm-ticks.test.ts compares stories with and without skipping.
  */
 import { INVENTORY_MAX_AGE_MS } from '../../../src/core/model/observed/inventory.ts';
+import { awaitsDecision, quarantinesOf } from '../../../src/core/model/quarantines.ts';
 import { activeGroupState, type State } from '../../../src/core/model/state.ts';
 import { hasRecentFailures } from '../../../src/core/model/stored/group.ts';
 import { operationsOf } from '../../../src/core/operations.ts';
@@ -17,6 +18,7 @@ const LEAD_MS = 3_000;
 
 const isIdle = (state: State): boolean =>
   state.retained === undefined &&
+  quarantinesOf(state).every((each) => awaitsDecision(each) || each.phase === 'terminate') &&
   state.aside.length + state.fences.length + operationsOf(state).length === 0 &&
   !Object.values(activeGroupState(state).nodes).some(hasRecentFailures);
 
