@@ -7,7 +7,7 @@ import {
   routeByFirstRule,
 } from '../aws/world/balancer-set-ups.ts';
 import { PLAN } from '../run/interfaces.ts';
-import { calls, kills, said } from './evidence.ts';
+import { calls, kills, quarantines, said } from './evidence.ts';
 import { plannedSwitchover } from './failover.ts';
 import { hungFailover } from './quorum.ts';
 import type { Played, Scenario } from './scenario.ts';
@@ -22,7 +22,7 @@ const createdRules = (played: Played, wanted: number): readonly string[] => {
 
 const victimsDeregistered = (played: Played): readonly string[] =>
   played.victims
-    .filter((victim) => kills({ ...played, victim }).length > 0)
+    .filter((victim) => [...kills({ ...played, victim }), ...quarantines({ ...played, victim })].length > 0)
     .map(({ instanceId }) => instanceId)
     .filter((id) => calls(played, { action: 'DeregisterTargets', about: new RegExp(id) }).length === 0)
     .map((id) => `${id} was not deregistered`);
@@ -34,7 +34,7 @@ const behindWaf: Scenario = {
   story:
     "Two of three members hang. The load balancer has AWS WAF's core rules and two sticky target groups, and the health path exists " +
     'only on a management port. The fleets file names a page to verify. Quorate must verify the new group through the load balancer, ' +
-    'and deregister the members that it kills.',
+    'and deregister the members that it kills or quarantines.',
   fleetFields: {
     application: MANAGEMENT_CHECK,
     routing: { listener: PLAN.listener, verify: { path: '/health', host: 'shop.example.com' } },

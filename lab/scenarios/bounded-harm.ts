@@ -148,7 +148,7 @@ export const databaseStallsRestart: Scenario = {
   ...databaseStalls,
   name: 'database-stalls-restart',
   title: 'The database stalls every member, and Quorate may restart members',
-  story: `${databaseStalls.story} The fleet has policy.restart, but no member may be restarted.`,
+  story: `${databaseStalls.story} The fleet has policy.restart, but no member may be restarted or quarantined.`,
 };
 
 /** The starvation outlasts the two minutes after which Quorate tries a restart for failing applications. */

@@ -27,12 +27,14 @@ const crashAfterEachJoin = async ({ truth, faults }: Stage, { instanceId, addres
   }
 };
 
-/** Checks that the spare had served a request before the victim was stopped, killed or terminated. */
+/** Checks that the spare had served a request before the victim was stopped, quarantined, killed or terminated. */
 const spareFirst = ({ stage: { region }, victim, launched, userCalls }: Played): readonly string[] => {
   const spare = region.instances.find(launched[0] ?? '');
   const servedAtMs = userCalls.find(({ servedBy }) => servedBy === spare?.address)?.startMs ?? Infinity;
   return actionsOf(region.journal.find())
-    .filter(({ kind, target }) => target === victim.instanceId && ['stop', 'kill', 'replace'].includes(kind))
+    .filter(
+      ({ kind, target }) => target === victim.instanceId && ['stop', 'kill', 'quarantine', 'replace'].includes(kind),
+    )
     .filter(({ atMs }) => atMs < servedAtMs)
     .map(({ kind }) => `${kind} was done to the victim before the spare had served a request`);
 };

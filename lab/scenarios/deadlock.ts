@@ -25,7 +25,7 @@ const STALL_FAILOVER_S = 30;
 const KEPT_FOR_MS = 30_000;
 const POLL_EVERY_MS = 500;
 const RETIRE = /quorate retire/;
-const DESTRUCTIVE = ['kill', 'stop', 'fence', 'replace', 'terminate'];
+const DESTRUCTIVE = ['kill', 'quarantine', 'stop', 'fence', 'replace', 'terminate'];
 
 /**
  * The problems that the simulated operator found, or `null` until the operator is done. Module state is safe here,

@@ -15,7 +15,7 @@ import type { JournalAction } from '../measure/measure.ts';
 import { forcedLogouts } from '../measure/sessions.ts';
 import { actionsOf } from '../run/stage/controller-actions.ts';
 import type { Stage } from '../run/stage/stage.ts';
-import { calls, commandsOfKind, groupOf, onlyActions, soon } from './evidence.ts';
+import { calls, commandsOfKind, groupOf, onlyActions, soon, takeOuts } from './evidence.ts';
 import { notPaged, paged } from './notifications.ts';
 import { at, type Played, type Scenario } from './scenario.ts';
 import { leftovers } from './standby.ts';
@@ -45,7 +45,7 @@ const noMessage = ({ stage }: Played): readonly string[] => [
 ];
 
 /**
- * Checks that no user was logged out, no member was killed and nothing was left behind. Sessions that were opened after
+ * Checks that no user was logged out, no member was killed or quarantined, and nothing was left behind. Sessions that were opened after
  * the notice count too.
  * @param broken an instance whose member never started, and which Quorate may evict
  */
@@ -53,9 +53,9 @@ export const nothingHarmed = (played: Played, broken?: string): readonly string[
   const loggedOut = forcedLogouts(played.census);
   return [
     ...(loggedOut === 0 ? [] : [`${loggedOut} users were logged out`]),
-    ...commandsOfKind(played, 'kill')
+    ...takeOuts(played)
       .filter(({ instanceId }) => instanceId !== broken)
-      .map(({ instanceId }) => `${instanceId} was killed`),
+      .map(({ instanceId }) => `${instanceId} was killed or quarantined`),
     ...leftovers(played.stage),
   ];
 };

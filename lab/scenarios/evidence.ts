@@ -26,12 +26,21 @@ export interface Step {
 /** Host queries and host commands use the same API call, and differ only in the document. */
 export const KILL: Step = { action: 'SendCommand', about: /kill-member"/ };
 
+/** The command that begins a quarantine, as opposed to its renewals. */
+export const BEGIN_QUARANTINE: Step = { action: 'SendCommand', about: /"Mode":\["begin"\]/ };
+
+/** A kill or a quarantine. Which of them begins an eviction depends on the number of backups. */
+export const TAKE_OUT: Step = { action: 'SendCommand', about: /kill-member"|"Mode":\["begin"\]/ };
+
 /** The eviction steps that make a mutating call. */
 export const EVICTION_STEPS: readonly Step[] = [
   { action: 'DeregisterTargets' },
   KILL,
   { action: 'TerminateInstanceInAutoScalingGroup' },
 ];
+
+/** The same for a failed member of a fleet with one backup, whose eviction begins with a quarantine. */
+export const QUARANTINE_FIRST_STEPS: readonly Step[] = EVICTION_STEPS.toSpliced(1, 0, BEGIN_QUARANTINE);
 
 /** The part of a stage that lists the deployed functions. */
 export interface Deployed {
@@ -77,12 +86,23 @@ export const commandsSinceFault = (played: Played): readonly Invocation[] =>
 export const kills = (played: Played): readonly Invocation[] =>
   commands(played).filter(({ stdout }) => /^killed pid/m.test(stdout));
 
+/** The commands for which the victim's host reported the beginning of a quarantine. */
+export const quarantines = (played: Played): readonly Invocation[] =>
+  commands(played).filter(({ stdout }) => /^quarantined pid/m.test(stdout));
+
 /**
- * Commands of this kind on any host: `kill`, `fence`, `lift` or `stop`. The kind is read from the comment that the
- * controller sets.
+ * Commands of these kinds on any host: `kill`, `quarantine`, `fence`, `lift` or `stop`. The kind is read from the
+ * comment that the controller sets.
  */
-export const commandsOfKind = ({ stage }: Played, kind: string): readonly Invocation[] =>
-  stage.region.ssm.all().filter(({ comment }) => comment.split(' ')[2] === kind);
+export const commandsOfKind = ({ stage }: Pick<Played, 'stage'>, ...kinds: readonly string[]): readonly Invocation[] =>
+  stage.region.ssm.all().filter(({ comment }) => kinds.includes(comment.split(' ')[2] ?? ''));
+
+/** The commands that take a member out of the cluster against its will, on any host. */
+export const takeOuts = (played: Pick<Played, 'stage'>): readonly Invocation[] =>
+  commandsOfKind(played, 'kill', 'quarantine');
+
+export const noneTakenOut = (played: Played): readonly string[] =>
+  takeOuts(played).length === 0 ? [] : ['a member that works was killed or quarantined'];
 
 /**
  * Checks that only peers were asked to fence the victim: at least the master, or all peers if the victim is the master.

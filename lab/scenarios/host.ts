@@ -2,7 +2,17 @@
 import { TerminateInstancesCommand } from '@aws-sdk/client-ec2';
 import type { Stage } from '../run/stage/stage.ts';
 import { loseCommands } from './commands.ts';
-import { commands, commandsOfKind, commandsSinceFault, each, fenced, named, noFenceLeft, once } from './evidence.ts';
+import {
+  commands,
+  commandsOfKind,
+  commandsSinceFault,
+  each,
+  fenced,
+  named,
+  noFenceLeft,
+  noneTakenOut,
+  once,
+} from './evidence.ts';
 import { at, type Cast, FENCE_GOAL_MS, type Played, type Scenario } from './scenario.ts';
 
 /** Drops all packets of the host, including SSM's. */
@@ -75,7 +85,7 @@ export const leftInGoodOrder = (played: Played): readonly string[] => [
   ...(commands(played).some(({ document }) => document.endsWith('stop-member'))
     ? []
     : ['the member was not asked to leave in good order']),
-  ...(commandsOfKind(played, 'kill').length === 0 ? [] : ['a member that works was killed']),
+  ...noneTakenOut(played),
   ...once('replaced by a newcomer', played.launched.length),
 ];
 
@@ -156,7 +166,7 @@ const leakingRelease: Scenario = {
       (id) => commandsOfKind(played, 'stop').some(({ instanceId }) => instanceId === id),
       'was not asked to leave in good order',
     ),
-    ...(commandsOfKind(played, 'kill').length === 0 ? [] : ['a member that works was killed']),
+    ...noneTakenOut(played),
     ...(played.stage.region.mails.some(({ subject }) => subject.includes('since the last release'))
       ? []
       : ['people were not told that it is the release']),

@@ -38,6 +38,7 @@ const requireLastCopies = async (stage: Stage, { peers }: Cast): Promise<void> =
 
 const noneEvicted = (played: Played): readonly string[] => [
   ...played.victims.flatMap((victim) => kills({ ...played, victim }).map(() => `${victim.instanceId} was killed`)),
+  ...commandsOfKind(played, 'quarantine').map(({ instanceId }) => `${instanceId} was quarantined`),
   ...(commandsOfKind(played, 'fence').length === 0 ? [] : ['a member was fenced']),
   ...(played.launched.length === 0 ? [] : ['an instance was launched']),
 ];
@@ -122,7 +123,7 @@ const twoCutOff: Scenario = {
   title: 'Two of five hosts drop off the network for 20 seconds',
   story:
     'All packets to and from two of five hosts are dropped for 20 s. With one backup, they hold both copies of about a tenth of the ' +
-    'entries. Quorate must page and wait, and neither kill nor fence them. No entry may be lost.',
+    'entries. Quorate must page and wait, and not kill, quarantine or fence them. No entry may be lost.',
   size: 5,
   victims: 2,
   hasPager: true,
@@ -148,7 +149,7 @@ const allPause: Scenario = {
   title: 'All three members pause for 45 seconds',
   story:
     'Every process is suspended for 45 s. The fleet has failover: act and no standby group, so a rebuild would destroy every ' +
-    'session. Quorate must page and wait. No entry may be lost.',
+    'session. Quorate must page and wait, and quarantine nothing. No entry may be lost.',
   victims: DEFAULT_SIZE,
   hasPager: true,
   strike: async ({ faults }, { victims }) => await at(all(victims, (id) => faults.hang(id))),

@@ -30,9 +30,9 @@ export interface Blame extends Pick<Scenario, 'removesItself'> {
 
 /**
  * The actions that remove a member. `detach` is included because a detached instance keeps running, but is lost to
- * users and to its group.
+ * users and to its group. So is a quarantined member.
  */
-const LETHAL = ['kill', 'stop', 'replace', 'terminate', 'detach'];
+const LETHAL = ['kill', 'quarantine', 'stop', 'replace', 'terminate', 'detach'];
 
 /**
  * Returns the conditional kills (`killIfSilent`) that a host carried out, each timed at the end of its command. The
@@ -52,7 +52,7 @@ export const witnessedKills = (
       outcome: 'done',
     }));
 
-/** Returns all kills and terminations, and the members that left the cluster for a reason other than the fault. */
+/** Returns all kills, quarantines and terminations, and the members that left the cluster for a reason other than the fault. */
 export const removalsOf = (
   { region, truth, routing }: Witness,
   acts: readonly JournalAction[],

@@ -55,10 +55,11 @@ export const printTimes = ({ stage, victims, faultAtMs, userCalls }: Played, tar
   console.log(`Out of the cluster: ${out}. Last failed request: ${lastFailure}. Target: ${target}.`);
 };
 
-/** Checks that the member was deregistered, then asked to stop, and not killed before that. */
+/** Checks that the member was deregistered, then asked to stop, and not killed or quarantined before that. */
 export const stoppedGracefully = (stage: Stage, instanceId: string): readonly string[] => {
   const first = (kind: string): number => timesOf(stage, kind, instanceId)[0] ?? Infinity;
-  if (first('stop') >= first('kill')) return [`${instanceId} was not stopped gracefully`];
+  if (first('stop') >= Math.min(first('kill'), first('quarantine')))
+    return [`${instanceId} was not stopped gracefully`];
   return first('deregister') < first('stop') ? [] : [`${instanceId} was not drained before its stop`];
 };
 
