@@ -43,6 +43,16 @@ const durationOf = ({ scenario, options }: Run): Pick<RecoveryWatch, 'watchMs' |
   };
 };
 
+/**
+ * Whether the number of backups decides how Quorate takes the victim out: with one, it quarantines the member first. In
+ * shadow mode no host is asked for that number.
+ */
+const dependsOnCount = ({ scenario, options }: Run): boolean =>
+  scenario.strikes !== 'none' &&
+  !scenario.removesItself &&
+  scenario.restraint !== 'shadow' &&
+  (options.app ?? 'plain') === 'plain';
+
 export const playFault = async (stage: Stage, run: Run): Promise<Outcome> => {
   const { scenario, options, story, ticks, calls } = run;
   const isQuorate = options.controller === 'on';
@@ -51,7 +61,7 @@ export const playFault = async (stage: Stage, run: Run): Promise<Outcome> => {
   // waits 5 min, so the lab skips this step.
   const reportsBackups = scenario.line !== '2.6' && options.isRestOff !== true;
   if (isQuorate && reportsBackups) await untilBackupsSeen(stage, scenario.size ?? DEFAULT_SIZE);
-  if (restartsMajority(run)) await untilBackupsCounted(stage);
+  if (restartsMajority(run) || (isQuorate && reportsBackups && dependsOnCount(run))) await untilBackupsCounted(stage);
   await sleep(fractionOf(options.seed) * CALM_SPREAD_MS);
   await scenario.prelude?.(stage);
   const newcomers = watchNewcomers(stage, ({ id, zone, address }) => {

@@ -13,12 +13,14 @@ export const documentsOf = ({ region }: Stage, end: string): readonly string[] =
  */
 export const loseCommands = (stage: Stage, instanceId: string): (() => void) => holdCommands(stage, instanceId, '');
 
-/** Delays kill commands. @returns a function that delivers them */
-export const holdKills = (stage: Stage, instanceId: string): (() => void) =>
-  holdCommands(stage, instanceId, 'kill-member');
+/** Delays kills and quarantines, because an eviction begins with either. @returns a function that delivers them */
+export const holdTakeOuts = (stage: Stage, instanceId: string): (() => void) =>
+  holdCommands(stage, instanceId, 'kill-member', 'quarantine-member');
 
-const holdCommands = (stage: Stage, instanceId: string, nameEnd: string): (() => void) => {
-  const releases = documentsOf(stage, nameEnd).map((document) => stage.region.ssm.hold(instanceId, document));
+const holdCommands = (stage: Stage, instanceId: string, ...nameEnds: readonly string[]): (() => void) => {
+  const releases = nameEnds
+    .flatMap((end) => documentsOf(stage, end))
+    .map((document) => stage.region.ssm.hold(instanceId, document));
   return () => {
     for (const release of releases) release();
   };

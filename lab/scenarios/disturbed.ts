@@ -5,16 +5,18 @@ import { fullestFirst } from '../aws/autoscaling/group-choice.ts';
 import { GROUP } from '../aws/world/world.ts';
 import { isFullyHealthy, type Stage } from '../run/stage/stage.ts';
 import {
+  BEGIN_QUARANTINE,
   calls,
   controllerOf,
-  EVICTION_STEPS,
   groupOf,
   KILL,
   kills,
   once,
+  QUARANTINE_FIRST_STEPS,
   type Step,
   said,
   soon,
+  TAKE_OUT,
   wake,
 } from './evidence.ts';
 import type { Played, Scenario } from './scenario.ts';
@@ -38,18 +40,19 @@ const WITHOUT_EARLY_DRAIN = { policy: { deregisterAfter: 'off' } };
 const lostReplies: Scenario = {
   ...hang,
   name: 'lost-replies',
+  backups: 1,
   fleetFields: WITHOUT_EARLY_DRAIN,
   title: 'A member hangs, and the first AWS responses are lost',
   story:
-    'A member hangs. AWS executes each API call (deregister, kill, replace), but the first response is lost. The outcome is unknown, so ' +
+    'A member hangs. AWS executes each API call (deregister, quarantine, kill, replace), but the first response is lost. The outcome is unknown, so ' +
     'Quorate checks the current state and retries. The host must kill once, and Auto Scaling must replace once.',
   disturb: async ({ region }) => {
-    for (const step of EVICTION_STEPS) region.faults.add({ ...step, kind: 'lost-reply', count: 1 });
+    for (const step of QUARANTINE_FIRST_STEPS) region.faults.add({ ...step, kind: 'lost-reply', count: 1 });
     await Promise.resolve();
   },
   expect: (played) => [
     ...oneOfEach(played),
-    ...EVICTION_STEPS.filter((step) => !calls(played, step).some(({ fault }) => fault === 'lost-reply')).map(
+    ...QUARANTINE_FIRST_STEPS.filter((step) => !calls(played, step).some(({ fault }) => fault === 'lost-reply')).map(
       ({ action }) => `${action} lost no reply`,
     ),
     ...said(played, /no usable reply to ssm:SendCommand .*it may have happened/),
@@ -59,7 +62,8 @@ const lostReplies: Scenario = {
 const throttledLadder: Scenario = {
   ...hang,
   name: 'throttled-ladder',
-  // A kill is retried for one `killDeadline`. With the throttled reads between them, three attempts take about 6 s,
+  backups: 1,
+  // A host command is retried for one `killDeadline`. With the throttled reads between them, three attempts take about 6 s,
   // which is the default. Chance would then decide whether the member is killed or fenced.
   fleetFields: { policy: { ...WITHOUT_EARLY_DRAIN.policy, killDeadline: '10s' } },
   title: 'A member hangs while AWS throttles',
@@ -72,18 +76,19 @@ const throttledLadder: Scenario = {
       void faults.add({ ...step, kind: 'throttle', count, onHit });
     // Reads are tried twice per tick, so it takes two throttled calls to fail one read.
     let isFirst = true;
-    throttle(KILL, 2, () => {
+    throttle(BEGIN_QUARANTINE, 2, () => {
       if (isFirst) throttle({ action: 'DescribeAutoScalingGroups' }, 2);
       else throttle({ action: 'DescribeInstances' }, 1);
       isFirst = false;
     });
+    throttle(KILL, 2);
     throttle({ action: 'DeregisterTargets' }, 2);
     throttle({ action: 'TerminateInstanceInAutoScalingGroup' }, 2);
     await Promise.resolve();
   },
   expect: (played) => [
     ...oneOfEach(played),
-    ...EVICTION_STEPS.flatMap((step) => {
+    ...QUARANTINE_FIRST_STEPS.flatMap((step) => {
       const made = calls(played, step);
       const throttled = made.filter(({ fault }) => fault === 'throttle').length;
       const done = made.filter(({ status }) => status === 200).length;
@@ -100,6 +105,7 @@ const WAKE_EVERY_MS = 3_000;
 const twoControllers: Scenario = {
   ...hang,
   name: 'two-controllers',
+  backups: 1,
   title: 'A member hangs while controllers start repeatedly',
   story:
     'A member hangs while a faulty schedule starts another controller every three seconds. Each new controller takes over in turn. ' +
@@ -110,7 +116,7 @@ const twoControllers: Scenario = {
   },
   expect: (played) => [
     ...oneOfEach(played),
-    ...EVICTION_STEPS.flatMap((step) => once(`hit by ${step.action}`, calls(played, step).length)),
+    ...QUARANTINE_FIRST_STEPS.flatMap((step) => once(`hit by ${step.action}`, calls(played, step).length)),
     ...(played.stage.region.lambda.find(controllerOf(played.stage)).invocations.length >= 3
       ? []
       : ['fewer than three controllers took over from each other']),
@@ -130,7 +136,7 @@ const controllerDies: Scenario = {
   title: 'A member hangs, and the controller crashes twice during the eviction',
   story:
     'A member hangs. The controller crashes after it records its decision and before its first action. The next one crashes after it ' +
-    'sends the kill command and before it records that. Each time, the next invocation must wait for the lease to expire, read the ' +
+    'sends the first command to the host and before it records that. Each time, the next invocation must wait for the lease to expire, read the ' +
     'record, probe again and resume.',
   disturb: async (stage) => {
     const { faults, lambda } = stage.region;
@@ -141,13 +147,13 @@ const controllerDies: Scenario = {
         wake(stage);
       });
     };
-    const dieAtKill = (): void => {
+    const dieAtCommand = (): void => {
       // The command is executed, but the controller dies before the response arrives.
-      faults.add({ ...KILL, kind: 'lost-reply', count: 1, onHit: die });
+      faults.add({ ...TAKE_OUT, kind: 'lost-reply', count: 1, onHit: die });
       die();
     };
     // The first `DeregisterTargets` call is rejected and never takes effect in AWS.
-    faults.add({ kind: 'error', action: 'DeregisterTargets', count: 1, onHit: dieAtKill });
+    faults.add({ kind: 'error', action: 'DeregisterTargets', count: 1, onHit: dieAtCommand });
     await Promise.resolve();
   },
   expect: (played) => {

@@ -1,7 +1,17 @@
 /** The schedule is down and no control loop is running, so an alarm or an operator command starts the loop. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Stage } from '../run/stage/stage.ts';
-import { commandsOfKind, EVICTION_STEPS, functionOf, kills, once, type Step, soon, wake } from './evidence.ts';
+import {
+  commandsOfKind,
+  EVICTION_STEPS,
+  functionOf,
+  kills,
+  once,
+  QUARANTINE_FIRST_STEPS,
+  type Step,
+  soon,
+  wake,
+} from './evidence.ts';
 import { command, commandUntilDone, UNDER_WAY } from './people.ts';
 import type { Cast, Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';
@@ -48,6 +58,7 @@ const ring = async ({ region: { alarms } }: Stage): Promise<void> => {
 const wokenByAlarm: Scenario = {
   ...hang,
   name: 'woken-by-alarm',
+  backups: 1,
   title: 'A member hangs while the schedule is down, and an alarm invokes Quorate',
   story:
     'A member hangs while the scheduler is down and the fleet is unmonitored. After three minutes without a heartbeat, an alarm invokes ' +
@@ -59,7 +70,7 @@ const wokenByAlarm: Scenario = {
     return await hang.strike(stage, cast);
   },
   expect: (played) => [
-    ...takenBy(played, 'alarm', EVICTION_STEPS),
+    ...takenBy(played, 'alarm', QUARANTINE_FIRST_STEPS),
     ...once('killed by its host', kills(played).length),
     ...once('replaced by a newcomer', played.launched.length),
     ...watches(played, 'alarm', 1),

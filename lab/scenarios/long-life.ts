@@ -42,7 +42,7 @@ const fencedMasterReplaced: Scenario = {
   name: 'fenced-master-replaced',
   title: 'The master hangs, is fenced, and is replaced',
   story:
-    'A master that Quorate has restarted before hangs, and SSM delivers the kill only after the peers have fenced it.',
+    'A master that Quorate has restarted before hangs, and SSM delivers commands to its host only after the peers have fenced it.',
   expect: (played) => [...fenced(played), ...once('replaced by a newcomer', played.launched.length)],
 };
 

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { actionsOf, wasStarted } from '../run/stage/controller-actions.ts';
 import { isFullyHealthy, type Stage } from '../run/stage/stage.ts';
-import { holdKills } from './commands.ts';
+import { holdTakeOuts } from './commands.ts';
 import { commandsOfKind, each, fenced, fencesOn, kills, once, soon } from './evidence.ts';
 import { totalLoss } from './quorum.ts';
 import { at, type Played, type Scenario } from './scenario.ts';
@@ -73,12 +73,12 @@ export const fencedMasterRestarts: Scenario = {
   name: 'fenced-master-restarts',
   title: 'The master hangs, is fenced, and is restarted on its host',
   story:
-    'The master hangs, and SSM delivers the kill only after the peers have fenced the master and dropped it. Once its host has ' +
+    'The master hangs, and SSM delivers commands to its host only after the peers have fenced the master and dropped it. Once its host has ' +
     'confirmed the kill, Quorate must lift the fence and start the member again. It must join the new master, without a split.',
   strikes: 'master',
   restarts: true,
   disturb: async (stage, { victim }) => {
-    const release = holdKills(stage, victim.instanceId);
+    const release = holdTakeOuts(stage, victim.instanceId);
     soon(async () => {
       while (stage.truth.goneAtMs(victim.address) === null) await sleep(POLL_EVERY_MS, undefined, { ref: false });
       release();

@@ -1,7 +1,18 @@
 /** A member hangs, and SSM fails too: the victim's or a peer's host executes commands late or not at all. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { failFences, holdKills } from './commands.ts';
-import { commandsOfKind, commandsSinceFault, fenced, KILL, kills, noFenceLeft, once, soon } from './evidence.ts';
+import { failFences, holdTakeOuts } from './commands.ts';
+import {
+  commandsOfKind,
+  commandsSinceFault,
+  fenced,
+  kills,
+  noFenceLeft,
+  once,
+  quarantines,
+  soon,
+  TAKE_OUT,
+  takeOuts,
+} from './evidence.ts';
 import { FENCE_GOAL_MS, type Played, type Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';
 
@@ -10,6 +21,9 @@ const fencedAndReplaced = async (played: Played): Promise<readonly string[]> => 
   ...fenced(played),
   ...(await noFenceLeft(played)),
 ];
+
+/** The commands that the victim's host has carried out against its member. */
+const carriedOut = (played: Played): number => kills(played).length + quarantines(played).length;
 
 const noAgent: Scenario = {
   ...hang,
@@ -43,13 +57,13 @@ const noSsm: Scenario = {
     await Promise.resolve();
   },
   expect: async (played) => [
-    ...(kills(played).length === 0 ? [] : ['a host without an agent killed its member']),
+    ...(carriedOut(played) === 0 ? [] : ['a host without an agent killed or quarantined its member']),
     ...(await fencedAndReplaced(played)),
   ],
 };
 
 /**
- * The member recovers `RECOVERS_BEFORE_MS` before the kill command expires. The command reaches the host
+ * The member recovers `RECOVERS_BEFORE_MS` before the command to its host expires. The command reaches the host
  * `DELIVERED_AFTER_MS` after it has expired.
  */
 const RECOVERS_BEFORE_MS = 2_000;
@@ -58,9 +72,9 @@ const DELIVERED_AFTER_MS = 500;
 const lateDelivery: Scenario = {
   ...hang,
   name: 'late-delivery',
-  title: 'The kill command arrives after the member has recovered',
+  title: 'The command to the host arrives after the member has recovered',
   story:
-    'A member hangs, and the kill command is delayed in SSM. The member recovers just before the command expires, and the host must ' +
+    'A member hangs, and the command to quarantine or kill it is delayed in SSM. The member recovers just before the command expires, and the host must ' +
     'reject the late command. Quorate has no proof that the member is gone, and an eviction is not rolled back after the final check. ' +
     'It replaces the instance, which shuts down gracefully.',
   // The deregistration delay is short, because the recovered member stays in the cluster until its instance has
@@ -68,7 +82,7 @@ const lateDelivery: Scenario = {
   drainS: 10,
   replaces: true,
   disturb: async (stage, { victim }) => {
-    const release = holdKills(stage, victim.instanceId);
+    const release = holdTakeOuts(stage, victim.instanceId);
     soon(async () => {
       const notAfterMs = await orderExpiry(stage);
       await sleep(notAfterMs - RECOVERS_BEFORE_MS - Date.now());
@@ -80,7 +94,7 @@ const lateDelivery: Scenario = {
   },
   expect: (played) => [
     ...refusedAsLate(played),
-    ...(kills(played).length === 0 ? [] : ['a member that worked again was killed']),
+    ...(carriedOut(played) === 0 ? [] : ['a member that worked again was killed or quarantined']),
     ...once('replaced by a newcomer', played.launched.length),
   ],
 };
@@ -88,14 +102,14 @@ const lateDelivery: Scenario = {
 const lateSsm: Scenario = {
   ...hang,
   name: 'late-ssm',
-  title: 'The kill command arrives after it has expired',
+  title: 'The command to the host arrives after it has expired',
   story:
-    'A member hangs, and SSM delays the kill command beyond its expiry. Quorate does not wait: it has the peers fence the member, and ' +
+    'A member hangs, and SSM delays the command to quarantine or kill it beyond its expiry. Quorate does not wait: it has the peers fence the member, and ' +
     'replaces the instance. The host must reject the command when it arrives.',
   // With `policy.restart`, the kill is repeated and the member restarted, as in `fenced-master-restarts`.
   replaces: true,
   disturb: async (stage, { victim }) => {
-    const release = holdKills(stage, victim.instanceId);
+    const release = holdTakeOuts(stage, victim.instanceId);
     soon(async () => {
       await sleep((await orderExpiry(stage)) + DELIVERED_AFTER_MS - Date.now());
       release();
@@ -104,13 +118,13 @@ const lateSsm: Scenario = {
   },
   expect: async (played) => [
     ...refusedAsLate(played),
-    ...(kills(played).length === 0 ? [] : ['an order was carried out after its time']),
+    ...(carriedOut(played) === 0 ? [] : ['an order was carried out after its time']),
     ...(await fencedAndReplaced(played)),
   ],
 };
 
 const refusedAsLate = (played: Played): readonly string[] => {
-  const said = commandsOfKind(played, 'kill')[0]?.stdout.trim() ?? 'nothing';
+  const said = takeOuts(played)[0]?.stdout.trim() ?? 'nothing';
   return /^refused: late by \d+ s$/m.test(said)
     ? []
     : [`the host did not refuse the order as late, but said "${said}"`];
@@ -118,7 +132,7 @@ const refusedAsLate = (played: Played): readonly string[] => {
 
 const orderExpiry = async (stage: Played['stage']): Promise<number> => {
   for (;;) {
-    const [order] = stage.region.journal.find(KILL);
+    const [order] = stage.region.journal.find(TAKE_OUT);
     const notAfter = /"NotAfter":\["(\d+)"\]/.exec(order?.parameters ?? '')?.[1];
     if (notAfter !== undefined) return Number(notAfter);
     await sleep(POLL_EVERY_MS);

@@ -4,23 +4,23 @@ import { printedCommand, updateItemByHand } from '../aws/cli-commands.ts';
 import type { JournalEntry } from '../aws/gateway/journal.ts';
 import { FLEET } from '../aws/world/world-balancing.ts';
 import type { Stage } from '../run/stage/stage.ts';
-import { holdKills } from './commands.ts';
-import { commandsOfKind, controllerOf, functionOf, KILL, once, soon } from './evidence.ts';
+import { holdTakeOuts } from './commands.ts';
+import { controllerOf, functionOf, once, soon, TAKE_OUT, takeOuts } from './evidence.ts';
 import type { Played, Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';
 
 /**
- * The pause outlasts the eviction's wait for the kill (6 s) and for the fence after it. Without the pause, the eviction
+ * The pause outlasts the eviction's wait for the host (6 s) and for the fence after it. Without the pause, the eviction
  * would go on to fence the member and replace its instance within this time.
  */
 const STOPPED_MS = 20_000;
 const POLL_EVERY_MS = 50;
 
-const isKillAsked = (stage: Stage): boolean =>
-  stage.region.journal.find({ who: controllerOf(stage), ...KILL }).length > 0;
+const isHostAsked = (stage: Stage): boolean =>
+  stage.region.journal.find({ who: controllerOf(stage), ...TAKE_OUT }).length > 0;
 
 const stopAndResume = async (stage: Stage): Promise<void> => {
-  while (!isKillAsked(stage)) await sleep(POLL_EVERY_MS);
+  while (!isHostAsked(stage)) await sleep(POLL_EVERY_MS);
   await updateItemByHand(printedCommand('docs/runbook.md', 'SET pause'), stage.region.clients.dynamodb);
   await sleep(STOPPED_MS);
   const resume = { kind: 'resume', fleet: FLEET, by: 'lab', requestId: 'resume' };
@@ -50,10 +50,10 @@ export const stoppedByHand: Scenario = {
   name: 'stopped-by-hand',
   title: 'A member hangs, and an operator pauses Quorate during the eviction',
   story:
-    'A member hangs. While the kill command is pending, an operator pauses Quorate with the documented AWS CLI command. No function may ' +
+    'A member hangs. While the command to its host is pending, an operator pauses Quorate with the documented AWS CLI command. No function may ' +
     'change anything until the pause is lifted. The eviction then resumes where it stopped.',
   disturb: async (stage, { victim }) => {
-    const release = holdKills(stage, victim.instanceId);
+    const release = holdTakeOuts(stage, victim.instanceId);
     soon(async () => {
       await stopAndResume(stage);
       release();
@@ -62,7 +62,7 @@ export const stoppedByHand: Scenario = {
   },
   expect: (played) => [
     ...stoppedMeanwhile(played),
-    ...(commandsOfKind(played, 'kill').length > 0 ? [] : ['no eviction was under way']),
+    ...(takeOuts(played).length > 0 ? [] : ['no eviction was under way']),
     ...once('replaced by a newcomer', played.launched.length),
   ],
 };

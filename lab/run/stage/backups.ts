@@ -43,7 +43,10 @@ export const untilBackupsSeen = async (stage: Stage, size: number): Promise<void
   await untilStored(stage, v.object({ backups }), { withinMs: IN_SYNC_WITHIN_MS, what: 'backups in sync' });
 };
 
-/** Until the hosts have reported the backup count and the entries confirm it, Quorate restarts no hung majority. */
+/**
+ * Until the hosts have reported the backup count and the entries confirm it, Quorate restarts no hung majority, and
+ * begins no eviction with a quarantine.
+ */
 export const untilBackupsCounted = async (stage: Stage): Promise<void> =>
   await untilStored(stage, v.object({ backups: v.object({ copies: v.number(), counts: v.object({}) }) }), {
     withinMs: IN_SYNC_WITHIN_MS,

@@ -90,6 +90,10 @@ export interface StageOptions extends Tuning {
 
 export interface Stage {
   readonly host: HostKind;
+  /** The members' `backup-count` at the start. */
+  readonly backups: number;
+  /** The number of sessions that are loaded beside those of the users. */
+  readonly sessions: number;
   readonly hypervisor: LabHypervisor;
   readonly region: Region;
   /** The initial AWS resources. */
@@ -186,7 +190,7 @@ export const openStage = async (options: StageOptions): Promise<Stage> => {
     seed: options.seed,
   });
   return {
-    host: options.host ?? 'unit',
+    ...setUpOf(options),
     hypervisor,
     region,
     world,
@@ -206,6 +210,12 @@ export const openStage = async (options: StageOptions): Promise<Stage> => {
     },
   };
 };
+
+const setUpOf = (options: StageOptions): Pick<Stage, 'host' | 'backups' | 'sessions'> => ({
+  host: options.host ?? 'unit',
+  backups: backupsOf(options),
+  sessions: options.sessions ?? 0,
+});
 
 const environmentOf = (options: StageOptions): Readonly<Record<string, string>> => ({
   MAX_NO_HEARTBEAT_SECONDS: String(options.heartbeatS),
