@@ -6,6 +6,9 @@ export type SessionBits = Uint8Array;
 
 const has = (bits: SessionBits, number: number): boolean => (((bits[number >> 3] ?? 0) >> (number & 7)) & 1) === 1;
 
+export const missingSessions = (loaded: number, intact: SessionBits): readonly number[] =>
+  Array.from({ length: loaded }, (_, number) => number).filter((number) => !has(intact, number));
+
 /**
  * Compares session by session, so that one that survived without a live copy cannot hide a lost one.
  * @param copies what each surviving member held after the fault; `'all'`: every session must survive

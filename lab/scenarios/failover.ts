@@ -5,9 +5,10 @@ import { CLUSTER, GROUP, STANDBY } from '../aws/world/world.ts';
 import { toService } from '../aws/world/world-security.ts';
 import { PLAN } from '../run/interfaces.ts';
 import type { Stage } from '../run/stage/stage.ts';
-import { commandsOfKind, controllerOf, each, type Step, said, soon, wake } from './evidence.ts';
+import { controllerOf, each, noneTakenOut, type Step, said, soon, wake } from './evidence.ts';
+import { evictedByOperator, heldBesideSuccessors } from './quarantined.ts';
 import { all, hungFailover, quorumLoss } from './quorum.ts';
-import { type Played, type Scenario, WITHOUT_LAST_COPY_WAIT } from './scenario.ts';
+import { DEFAULT_SIZE, type Played, type Scenario, WITHOUT_LAST_COPY_WAIT } from './scenario.ts';
 import { ended, leftovers, moved, replicationFunctionOf, sendFleetCommand, stayed } from './standby.ts';
 
 const LONG_CAP_MS = 360_000;
@@ -18,7 +19,8 @@ const standbyFailsToForm: Scenario = {
   title: 'Two of three members hang, and the standby cluster fails to form',
   story:
     'Two of three members hang. The standby members search for a tag that no instance has, so each forms its own cluster. No traffic ' +
-    'may be routed to them. Quorate rolls back the failover, reports the reason and repairs the fleet in place.',
+    'may be routed to them. Quorate rolls back the failover, reports the reason and repairs the fleet in place. An operator then ' +
+    'evicts the two, which are in quarantine.',
   standby: { userData: { DISCOVER_GROUP: 'no-such-group' } },
   cureCapMs: LONG_CAP_MS,
   expect: (played) => [...stayed(played), ...said(played, /do not find each other/)],
@@ -31,7 +33,7 @@ const standbyJoinsTheOldCluster: Scenario = {
   story:
     'Two of three members hang. A misconfigured launch template makes the standby members join the cluster that they should replace. ' +
     'Quorate reports this and routes no traffic to them. They leave one at a time, because they now hold backups, and the fleet is ' +
-    'repaired in place.',
+    'repaired in place. An operator then evicts the two, which are in quarantine.',
   // The master is spared, because a new member cannot join a hung master.
   strikes: 'member',
   standby: { userData: { CLUSTER_NAME: CLUSTER, DISCOVER_GROUP: GROUP } },
@@ -50,14 +52,17 @@ const standbyJoinsTheOldCluster: Scenario = {
  */
 const RECOVERS_AFTER_MS = 42_000;
 
+const { countsCopies: _, ...losingNothing } = quorumLoss;
+
 const oldClusterRecovers: Scenario = {
-  ...quorumLoss,
+  ...losingNothing,
   name: 'old-cluster-recovers-midway',
-  title: 'Two of three members hang, then recover during the failover',
+  title: 'All three members hang, then recover during the failover',
   story:
-    'Two of three members hang for 42 s and then recover. A new cluster is launching by then, but no old member has been killed, ' +
-    'because the fleets file prefers data, and has no wait for a last copy. Quorate cancels the failover and empties the standby group. No member is replaced, and no ' +
-    'session is lost.',
+    'All three members hang for 42 s and then recover. The fleets file has no wait for a last copy, so a new cluster is launching ' +
+    'by then. No old member has been quarantined, because none is healthy. Quorate cancels the failover and empties the standby ' +
+    'group. No member is replaced, and no session is lost.',
+  victims: DEFAULT_SIZE,
   prefer: 'data',
   fleetFields: WITHOUT_LAST_COPY_WAIT,
   passes: {
@@ -69,7 +74,7 @@ const oldClusterRecovers: Scenario = {
     ...stayed(played),
     ...said(played, /the old cluster has recovered/),
     ...(played.launched.length > 0 ? [] : ['no new cluster was ever on its way']),
-    ...(commandsOfKind(played, 'kill').length > 0 ? ['a member that works was killed'] : []),
+    ...noneTakenOut(played),
   ],
 };
 
@@ -300,8 +305,8 @@ export const FAILOVER_SCENARIOS: readonly Scenario[] = [
   plannedSwitchover,
   abortAfterSwitch,
   replicationBlocked,
-  standbyFailsToForm,
-  standbyJoinsTheOldCluster,
+  evictedByOperator(heldBesideSuccessors, standbyFailsToForm),
+  evictedByOperator(heldBesideSuccessors, standbyJoinsTheOldCluster),
   oldClusterRecovers,
   controllerKilled,
   courierKilled,

@@ -7,8 +7,10 @@ import { mitigatedAt } from '../measure/mitigation.ts';
 import { intactBulk } from '../run/stage/bulk-sessions.ts';
 import { isFullyHealthy, type Stage } from '../run/stage/stage.ts';
 import { commandsOfKind } from './evidence.ts';
+import { notHeld, nothingEnded } from './quarantined.ts';
 import { all } from './quorum.ts';
 import { at, type Cast, DEFAULT_SIZE, type Played, type Scenario } from './scenario.ts';
+import { lossMeasured } from './stated-loss.ts';
 import { type } from './typed.ts';
 
 const SESSIONS = 3_000;
@@ -36,24 +38,17 @@ const becomes = async (isTrue: () => boolean, withinMs: number): Promise<boolean
 const intactSessions = async (stage: Stage): Promise<number> =>
   bulkOutcomes(SESSIONS, 'all', await intactBulk(stage, SESSIONS)).intact;
 
-/** The victim's first process must still exist, and be suspended. */
-const notHeld = async ({ hypervisor }: Stage, instanceId: string): Promise<readonly string[]> => {
-  if (!hypervisor.isOn(instanceId)) return [`${instanceId} was terminated`];
-  const script = 'test -e /run/quorate/quarantine && grep -q "^State:.T" /proc/$(member-pid)/status';
-  const { exitCode } = await hypervisor.exec(instanceId, script, AbortSignal.timeout(10_000));
-  return exitCode === 0 ? [] : [`${instanceId} is not quarantined`];
-};
-
 const afterPause = async (stage: Stage, cast: Cast, decide: Decision): Promise<readonly string[]> => {
   await all(cast.victims, (id) => stage.faults.unpause(id));
   await sleep(AFTER_PAUSE_MS);
   const isReplaced = await becomes(() => isFullyHealthy(stage, DEFAULT_SIZE), SUCCESSORS_WITHIN_MS + stage.extraBootMs);
   const problems = [
     ...(isReplaced ? [] : ['three members do not serve']),
-    ...(await Promise.all(cast.victims.map(({ instanceId }) => notHeld(stage, instanceId)))).flat(),
+    ...(await Promise.all(cast.victims.map((victim) => notHeld(stage, victim)))).flat(),
+    ...nothingEnded(stage),
     ...((await intactSessions(stage)) < SESSIONS ? [] : ['no entry was stranded']),
   ];
-  return problems.length > 0 ? problems : await decide(stage, cast);
+  return problems.length > 0 ? problems : [...(await lossMeasured(stage)), ...(await decide(stage, cast))];
 };
 
 const endingWith = (decide: Decision): NonNullable<Scenario['passes']> => ({

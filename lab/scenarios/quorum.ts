@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { CLUSTER, changeUserData, GROUP, STANDBY } from '../aws/world/world.ts';
 import type { Stage } from '../run/stage/stage.ts';
 import { isSafe, kills, once } from './evidence.ts';
+import { evictedByOperator, heldBesideSuccessors } from './quarantined.ts';
 import {
   at,
   type Cast,
@@ -16,6 +17,7 @@ import {
   TOTAL_LOSS_GOAL_MS,
 } from './scenario.ts';
 import { isSettled, isSettledOnceRetired, leftovers, moved } from './standby.ts';
+import { lossMeasured } from './stated-loss.ts';
 
 const MAJORITY_OF_THREE = 2;
 /** How much longer the wait for a last copy is than the tolerance and the confirmation of the loss. */
@@ -142,6 +144,20 @@ export const majorityHang: Scenario = {
   isRecommended: true,
 };
 
+const majorityHangOneBackup = evictedByOperator(heldBesideSuccessors, {
+  ...withoutStandby,
+  name: 'majority-hang-one-backup',
+  title: 'Two of three members hang, and there is only one backup',
+  story:
+    'Two of three members, including the master, hang. The set-up is the recommended one, but with one backup they hold the only ' +
+    'copies of a third of the entries. Quorate must quarantine them instead of restarting them, and state the loss. Once their ' +
+    'successors serve, an operator evicts them.',
+  isRecommended: true,
+  backups: 1,
+  sessions: 5_000,
+  expect: async (played) => [...notFailedOver(played), ...(await lossMeasured(played.stage))],
+});
+
 const quorumLossRepairable: Scenario = {
   ...quorumLoss,
   name: 'quorum-loss-repairable',
@@ -264,6 +280,7 @@ const rebuildElb: Scenario = {
 export const QUORUM: readonly Scenario[] = [
   { ...hungFailover, wholeGoalMs: QUORUM_GOAL_MS + WAIT_EXTRA_MS, whenRecommended: RESTARTED_IN_PLACE },
   majorityHang,
+  majorityHangOneBackup,
   { ...quorumLossMetaspace, wholeGoalMs: QUORUM_GOAL_MS },
   quorumLossRepairable,
   totalLoss,

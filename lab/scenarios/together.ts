@@ -4,6 +4,7 @@ import { isFullyHealthy, type Stage } from '../run/stage/stage.ts';
 import { commandsOfKind } from './evidence.ts';
 import { vanish } from './host.ts';
 import { command } from './people.ts';
+import { evictedByOperator, heldBesideSuccessors, withoutSuccessors } from './quarantined.ts';
 import { all, notFailedOver } from './quorum.ts';
 import {
   at,
@@ -17,6 +18,7 @@ import {
   WITHOUT_LAST_COPY_WAIT,
 } from './scenario.ts';
 import { hang } from './single-node.ts';
+import { lossMeasured } from './stated-loss.ts';
 
 const FIVE = 5;
 const THREE = 3;
@@ -36,14 +38,15 @@ const twoOfFive: Scenario = {
   title: 'Two of five members hang at the same time',
   story:
     'Two of five members hang at the same time with their connections open. The other three have quorum, but every request that needs a ' +
-    'hung member waits. They hold both copies of some entries, so Quorate first waits 60 s for them. It must then evict both together.',
+    'hung member waits. They hold both copies of some entries, so Quorate first waits 60 s for them. It must then quarantine both together, and ' +
+    'state the loss. Once their successors serve, an operator evicts them.',
   goalMs: LAST_COPY_EXTRA_MS + KILL_GOAL_MS + ONE_MORE_GOAL_MS,
-  cureCapMs: 200_000,
+  cureCapMs: 260_000,
   size: FIVE,
   victims: 2,
   countsCopies: true,
   strike: async ({ faults }, { victims }) => await at(all(victims, (id) => faults.hang(id))),
-  expect: killedBoth,
+  expect: async (played) => [...killedBoth(played), ...(await lossMeasured(played.stage))],
 };
 
 const twoHostsVanish: Scenario = {
@@ -52,7 +55,8 @@ const twoHostsVanish: Scenario = {
   title: 'Two of five hosts drop off the network at the same time',
   story:
     'All packets to and from two of five hosts are dropped permanently. No command can run on them, so the other three must fence both. ' +
-    'Requests fail until they have. The fleet does not wait for a last copy.',
+    'Requests fail until they have. The fleet does not wait for a last copy. They may hold one, so they get successors only ' +
+    'when an operator has evicted them.',
   fleetFields: WITHOUT_LAST_COPY_WAIT,
   isVariant: true,
   goalMs: FENCE_GOAL_MS + ONE_MORE_GOAL_MS,
@@ -128,4 +132,9 @@ const hangsWhileReplacing: Scenario = {
   expect: notFailedOver,
 };
 
-export const TOGETHER: readonly Scenario[] = [twoOfFive, twoHostsVanish, secondHangs, hangsWhileReplacing];
+export const TOGETHER: readonly Scenario[] = [
+  evictedByOperator(heldBesideSuccessors, twoOfFive),
+  evictedByOperator(withoutSuccessors, twoHostsVanish),
+  secondHangs,
+  hangsWhileReplacing,
+];

@@ -53,11 +53,14 @@ describe.skipIf(!canRun())('manual remediation in shadow mode', { timeout: 600_0
   };
   const hang = async (ids: readonly string[]): Promise<void> =>
     await onHosts(ids, `kill -STOP $(systemctl show -p MainPID ${SERVICE} | cut -d= -f2)`);
+  const crash = async (ids: readonly string[]): Promise<void> =>
+    await onHosts(ids, `systemctl kill -s SIGKILL ${SERVICE}`);
+  const manual = async (): Promise<PlanReport['manual']> =>
+    (JSON.parse((await quorate('plan', '--json')).stdout) as PlanReport).manual;
+  const summaryOfPlan = async (): Promise<string> => (await manual())?.summary ?? '';
   /** Waits until the human-readable plan contains commands. */
   const waitForManualPlan = async (summary: RegExp): Promise<{ script: string; afterwards: string }> => {
-    const manual = async () =>
-      (JSON.parse((await quorate('plan', '--json')).stdout) as PlanReport).manual?.summary ?? '';
-    await expect.poll(manual, POLL).toMatch(summary);
+    await expect.poll(summaryOfPlan, POLL).toMatch(summary);
     const { stdout } = await quorate('plan');
     console.log(stdout);
     const [, script = '', rest = ''] = /^(AWS_PAGER=.*\nEOF\n)(.*)/ms.exec(stdout) ?? [];
@@ -100,9 +103,13 @@ describe.skipIf(!canRun())('manual remediation in shadow mode', { timeout: 600_0
     await untilAllHealthy([victim]);
   });
 
-  it('rebuilds a cluster without quorum', async () => {
+  it('prints no commands for hung members that hold a last copy, and rebuilds once they have crashed', async () => {
     const victims = (await untilAllHealthy()).slice(0, 2);
     await hang(victims);
+    await expect.poll(summaryOfPlan, POLL).toMatch(/^Quorate would quarantine/);
+    expect((await manual())?.steps).toEqual([]);
+
+    await crash(victims);
     const { script, afterwards } = await waitForManualPlan(/^rebuild/);
 
     expect(await paste(script)).toMatchObject({ exitCode: 0 });
