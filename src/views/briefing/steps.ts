@@ -40,6 +40,8 @@ export const stepOf = (
   if (summary.would !== undefined && !isBeyondQuorate) return BY_HAND;
   if (failover === null || PAST_ABORTING.includes(failover.phase) || step?.command.startsWith('abort') === true)
     return step;
+  // The two ends of a quarantine belong together, and its rebuild has already offered the rollback.
+  if (problem?.section === 'quarantine' && step?.option !== undefined) return step;
   const option = { text: 'only if you want to roll it back', command: 'abort --reason "..."' };
   return step && { ...step, option };
 };
