@@ -19,6 +19,7 @@ import type { Observation } from '../core/model/observation.ts';
 import type { ReplicationReport } from '../core/model/observed/failover.ts';
 import type { InstanceId } from '../core/model/observed/identity.ts';
 import { SILENT } from '../core/model/observed/probes.ts';
+import { quarantineOf } from '../core/model/quarantines.ts';
 import { isRestarting } from '../core/model/restarts.ts';
 import { activeGroupState, type State } from '../core/model/state.ts';
 import { type Failover, reasonToUndo, type SnapshotState } from '../core/model/stored/failover.ts';
@@ -187,7 +188,11 @@ const describePlan = (facts: TickFacts): string => {
               .map(describeOperation),
             ...deregisteredMembersOf(facts.state)
               .filter(({ instanceId }) => !isRestarting(facts.state, instanceId))
-              .map((aside) => describeDeregistered(aside, nowMs)),
+              .map((aside) =>
+                quarantineOf(facts.state, aside.instanceId) === undefined
+                  ? describeDeregistered(aside, nowMs)
+                  : `${aside.instanceId} is being quarantined`,
+              ),
             describeWatching(facts),
           ].join('; ')
         : describeOperation({ kind: 'eviction', record: inFlight });
