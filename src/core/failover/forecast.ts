@@ -6,7 +6,7 @@ import { lostPartitionsOf } from '../data/lost-partitions.ts';
 import { latestSnapshotAgeMs } from '../data/snapshot.ts';
 import type { Assessment } from '../model/actions.ts';
 import { describeBackups } from '../model/backup-count.ts';
-import { BLOCKING_CONDITIONS, isSlotFilledFrom } from '../model/diagnosis.ts';
+import { BLOCKING_CONDITIONS, isSlotFilledFrom, toleratedSuspicion } from '../model/diagnosis.ts';
 import { describeUnreplicated } from '../model/size-limits.ts';
 import { activeGroupState, type State } from '../model/state.ts';
 import type { Failover } from '../model/stored/failover.ts';
@@ -96,9 +96,14 @@ const lossWithSnapshot = ({ policy: { vault }, state, observation }: Assessment)
 export const isForecast = ({ active }: Pick<State, 'active'>, { from, phase }: Failover): boolean =>
   active === from && phase !== 'undo';
 
+/** The last member may stall for some seconds while it takes the partitions over. It has not failed until its tolerance ends. */
+const isLastMemberSlow = ({ cluster, nodes, observation }: Assessment): boolean =>
+  cluster.core.length === 0 && nodes.some((node) => toleratedSuspicion(node, observation.nowMs)?.evidence === 'stuck');
+
 /** Updates the forecast, because members can fail or return while a failover prepares the new group. */
 export const withForecast = (situation: Assessment, failover: Failover): Failover => {
   if (!isForecast(situation.state, failover) || !situation.observation.inventory.ok) return failover;
+  if (isLastMemberSlow(situation)) return failover;
   const { expectedPercent: _, ...others } = failover;
   const forecast = forecastLoss(situation, failover.path);
   return failover.wasCopied === undefined || forecast === NO_LOSS || forecast === NO_FURTHER_LOSS

@@ -16,6 +16,7 @@ import {
   paused,
   processFault,
   terminating,
+  threadFault,
 } from './faults.ts';
 import { actionsOf, secondOf } from './play.ts';
 
@@ -37,6 +38,8 @@ const phasesIn = ({ state }: Played) =>
     .filter(({ phase }) => phase !== 'terminate')
     .map((each) => `${each.instanceId} ${each.phase}`);
 const pagesOf = ({ messages }: Played) => messages.filter(({ kind }) => kind === 'page').map(({ subject }) => subject);
+const quarantinePageOf = ({ messages }: Played) =>
+  messages.find(({ briefing }) => briefing.problem?.section === 'quarantine')?.text;
 const onMember = (atS: number, member: number, change: 'resume' | 'end') =>
   event(atS, ({ truth }) => {
     const node = truth.nodes[member - 1]!;
@@ -99,6 +102,18 @@ describe('members that fail together', () => {
   it('are quarantined by a rebuild, which ends none of them', async () => {
     const played = await play(6, { failover: 'rebuild' }, hang(2, 1), hang(3, 1));
     expect([actionsOf(played, ...ENDING), phasesIn(played).length, servingIn(played)]).toEqual([[], 2, 3]);
+  });
+
+  it('page with both choices during a rebuild', async () => {
+    const played = await play(3, { failover: 'rebuild' }, ...TWO_PAUSE);
+    expect(quarantinePageOf(played)).toMatch(/quorate evict .*quorate release /s);
+  });
+
+  it('page with their own share if the survivor stalls while it takes their partitions over', async () => {
+    const promoting = afterAction('quarantine', threadFault({ lastsMs: 4_000 })(1, 2));
+    const played = await play(4, { failover: 'rebuild' }, ...TWO_PAUSE, promoting);
+    expect(quarantinePageOf(played)).toMatch(/expected loss: about 33 %/);
+    expect(played.messages.filter(({ text }) => text.includes('every session'))).toEqual([]);
   });
 
   it('stay in the old group of a failover, and are killed before that is retired', async () => {
