@@ -41,7 +41,7 @@ it.skipIf(missing !== '')(
     const fencedAtMs = result.acts.find(({ kind }) => kind === 'fence')?.tMs ?? Infinity;
     const killedAtMs = result.acts.find(({ kind }) => kind === 'kill')?.tMs ?? 0;
     // The kill waits for new backups, so the quarantine alone must have ended the outage.
-    if (fencedAtMs === Infinity && canQuarantine()) expect(result.evictedAtMs).toBeLessThan(killedAtMs);
+    expect(result.evictedAtMs).toBeLessThan(fencedAtMs === Infinity && canQuarantine() ? killedAtMs : Infinity);
     const acts = result.acts
       .filter(({ kind, tMs }) => tMs < fencedAtMs || !AFTER_SLOW_KILL.includes(kind))
       .map(({ kind, outcome }) => `${kind}: ${outcome}`);
