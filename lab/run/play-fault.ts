@@ -44,12 +44,13 @@ const durationOf = ({ scenario, options }: Run): Pick<RecoveryWatch, 'watchMs' |
 };
 
 /**
- * Whether the number of backups decides how Quorate takes the victim out: with one, it quarantines the member first. In
- * shadow mode no host is asked for that number.
+ * Whether the number of backups decides how Quorate evicts a single victim, or what it states about the loaded sessions.
+ * In shadow mode no host is asked for that number.
  */
 const dependsOnCount = ({ scenario, options }: Run): boolean =>
   scenario.strikes !== 'none' &&
   !scenario.removesItself &&
+  ((scenario.victims ?? 1) === 1 || options.sessions !== undefined) &&
   scenario.restraint !== 'shadow' &&
   (options.app ?? 'plain') === 'plain';
 

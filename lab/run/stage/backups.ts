@@ -11,6 +11,8 @@ import type { Stage } from './stage.ts';
 
 /** Quorate normally sees the backups in sync within 5 s, and saves its state every 5 s. */
 const IN_SYNC_WITHIN_MS = 60_000;
+/** A host that was too busy to read its member's configuration is asked again only after 5 min. */
+const COUNTED_WITHIN_MS = 300_000 + IN_SYNC_WITHIN_MS;
 
 const POLL_EVERY_MS = 500;
 const ROW = { TableName: 'quorate-prod-state', Key: { pk: { S: `fleet#${FLEET}` } } };
@@ -49,7 +51,7 @@ export const untilBackupsSeen = async (stage: Stage, size: number): Promise<void
  */
 export const untilBackupsCounted = async (stage: Stage): Promise<void> =>
   await untilStored(stage, v.object({ backups: v.object({ copies: v.number(), counts: v.object({}) }) }), {
-    withinMs: IN_SYNC_WITHIN_MS,
+    withinMs: COUNTED_WITHIN_MS,
     what: 'the backup count',
   });
 
