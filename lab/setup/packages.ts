@@ -9,7 +9,7 @@ import { parseDocument } from 'yaml';
 import { type AppName, appOf } from '../apps/apps.ts';
 import { LINES, type Line } from '../apps/release-lines.ts';
 import { STANDBY } from '../aws/world/world.ts';
-import type { HostKind } from '../hosts/kinds.ts';
+import { type HostKind, memberPortOf } from '../hosts/kinds.ts';
 import type { ScenarioResult } from '../measure/result.ts';
 import { run } from '../namespaces/command.ts';
 import type { Controller } from '../run/controllers.ts';
@@ -84,7 +84,7 @@ const nameOf = (wanted: Omit<PackageSpec, 'controller'>): string => {
   const { fleetFields } = wanted;
   const own = fleetFields ? hash('sha256', JSON.stringify(fleetFields)).slice(0, 8) : [];
   const app = wanted.app === 'plain' ? [] : (wanted.app ?? []);
-  const unit = (wanted.host ?? 'unit') === 'unit' ? [] : 'unitless';
+  const unit = (wanted.host ?? 'unit') === 'unit' ? [] : `${wanted.host}`;
   const replacing = wanted.restart === false ? 'replacing' : [];
   return [
     profile,
@@ -163,6 +163,8 @@ export const fleetsFor = async ({
   document.setIn(['fleets', 'api', 'member', 'version'], LINES[line].inFleets);
   document.setIn(['fleets', 'api', 'failover'], restraint === 'tell' ? 'tell' : 'act');
   if (host !== 'unit') document.deleteIn(['fleets', 'api', 'member', 'service']);
+  // No port is searched, so a fleet whose members have all moved needs their port in its file, as `init` writes it.
+  document.setIn(['fleets', 'api', 'member', 'port'], memberPortOf(host));
   if (restraint === 'shadow') document.setIn(['fleets', 'api', 'mode'], 'shadow');
   if (prefer !== undefined) document.setIn(['fleets', 'api', 'prefer'], prefer);
   for (const [name, value] of Object.entries({ ...(hasStandby && STANDBY_FIELDS), ...fleetFields })) {
