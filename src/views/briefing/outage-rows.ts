@@ -120,7 +120,7 @@ const quorumStepOf = (situation: Situation): Step => {
   );
   if (isAwaited === true && summary.mode === 'act')
     return {
-      text: `bring the members back without a restart, or Quorate gives them up when the wait ends. Fail over sooner only if they cannot return${keep}`,
+      text: `bring the members back without a restart, or Quorate goes on without them when the wait ends. Fail over sooner only if they cannot return${keep}`,
       command: 'failover --dry-run',
     };
   const first =
