@@ -9,7 +9,7 @@ import type { Stage } from '../run/stage/stage.ts';
 import { soon } from './evidence.ts';
 import { mailed, paged } from './notifications.ts';
 import { all, quorumLoss } from './quorum.ts';
-import { at, type Cast, type Played, type Scenario } from './scenario.ts';
+import { at, type Cast, LONG_LAST_COPY_WAIT, type Played, type Scenario } from './scenario.ts';
 import { isSettled, moved } from './standby.ts';
 import { type } from './typed.ts';
 
@@ -84,6 +84,8 @@ export const quorumDeadlocked: Scenario = {
   logsOut: true,
   hasPager: true,
   stallFailoverS: STALL_FAILOVER_S,
+  // By default a quarantine would end the stall first, as in `stalled-and-paused`.
+  fleetFields: LONG_LAST_COPY_WAIT,
   // The deregistration delay is short, because `quorate retire` returns only when the old instances have drained and
   // shut down.
   drainS: 10,

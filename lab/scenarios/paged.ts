@@ -10,7 +10,7 @@ import type { Stage } from '../run/stage/stage.ts';
 import { documentsOf } from './commands.ts';
 import { soon } from './evidence.ts';
 import { all, quorumLoss } from './quorum.ts';
-import { at, type Cast, type FleetMember, type Played, type Scenario } from './scenario.ts';
+import { at, type Cast, type FleetMember, LONG_LAST_COPY_WAIT, type Played, type Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';
 import { misread, type Typed, type, typeAndWait } from './typed.ts';
 
@@ -112,6 +112,8 @@ const pagedLoss: Scenario = {
     'Two of three members hang, and the fleets file requires a manual decision. A page says so and gives the command. The ' +
     'operator investigates and runs it, and the cluster is rebuilt.',
   restraint: 'tell',
+  // The operator's commands can take longer than the default wait.
+  fleetFields: LONG_LAST_COPY_WAIT,
   logsOut: true,
   isOver,
   strike: async (stage, cast) => {

@@ -80,6 +80,8 @@ export const TOTAL_LOSS_GOAL_MS = 45_000;
 export const LAST_COPY_EXTRA_MS = 50_000;
 /** The `fleetFields` of a scenario that times the eviction of such members. */
 export const WITHOUT_LAST_COPY_WAIT = { policy: { lastCopyWait: '0s' } } as const;
+/** The `fleetFields` of a scenario that must end before such members are quarantined. */
+export const LONG_LAST_COPY_WAIT = { policy: { lastCopyWait: '10m' } } as const;
 
 /** The number of members in a scenario that sets no `size`. */
 export const DEFAULT_SIZE = 3;
