@@ -135,6 +135,8 @@ const twoPauseReleased: Scenario = {
     'Two of three members pause for 150 s, and are quarantined. An operator then releases them. Every stranded entry must return, ' +
     'at the price of the logouts since the pause.',
   bringsBack: true,
+  // A member's configuration does not tell a MapLoader from a MapStore, for which the release is refused.
+  javaOptions: '-Dlab.withoutLoader=true',
   passes: endingWith(release),
 };
 
@@ -163,15 +165,23 @@ const staleRows = async ({ stage, logs, victims }: Played): Promise<readonly str
   return (await Promise.all(problems)).flat();
 };
 
+const releaseRefused = async ({ victim }: Cast): Promise<readonly string[]> => {
+  const { command, exitCode, stdout, stderr } = await type('release', victim.instanceId, '--reason', 'a try', '--yes');
+  return exitCode === 1 && /sessions\s+has\s+a\s+MapStore/.test(stdout + stderr) ? [] : [`${command} was not refused`];
+};
+
 const writeBehindEvicted: Scenario = {
   ...twoPause,
   name: 'write-behind-evicted',
   title: 'An operator evicts two quarantined members that have unwritten rows',
   story:
-    'The sessions have a write-behind MapStore. Two of three members pause for 150 s, and are quarantined. An operator then evicts ' +
-    'them. Neither may write a row after the pause has begun.',
-  javaOptions: '-Dlab.writeDelaySeconds=3',
-  passes: endingWith(async (stage, cast) => await commandEach(stage, cast, 'evict')),
+    'The sessions have a write-behind MapStore. Two of three members pause for 150 s, and are quarantined. A release must be refused, so an ' +
+    'operator evicts them. Neither may write a row after the pause has begun.',
+  javaOptions: '-Dlab.writeDelaySeconds=3 -Dlab.withoutLoader=true',
+  passes: endingWith(async (stage, cast) => [
+    ...(await releaseRefused(cast)),
+    ...(await commandEach(stage, cast, 'evict')),
+  ]),
   expect: async (played) => [...quarantinedInTime(played), ...(await staleRows(played))],
 };
 

@@ -47,7 +47,9 @@ final class Cluster {
       config.getMapConfig(SESSIONS).setSplitBrainProtectionName("minimum");
     }
     WriteBehind.config().ifPresent(config.getMapConfig(SESSIONS)::setMapStoreConfig);
-    config.getMapConfig(Workloads.PRODUCTS).setMapStoreConfig(Workloads.productLoader());
+    if (!Boolean.getBoolean("lab.withoutLoader")) {
+      config.getMapConfig(Workloads.PRODUCTS).setMapStoreConfig(Workloads.productLoader());
+    }
     // A member receives data as soon as it joins, and its peers' operations wait until it has started.
     LifecycleListener joins =
         event -> {
