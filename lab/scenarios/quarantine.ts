@@ -11,7 +11,7 @@ import { notHeld, nothingEnded } from './quarantined.ts';
 import { all } from './quorum.ts';
 import { at, type Cast, DEFAULT_SIZE, type Played, type Scenario } from './scenario.ts';
 import { lossMeasured } from './stated-loss.ts';
-import { type } from './typed.ts';
+import { type, typeAndWait } from './typed.ts';
 
 const SESSIONS = 3_000;
 const PAUSE_MS = 150_000;
@@ -19,8 +19,11 @@ const RELIEF_WITHIN_MS = 70_000;
 /** A member that had woken would have written or merged by then. */
 const AFTER_PAUSE_MS = 20_000;
 const SUCCESSORS_WITHIN_MS = 120_000;
-/** Hazelcast looks for a cluster to merge with 300 s after a member's start, and then every 120 s. */
-const DECISION_WITHIN_MS = 420_000;
+/**
+ * The second member to be released waits 300 s, its heartbeat timeout, for the first, whose instance is gone. It then
+ * looks for a cluster to merge with every 120 s, and is stopped a minute after it has joined.
+ */
+const DECISION_WITHIN_MS = 540_000;
 const POLL_EVERY_MS = 500;
 
 /** What an operator does with the quarantined members. @returns the problems */
@@ -65,7 +68,13 @@ const commandEach = async (
   command: 'release' | 'evict',
 ): Promise<readonly string[]> => {
   for (const { instanceId } of victims) {
-    const typed = await type(command, instanceId, '--reason', 'a decision in the lab', '--yes');
+    const typed = await typeAndWait(DECISION_WITHIN_MS, [
+      command,
+      instanceId,
+      '--reason',
+      'a decision in the lab',
+      '--yes',
+    ]);
     if (typed.exitCode !== 0) return [`${typed.command} ended with ${typed.exitCode}`];
     if (!(await becomes(() => !stage.hypervisor.isOn(instanceId), DECISION_WITHIN_MS))) {
       return [`${instanceId} still runs after ${typed.command}`];
