@@ -129,9 +129,15 @@ describe('members that fail together', () => {
 
 describe('a quarantine', () => {
   it('ends with a kill and a termination after evict', async () => {
-    const played = await play(6, {}, ...TWO_PAUSE, command('evict')(240, 2));
+    const played = await play(6, { drainMs: 60_000 }, ...TWO_PAUSE, command('evict')(240, 2));
     expect([actionsOf(played, ...ENDING), phasesIn(played)]).toEqual([['kill i-2', 'replace i-2'], ['i-3 held']]);
     expect(servingIn(played)).toBe(3);
+  });
+
+  it('is not terminated while its instance drains for Standby, which Auto Scaling would refuse', async () => {
+    const played = await play(9, { drainMs: 300_000 }, ...TWO_PAUSE, command('evict')(200, 2));
+    expect([actionsOf(played, ...ENDING), phasesIn(played)]).toEqual([['kill i-2', 'replace i-2'], ['i-3 held']]);
+    expect(secondOf(played, 'replace')).toBeGreaterThan(300);
   });
 
   it('ends with a merge and a graceful stop after release, which brings the entries back', async () => {

@@ -338,7 +338,7 @@ export class Aws {
           lifecycle:
             groups[side].size.hasEndlessHook && node.lifecycle === 'Terminating' && !hasAddress(node, nowMs)
               ? 'Terminating:Wait'
-              : node.lifecycle,
+              : lifecycleOf(node, nowMs),
           tagged: !truth.afflicts('untagged', node),
           ...(truth.afflicts('kept', node) && { kept: { reason: 'a heap dump', untilMs: null } }),
           agentOnline: !truth.lasting('agentDown').some((each) => each.isReported && truth.hit(each, node)),
@@ -395,3 +395,6 @@ export class Aws {
     return healthy.length > 0 ? healthy : registered;
   }
 }
+
+const lifecycleOf = ({ lifecycle, entersStandbyUntilMs = 0 }: Node, nowMs: number): Node['lifecycle'] =>
+  lifecycle === 'Standby' && nowMs < entersStandbyUntilMs ? 'EnteringStandby' : lifecycle;

@@ -24,6 +24,7 @@ export const actOnInstance = (group: Nodes, node: Node, act: Exclude<MemberActio
     case 'enterStandby':
       if (node.lifecycle === 'InService') node.lifecycle = 'Standby';
       node.deregisteredAtMs = Math.min(node.deregisteredAtMs, nowMs);
+      if (node.quarantine !== null) node.entersStandbyUntilMs = node.deregisteredAtMs + (group.size.drainMs ?? 0);
       break;
     case 'exitStandby':
       if (node.lifecycle === 'Standby') group.desired += 1;

@@ -110,6 +110,8 @@ export interface Node {
   isLite: boolean;
   /** When the target was taken out of the load balancer. `NEVER`: it is registered. */
   deregisteredAtMs: number;
+  /** Until then, a quarantined instance in Standby is reported as `EnteringStandby`, because it still drains. */
+  entersStandbyUntilMs?: number;
   /** When a deregistered target was last registered again. */
   registeredAtMs: number;
 }

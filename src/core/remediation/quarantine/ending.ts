@@ -155,6 +155,8 @@ const terminate = (it: Case): Progress => {
   if (nowMs - (record.sentAtMs ?? 0) < ANSWERED_WITHIN_MS) return { record };
   if (nowMs - record.phaseSinceMs >= OVERDUE_MS && tick.holds.length === 0 && record.breach?.kind !== 'unterminated')
     return { record: withBreach(record, 'unterminated', nowMs) };
+  // Auto Scaling rejects every call until the load balancer has drained the instance (300 s by default).
+  if (instance.lifecycle === 'EnteringStandby' && !isForced) return { record };
   const on = { target: targetOf(record), ...(record.side !== tick.state.active && { side: record.side }) };
   const isListed = !instance.lifecycle.startsWith('Terminat');
   const progress = send(it, isForced ? { kind: 'terminate', ...on } : { kind: 'replace', ...on, shrink: false });
