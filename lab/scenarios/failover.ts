@@ -22,6 +22,8 @@ const standbyFailsToForm: Scenario = {
     'may be routed to them. Quorate rolls back the failover, reports the reason and repairs the fleet in place. An operator then ' +
     'evicts the two, which are in quarantine.',
   standby: { userData: { DISCOVER_GROUP: 'no-such-group' } },
+  // The deregistration delay is short, because an instance in Standby must drain before it can be terminated.
+  drainS: 10,
   cureCapMs: LONG_CAP_MS,
   expect: (played) => [...stayed(played), ...said(played, /do not find each other/)],
 };

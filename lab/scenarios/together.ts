@@ -42,6 +42,8 @@ const twoOfFive: Scenario = {
     'state the loss. Once their successors serve, an operator evicts them.',
   goalMs: LAST_COPY_EXTRA_MS + KILL_GOAL_MS + ONE_MORE_GOAL_MS,
   cureCapMs: 260_000,
+  // The deregistration delay is short, because an instance in Standby must drain before it can be terminated.
+  drainS: 10,
   size: FIVE,
   victims: 2,
   countsCopies: true,
