@@ -224,8 +224,10 @@ const resyncAfter = (
  */
 export const isAskingForBackups = ({ nodes, resync, backups }: GroupState): boolean => {
   const all = Object.values(nodes);
-  if (all.some(({ streaks }) => Object.values(streaks).some(({ stall }) => stall !== undefined))) return false;
   const members = all.filter(({ listedSinceMs }) => listedSinceMs !== null);
+  // A quarantined member keeps its stall on record, but nobody waits for one that the cluster has dropped.
+  const awaited = members.length > 0 ? members : all;
+  if (awaited.some(({ streaks }) => Object.values(streaks).some(({ stall }) => stall !== undefined))) return false;
   const canConfirm =
     members.some(({ view }) => (view?.length ?? 0) > 1) &&
     members.every(({ failingSinceMs }) => failingSinceMs === null);

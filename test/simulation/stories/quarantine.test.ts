@@ -220,6 +220,11 @@ describe('a single failure with one backup', () => {
     expect([pagesOf(played), servingIn(played)]).toEqual([[], 3]);
   });
 
+  it('does not wait longer for backups because it was stalled', async () => {
+    const played = await play(2, {}, stall(2, 1));
+    expect(actionsOf(played, 'quarantine', 'start', ...ENDING)).toEqual(['quarantine i-2', 'kill i-2', 'start i-2']);
+  });
+
   it('keeps its entries if another member crashes meanwhile, which is started again', async () => {
     const played = await play(6, SLOW_BACKUPS, pause(15)(2, 1), crash(3, 26));
     expect([played.users.destroyedShare, phasesIn(played)]).toEqual([0, ['i-2 held']]);
