@@ -118,9 +118,16 @@ const lateSsm: Scenario = {
   },
   expect: async (played) => [
     ...refusedAsLate(played),
-    ...(carriedOut(played) === 0 ? [] : ['an order was carried out after its time']),
+    ...(carriedOut(played) === killsAfterRefusal(played) ? [] : ['an order was carried out after its time']),
     ...(await fencedAndReplaced(played)),
   ],
+};
+
+/** A quarantine that its host has refused is followed by a kill, which has a deadline of its own. */
+const killsAfterRefusal = (played: Played): number => {
+  const [first] = takeOuts(played);
+  const refusedAtMs = first?.document.endsWith('quarantine-member') ? (first.endedAtMs ?? Infinity) : Infinity;
+  return kills(played).filter(({ requestedAtMs }) => requestedAtMs > refusedAtMs).length;
 };
 
 const refusedAsLate = (played: Played): readonly string[] => {
