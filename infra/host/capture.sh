@@ -38,6 +38,8 @@ capture() {
   # KiB per file: a tool that outlives its deadline keeps its file open, and must not fill the disk.
   ulimit -f 65536
   for pid in $pids; do
+    # The quarantine has suspended the process, so only its own files show what was wrong.
+    if [ -s "$log-$pid-process.txt" ] && has_quarantine; then continue; fi
     { options_of "$pid"; cat "/proc/$pid/status" "/proc/$pid/limits"; } >"$log-$pid-process.txt"
     jvm_counters "$pid" >"$log-$pid-counters.txt" &
     [ -z "${is_passive-}" ] || continue
