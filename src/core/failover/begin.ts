@@ -403,7 +403,11 @@ export const begin = (
 export const force = (tick: PlanContext, failover: Failover, orderId: string): PlanAndState => {
   const { state, observation } = tick;
   const orders = withCommandResult(state.orders, failover.orderId, overtakenAt(observation.nowMs));
-  const forced = { ...backToIsolate(failover, observation.nowMs), isForced: true, orderId };
+  const rewound: Failover =
+    failover.path === 'rebuild' && failover.phase === 'form'
+      ? { ...failover, phase: 'replace', phaseSinceMs: observation.nowMs }
+      : backToIsolate(failover, observation.nowMs);
+  const forced = { ...rewound, isForced: true, orderId };
   return idlePlan(tick, { ...state, orders, failover: forced });
 };
 

@@ -57,7 +57,7 @@ export const planRebuild = (tick: PlanContext, failover: Failover): PlanAndState
       const reason = `the group is being changed from outside Quorate (${actor.detail})`;
       return blockedPlan(tick, state, [blockedBy('I5', reason)]);
     }
-    const judged = replaceableFailedMembers(tick).map((node) => ({
+    const judged = replaceableFailedMembers(tick, failover).map((node) => ({
       node,
       blocks: blocksInFailover(tick, failover, 'replace', node),
     }));
@@ -93,11 +93,16 @@ export const planRebuild = (tick: PlanContext, failover: Failover): PlanAndState
  */
 const SUSPEND_DEADLINE_MS = 15_000;
 
-/** The failed members whose instances are not leaving the group. */
-const replaceableFailedMembers = ({ nodes, observation }: PlanContext): readonly Member[] =>
+/**
+ * The failed members whose instances are not leaving the group. A quarantine deregisters its member, after which the
+ * load balancer no longer confirms the failure of an unreachable host. An operator's rebuild needs no new confirmation.
+ */
+const replaceableFailedMembers = ({ nodes, state, observation }: PlanContext, failover: Failover): readonly Member[] =>
   nodes.filter(({ condition, instanceId }) => {
     const instance = instanceIn(observation, instanceId);
-    return FAILED_CONDITIONS.includes(condition) && instance !== undefined && !isLeaving(instance);
+    const isGivenUp =
+      failover.isForced === true && condition === 'Unreachable' && quarantineOf(state, instanceId) !== undefined;
+    return (FAILED_CONDITIONS.includes(condition) || isGivenUp) && instance !== undefined && !isLeaving(instance);
   });
 
 const FAILED_CONDITIONS: readonly Diagnosis['condition'][] = ['Zombie', 'Stuck', 'Dead'];

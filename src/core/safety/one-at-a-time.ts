@@ -7,6 +7,7 @@ import { blockedBy, type SafetyBlock } from '../model/actions.ts';
 import { restartsToAwait } from '../model/application-remedies.ts';
 import { finishingOf } from '../model/evictions.ts';
 import { type InstanceId, isSame } from '../model/observed/identity.ts';
+import { quarantinesOf } from '../model/quarantines.ts';
 import { isUnfinished } from '../model/restarts.ts';
 import { activeGroupState, type State } from '../model/state.ts';
 import { canBeForced } from '../model/stored/failover.ts';
@@ -20,7 +21,11 @@ const always = (): boolean => true;
 const never = (): boolean => false;
 const ifOwn: Cell<OperationKind> = (_record, _state, isOwn) => isOwn;
 
-const unlessForced: Cell<'failover'> = (failover) => !canBeForced(failover);
+const unlessForced: Cell<'failover'> = (failover, state) =>
+  !canBeForced(
+    failover,
+    quarantinesOf(state).some(({ phase }) => phase === 'asked'),
+  );
 
 /** Once the victim has left the cluster, only the termination of its instance remains. That can take minutes. */
 const untilOut: Cell<'eviction'> = ({ evictedAtMs }) => evictedAtMs === null;

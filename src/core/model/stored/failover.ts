@@ -156,9 +156,16 @@ type Undoing = Extract<Failover, { phase: 'undo' }>;
 /** Whether Quorate has decided on the failover, and no operator has confirmed it. */
 export const isAutomatic = ({ begunBy, isForced }: Failover): boolean => begunBy === 'loss' && isForced !== true;
 
-/** Whether the command `failover` can take over the failover in progress. */
-export const canBeForced = (failover: Failover): boolean =>
-  failover.path === 'move' && isAutomatic(failover) && PHASES_BEFORE_SWITCH.includes(failover.phase);
+/**
+ * Whether the command `failover` can take over the failover in progress.
+ *
+ * @param awaitsHost a host has not confirmed its member's quarantine, so a rebuild can launch no successor
+ */
+export const canBeForced = (failover: Failover, awaitsHost: boolean): boolean =>
+  isAutomatic(failover) &&
+  (failover.path === 'move'
+    ? PHASES_BEFORE_SWITCH.includes(failover.phase)
+    : awaitsHost && ['replace', 'form'].includes(failover.phase));
 
 /** Why the failover is being rolled back; `null` if it is not. */
 export const reasonToUndo = (failover: Failover): string | null =>
