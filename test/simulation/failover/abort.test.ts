@@ -14,6 +14,7 @@ import {
   ALL_HANG,
   abort,
   MUTE_STANDBY,
+  NO_QUARANTINES,
   ON_BLUE,
   ON_GREEN,
   onceSwitched,
@@ -37,7 +38,7 @@ describe('before the traffic switch', () => {
   });
 
   it.each<[FailoverPhase, Trouble[], NonNullable<Script['policy']>]>([
-    ['isolate', TWO_HANG, { prefer: 'data' }],
+    ['isolate', TWO_HANG, NO_QUARANTINES],
     ['restore', ALL_CRASH, { vault: { everyMs: 60_000, maxAgeMs: 600_000 } }],
   ])('does not retry an emergency failover for a while after an abort in %s', async (phase, troubles, policy) => {
     const played = await play(4, { policy }, [...troubles, inPhase(phase, abort(0))]);

@@ -15,6 +15,7 @@ import { actionsOf, endingOf, phasesOf, play, secondOf } from '../stories/play.t
 import type { Played } from '../world/drive.ts';
 import { at, type Trouble } from '../world/faults.ts';
 import { NEVER } from '../world/node.ts';
+import { NO_QUARANTINES, ON_BLUE } from './common.ts';
 
 const { hang, crash, stall } = FAULTS;
 const ALWAYS = { at: at(), lastsMs: Infinity };
@@ -84,18 +85,34 @@ describe('a stalled cluster', () => {
     expect(endingOf(played)).toEqual({ active: 'blue', serving: 3, left: [] });
   });
 
-  it.each([2, 3])('of %i members fails over after 5 min, and the old group runs until it is retired', async (count) => {
-    const isRetained = event(570, ({ state, truth }) => {
-      expect(state).toMatchObject({ failover: null, retained: { side: 'blue' } });
-      expect(truth.groups.blue.staying(truth.nowMs)).toHaveLength(3);
-      expect(truth.groups.blue.suspended.toSorted()).toEqual(['AZRebalance', 'HealthCheck', 'ReplaceUnhealthy']);
-    });
-    const played = await play(11, ELB, [...ALL_STALL.slice(-count), isRetained, command('retire')(571)]);
-    expect(secondOf(played, 'scale')).toBeGreaterThanOrEqual(300);
-    expect(actionsOf(played, 'kill')).toEqual([]);
-    expect(endingOf(played)).toEqual({ active: 'green', serving: 3, left: [] });
-    expect([played.state?.retained, played.state?.orders]).toMatchObject([undefined, [{ status: 'done' }]]);
+  it('of 2 members is repaired in place by their quarantine', async () => {
+    const played = await play(3, ELB, ALL_STALL.slice(1));
+    expect(actionsOf(played, 'enterStandby')).toEqual(['enterStandby i-2', 'enterStandby i-3']);
+    expect([destroyed(played), phasesOf(played), endingOf(played)]).toEqual([[], [], ON_BLUE]);
   });
+
+  it.each([
+    [2, NO_QUARANTINES],
+    [3, {}],
+  ])(
+    'of %i members without a quarantine fails over after 5 min, and the old group runs until it is retired',
+    async (count, policy) => {
+      const isRetained = event(570, ({ state, truth }) => {
+        expect(state).toMatchObject({ failover: null, retained: { side: 'blue' } });
+        expect(truth.groups.blue.staying(truth.nowMs)).toHaveLength(3);
+        expect(truth.groups.blue.suspended.toSorted()).toEqual(['AZRebalance', 'HealthCheck', 'ReplaceUnhealthy']);
+      });
+      const played = await play(11, { ...ELB, policy }, [
+        ...ALL_STALL.slice(-count),
+        isRetained,
+        command('retire')(571),
+      ]);
+      expect(secondOf(played, 'scale')).toBeGreaterThanOrEqual(300);
+      expect(actionsOf(played, 'kill')).toEqual([]);
+      expect(endingOf(played)).toEqual({ active: 'green', serving: 3, left: [] });
+      expect([played.state?.retained, played.state?.orders]).toMatchObject([undefined, [{ status: 'done' }]]);
+    },
+  );
 
   it('is not rebuilt when the standby fails verification', async () => {
     const played = await play(5, FAILS_OVER_SOON, [...ALL_STALL, SILENT_STANDBY]);
@@ -145,8 +162,10 @@ describe('the retained group', () => {
   });
 });
 
-it('a rebuild replaces the members that hang, and spares the one that is stalled', async () => {
-  expect(destroyed(await play(3, NO_STANDBY, [hang(1), hang(2), stall(3)]))).toEqual(['i-1', 'i-2']);
+it('a rebuild quarantines the members that hang, then the one that is stalled, and destroys none', async () => {
+  const played = await play(3, NO_STANDBY, [hang(1), hang(2), stall(3)]);
+  expect(actionsOf(played, 'enterStandby')).toEqual(OLD_GROUP.map((id) => `enterStandby ${id}`));
+  expect([destroyed(played), endingOf(played)]).toEqual([[], ON_BLUE]);
 });
 
 describe('hosts that reboot', () => {
@@ -173,11 +192,23 @@ describe('hosts that reboot', () => {
     expect(phasesOf(await play(3, {}, [...reboot([2, 3], 90), pausesFor(2)(1, 50)]))).toEqual([]);
   });
 
-  it('are replaced when they do not come back within it', async () => {
-    const played = await play(8, NO_STANDBY, reboot([1, 2, 3], 3_600));
-    expect(destroyed(played)).toEqual(OLD_GROUP);
-    expect(secondOf(played, 'replace')).toBeGreaterThanOrEqual(300);
+  it.each([
+    ['takes over the rebuild', 400],
+    ['follows the rebuild that has timed out', 700],
+  ])("that stay away are replaced only by an operator's failover, which %s", async (_, atS) => {
+    const played = await play(14, NO_STANDBY, [...reboot([1, 2, 3], 3_600), command('failover')(atS)]);
+    expect(played.messages.filter(({ kind }) => kind === 'page')[1]?.text).toMatch(/does not answer.*quorate evict/s);
+    expect(secondOf(played, 'replace')).toBeGreaterThanOrEqual(atS);
+    expect([destroyed(played), endingOf(played)]).toEqual([OLD_GROUP, ON_BLUE]);
+    expect(played.state?.orders).toMatchObject([{ status: 'done' }]);
   });
+});
+
+it("an operator's failover takes over a rebuild whose hosts cannot quarantine", async () => {
+  const troubles = [hang(1), hang(2), hang(3), command('failover')(120)];
+  const played = await play(4, { ...NO_STANDBY, cannotQuarantine: true }, troubles);
+  expect(secondOf(played, 'kill')).toBeGreaterThanOrEqual(120);
+  expect([destroyed(played), endingOf(played)]).toEqual([OLD_GROUP, ON_BLUE]);
 });
 
 it.each([2, 40])('a fleet of two is not rebuilt when one member restarts and the other pauses for %i s', async (s) => {

@@ -15,6 +15,8 @@ export const ALL_CRASH = [crash(1), crash(2), crash(3)];
 export const DROPS_HUNG = { heartbeatMs: 60_000 } as const;
 /** Each of three members holds every entry, so a failover may kill two of them and retire their group. */
 export const FULL_COPIES = { backupCount: 2 } as const;
+/** A rate limit that blocks every quarantine, but no failover. Failed members then stay in the cluster, and can wake. */
+export const NO_QUARANTINES = { fleetKillsMax: 0 } as const;
 
 export const switchover = command('move');
 export const abort = command('abort');

@@ -95,9 +95,4 @@ describe('a failover after a loss of quorum', () => {
     expect(waitedS).toBeGreaterThanOrEqual(seconds - 1);
     expect(waitedS).toBeLessThan(seconds + 5);
   });
-
-  it('waits on with prefer: data', async () => {
-    const played = await play(4, { replication: NEVER_REPORTS, policy: { prefer: 'data' } }, TWO_HANG);
-    expect(played.state).toMatchObject({ active: 'blue', failover: { phase: 'copy' } });
-  });
 });

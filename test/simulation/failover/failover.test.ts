@@ -13,6 +13,7 @@ import {
   FOR_GOOD,
   FULL_COPIES,
   MUTE_STANDBY,
+  NO_QUARANTINES,
   ON_BLUE,
   ON_GREEN,
   onceSwitched,
@@ -46,7 +47,7 @@ describe('the failover after two of three hang', () => {
   });
 
   it('without a wait for a last copy, begins and acts in the tick that confirms the loss', async () => {
-    const { reports } = await play(1, { policy: { lastCopyWaitMs: 0 } }, TWO_HANG);
+    const { reports } = await play(1, { policy: { ...NO_QUARANTINES, lastCopyWaitMs: 0 } }, TWO_HANG);
     const lost = reports.find(({ cluster }) => cluster.condition === 'QuorumLost')!;
     const begun = reports.find(({ failover }) => failover !== null)!;
     expect(begun.atMs - lost.atMs).toBeLessThan(POLICY.confirmMs + POLICY.suspectTickEveryMs);
@@ -66,9 +67,9 @@ describe('the failover after two of three hang', () => {
 });
 
 describe('when two of three hang', () => {
-  it('takes no action on the evidence of its probers alone, while the load balancer still finds the targets healthy', async () => {
+  it('begins no failover on the evidence of its probers alone, while the load balancer still finds the targets healthy', async () => {
     const healthCheck = { ...DEFAULT_CHECK, intervalMs: 300_000 };
-    const played = await play(2, { healthCheck }, TWO_HANG);
+    const played = await play(2, { healthCheck, policy: NO_QUARANTINES }, TWO_HANG);
     expect(actionsOf(played)).toEqual([]);
     expect(played.reports.at(-1)?.sentence).toMatch(/\(I2\): only the probers see the loss of quorum/);
   });
@@ -92,7 +93,7 @@ describe('when two of three hang', () => {
   });
 
   it('rolls back when they recover in time', async () => {
-    const played = await play(3, { bootMs: 15_000, policy: { prefer: 'data' } }, [
+    const played = await play(3, { bootMs: 15_000, policy: NO_QUARANTINES }, [
       ...TWO_HANG,
       inPhase('form', recovers('blue', 0)),
     ]);
@@ -103,7 +104,7 @@ describe('when two of three hang', () => {
   it('rebuilds in place without a standby, and keeps the healthy member', async () => {
     const played = await play(3, { failover: 'rebuild' }, TWO_HANG);
     expect(phasesOf(played)).toEqual(REBUILD_PHASES);
-    expect(actionsOf(played, 'replace')).toEqual(['replace i-2', 'replace i-3']);
+    expect(actionsOf(played, 'kill', 'replace', 'enterStandby')).toEqual(['enterStandby i-2', 'enterStandby i-3']);
     expect(endingOf(played)).toEqual(ON_BLUE);
   });
 

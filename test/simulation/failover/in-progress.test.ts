@@ -10,7 +10,7 @@ import { at } from '../world/faults.ts';
 const { hang } = FAULTS;
 
 describe('an eviction that a failover takes over', () => {
-  const FAILOVER = afterAction('kill', command('failover')(0));
+  const FAILOVER = afterAction('quarantine', command('failover')(0));
 
   it('is evaluated again after a rollback: a recovered member is registered again', async () => {
     const pause = processFault({ kind: 'pause', lastsMs: 18_000 });

@@ -9,13 +9,16 @@ import { sentAt } from '../stories/transcript.ts';
 import type { Script } from '../world/drive.ts';
 import { at } from '../world/faults.ts';
 import { turn } from '../world/node.ts';
-import { ALL_HANG, BLUE_KEPT, DROPS_HUNG, ON_BLUE } from './common.ts';
+import { ALL_HANG, BLUE_KEPT, DROPS_HUNG, NO_QUARANTINES, ON_BLUE } from './common.ts';
 
 const { flap, hang } = FAULTS;
 
 describe('a quorum that depends on an intermittent member', () => {
   it('is lost nevertheless, and the failover begins in a round that shows the loss', async () => {
-    const played = await play(3, { ...DROPS_HUNG, policy: { lastCopyWaitMs: 0 } }, [flap(2), hang(3)]);
+    const played = await play(3, { ...DROPS_HUNG, policy: { ...NO_QUARANTINES, lastCopyWaitMs: 0 } }, [
+      flap(2),
+      hang(3),
+    ]);
     // A member must fail for 10 s, and confirming the loss of quorum takes another 10 s. Only about six rounds in ten
     // count, because the member responds in the others. The limit allows a few more rounds.
     expect(secondOf(played, 'scale green')).toBeLessThan(50);
@@ -23,11 +26,11 @@ describe('a quorum that depends on an intermittent member', () => {
     expect(endingOf(played)).toEqual(BLUE_KEPT);
   });
 
-  it('pages at once, and fails over when the member has failed for the whole wait for a last copy', async () => {
+  it('pages at once, and quarantines each member when it has failed for the whole wait for a last copy', async () => {
     const played = await play(8, {}, [flap(2), hang(3)]);
     expect(sentAt(played, 'page')[0]).toBeLessThan(35);
-    expect(secondOf(played, 'scale green')).toBeGreaterThan(60);
-    expect(endingOf(played)).toEqual(BLUE_KEPT);
+    for (const id of ['i-2', 'i-3']) expect(secondOf(played, `quarantine ${id}`)).toBeGreaterThan(60);
+    expect([actionsOf(played, 'kill', 'replace'), endingOf(played)]).toEqual([[], ON_BLUE]);
   });
 
   it('returns when the member responds for long enough, and then the silent member is evicted', async () => {

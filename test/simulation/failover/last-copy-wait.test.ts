@@ -4,7 +4,7 @@ import { command, FAULTS, processFault } from '../stories/faults.ts';
 import { actionsOf, play, secondOf } from '../stories/play.ts';
 import { sentAt } from '../stories/transcript.ts';
 import { FASTEST_CHECK, SET_UP } from '../world/fleet.ts';
-import { TWO_HANG } from './common.ts';
+import { NO_QUARANTINES, TWO_HANG } from './common.ts';
 
 const pause = (seconds: number) => processFault({ kind: 'pause', lastsMs: seconds * 1_000 });
 const WAIT_S = 60;
@@ -13,20 +13,16 @@ const WAIT_END_S = WAIT_S + 5;
 
 describe('members that return in time keep every session', () => {
   it.each([
-    ['the defaults', {}, /sooner\s+only\s+if\s+they\s+cannot\s+return/],
-    [
-      'two backups and prefer: data',
-      { backupCount: 2, policy: { prefer: 'data' } },
-      /rebuild\s+needs\s+your\s+approval/,
-    ],
-  ] as const)('all pause for 45 s, with %s', async (_, fleet, words) => {
+    ['the defaults', {}],
+    ['two backups and prefer: data', { backupCount: 2, policy: { prefer: 'data' } }],
+  ] as const)('all pause for 45 s, with %s', async (_, fleet) => {
     const played = await play(
       3,
       { ...fleet, failover: 'rebuild' },
       [1, 2, 3].map((member) => pause(45)(member)),
     );
     expect(actionsOf(played, 'kill', 'replace')).toEqual([]);
-    expect(played.messages.at(-2)?.text).toMatch(words);
+    expect(played.messages.at(-2)?.text).toMatch(/sooner\s+only\s+if\s+they\s+cannot\s+return/);
     expect(played.users.lostShare).toBe(0);
   });
 
@@ -50,21 +46,19 @@ describe('members that return in time keep every session', () => {
 });
 
 describe.each([
-  ['standby', 'scale'],
-  ['rebuild', 'replace'],
-] as const)('the recovery by %s', (failover, firstAction) => {
+  ['standby', 'scale', 'scale'],
+  ['rebuild', 'quarantine', 'replace'],
+] as const)('the recovery by %s', (failover, afterHangs, afterCrashes) => {
   it.each([300_000, 30_000])(
     'begins when the wait ends, and pages when sessions are lost, with a heartbeat timeout of %i ms',
     async (heartbeatMs) => {
       const played = await play(6, { failover, heartbeatMs, healthCheck: FASTEST_CHECK }, TWO_HANG);
-      expect(secondOf(played, firstAction)).toBeGreaterThan(WAIT_S);
-      expect(secondOf(played, firstAction)).toBeLessThan(WAIT_END_S);
+      expect(secondOf(played, afterHangs)).toBeGreaterThan(WAIT_S);
+      expect(secondOf(played, afterHangs)).toBeLessThan(WAIT_END_S);
       const lossPage = played.messages
         .filter(({ kind }) => kind === 'page')
         .findIndex(({ subject }) => /were lost/.test(subject));
-      // A failover kills no last copy, so its sessions are lost only when Hazelcast drops the members.
-      const lostAtS = Math.max(WAIT_END_S, failover === 'standby' ? heartbeatMs / 1_000 : 0);
-      expect(sentAt(played, 'page')[lossPage]).toBeLessThan(lostAtS + 5);
+      expect(sentAt(played, 'page')[lossPage]).toBeLessThan(WAIT_END_S + 5);
     },
   );
 
@@ -74,11 +68,11 @@ describe.each([
       { failover },
       [1, 2, 3].map((member) => FAULTS.crash(member)),
     );
-    expect(secondOf(played, firstAction)).toBeLessThan(WAIT_S / 2);
+    expect(secondOf(played, afterCrashes)).toBeLessThan(WAIT_S / 2);
   });
 });
 
 it('a failover that waits for the heartbeat timeout says so, and how to end the wait', async () => {
-  const { messages } = await play(2, { healthCheck: FASTEST_CHECK }, TWO_HANG);
+  const { messages } = await play(2, { healthCheck: FASTEST_CHECK, policy: NO_QUARANTINES }, TWO_HANG);
   expect(messages.at(-1)?.text).toMatch(/until Hazelcast drops the failed members.*\n.*quorate failover/);
 });

@@ -44,7 +44,8 @@ const isOver = ({ state }: Stage): boolean =>
   activeGroupState(state).cluster === 'Quorate';
 
 /** The previous release destroys hung members of the old group, also when it runs alone. This version must never do so. */
-const LOSS_BY_PREVIOUS = /: i-\d+ may return, and holds entries that were not copied$/;
+const LOSS_BY_PREVIOUS =
+  /: i-\d+ may return, and (holds entries that were not copied|no responsive member has a copy of all its data)$/;
 
 /** Wraps a loop, and notes each of its actions with the time, as a harm names them. */
 const noting =

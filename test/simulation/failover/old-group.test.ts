@@ -6,10 +6,11 @@ import { actionsOf, endingOf, play, rollbackReasonsOf, secondOf } from '../stori
 import type { Played } from '../world/drive.ts';
 import { at, type Trouble } from '../world/faults.ts';
 import { DEFAULT_CHECK, PRODUCTION } from '../world/fleet.ts';
-import { ALL_CRASH, BLUE_KEPT, ON_BLUE, ON_GREEN, switchover, TWO_HANG } from './common.ts';
+import { ALL_CRASH, BLUE_KEPT, NO_QUARANTINES, ON_BLUE, ON_GREEN, switchover, TWO_HANG } from './common.ts';
 
 /** What `init` writes, with the defaults of Hazelcast 5 and of AWS. */
 const DEFAULTS = { ...PRODUCTION, heartbeatMs: 60_000, healthCheck: DEFAULT_CHECK, policy: { restart: true } } as const;
+const UNQUARANTINED = { ...DEFAULTS, policy: { ...DEFAULTS.policy, ...NO_QUARANTINES } };
 
 const pause = (members: readonly number[], seconds: number) =>
   members.map((member) => processFault({ kind: 'pause', lastsMs: seconds * 1_000 })(member));
@@ -18,13 +19,19 @@ const endsOf = (played: Played) =>
 const closingOf = ({ messages }: Played) => messages.findLast(({ kind }) => kind === 'closing')?.text;
 
 describe('an automatic failover', () => {
-  it.each([12_000, 180_000])('kills no member that pauses past the wait, with a merge after %i ms', async (mergeMs) => {
-    const played = await play(6, { ...DEFAULTS, heartbeatMs: 65_000, mergeMs }, pause([1, 2], 70));
+  it('quarantines members that pause past the wait, and keeps them', async () => {
+    const played = await play(5, DEFAULTS, pause([1, 2], 70));
+    expect(played.state?.quarantines).toMatchObject([{ instanceId: 'i-1' }, { instanceId: 'i-2' }]);
+    expect([endsOf(played), played.users.destroyedShare, endingOf(played)]).toEqual([[], 0, BLUE_KEPT]);
+  });
+
+  it.each([12_000, 180_000])('kills no member that wakes after the wait, with a merge after %i ms', async (mergeMs) => {
+    const played = await play(6, { ...UNQUARANTINED, heartbeatMs: 65_000, mergeMs }, pause([1, 2], 70));
     expect([endsOf(played), played.users.destroyedShare, endingOf(played)]).toEqual([[], 0, ON_BLUE]);
   });
 
   it('is rolled back when a dropped member wakes, although it has not merged yet', async () => {
-    const played = await play(7, { ...DEFAULTS, mergeMs: 180_000 }, [...pause([2], 100), FAULTS.hang(3)]);
+    const played = await play(7, { ...UNQUARANTINED, mergeMs: 180_000 }, [...pause([2], 100), FAULTS.hang(3)]);
     expect(rollbackReasonsOf(played)).toEqual(['the old members respond again, and may merge']);
     expect(actionsOf(played, 'switch')).toEqual([]);
   });
@@ -71,13 +78,16 @@ describe('an automatic failover', () => {
   });
 
   it('stops waiting for silent members that Hazelcast never drops', async () => {
-    const played = await play(7, { heartbeatMs: Infinity }, TWO_HANG);
+    const played = await play(7, { heartbeatMs: Infinity, policy: NO_QUARANTINES }, TWO_HANG);
     expect(secondOf(played, 'switch')).toBeCloseTo(335, -1);
     expect(endingOf(played)).toEqual(BLUE_KEPT);
   });
 
   it("is taken over by an operator's command, which ends the wait for the drop and accepts the loss", async () => {
-    const played = await play(4, {}, [...TWO_HANG, inPhase('isolate', command('failover')(10))]);
+    const played = await play(4, { policy: NO_QUARANTINES }, [
+      ...TWO_HANG,
+      inPhase('isolate', command('failover')(10)),
+    ]);
     const waiting = played.statuses.findLast(({ atMs }) => atMs < played.state!.orders[0]!.atMs - 40_000);
     expect(waiting?.briefing.step?.command).toBe('failover --dry-run');
     expect(endsOf(played)).toEqual(['kill i-2', 'kill i-3', 'scale blue to 0']);
@@ -111,8 +121,11 @@ describe('traffic stays with a healthy member', () => {
     expect(played.users.loggedOutShare).toBeLessThan(0.35);
   });
 
-  it('unless the others are stalled, which no repair in place ends', async () => {
-    const played = await play(7, { policy: { sessions: false } }, [threadFault({})(2), threadFault({})(3)]);
+  it('unless the others are stalled, and may not be quarantined', async () => {
+    const played = await play(7, { policy: { ...NO_QUARANTINES, sessions: false } }, [
+      threadFault({})(2),
+      threadFault({})(3),
+    ]);
     expect([endsOf(played), endingOf(played)]).toEqual([[], BLUE_KEPT]);
   });
 

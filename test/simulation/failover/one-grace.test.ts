@@ -1,26 +1,26 @@
 /** Every part of Quorate that waits for a starting member waits for the same startup grace. */
 import { describe, expect, it } from 'vitest';
 import { INITIAL_STATE, withGroupState } from '../../../src/core/model/state.ts';
-import { command, event, FAULTS, serviceFault } from '../stories/faults.ts';
+import { command, event, serviceFault } from '../stories/faults.ts';
 import { actionsOf, play } from '../stories/play.ts';
 import { at } from '../world/faults.ts';
 import { PRODUCTION } from '../world/fleet.ts';
+import { ALL_CRASH, ALL_HANG } from './common.ts';
 
 /** As in a real fleet, only the active group has a history. */
 const afterFiveBoots = (ms: number) => withGroupState(INITIAL_STATE, 'blue', { boots: Array(5).fill(ms) });
 
 describe('after five boots of 280 s', () => {
   const slow = { ...PRODUCTION, bootMs: 330_000, state: afterFiveBoots(280_000) };
-  const allHang = [1, 2, 3].map((member) => FAULTS.hang(member));
 
   it('a rebuild waits for instances that need 330 s', async () => {
-    const played = await play(12, { ...slow, failover: 'rebuild' }, allHang);
+    const played = await play(12, { ...slow, failover: 'rebuild' }, ALL_CRASH);
 
     expect(played.users.failedMs).toBeLessThan(450_000);
   });
 
   it('a failover waits for them too', async () => {
-    const played = await play(15, slow, allHang);
+    const played = await play(15, slow, ALL_HANG);
 
     expect(actionsOf(played, 'switch')).toHaveLength(1);
     expect(played.users.failedMs).toBeLessThan(450_000);

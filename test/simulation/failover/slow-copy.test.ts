@@ -48,18 +48,6 @@ describe('a failover after a loss of quorum waits no longer than the deadline, e
   });
 });
 
-it('a failover with prefer: data waits beyond the deadline', async () => {
-  const fleet = { policy: { copyDeadlineMs, prefer: 'data' }, replication: { copyMs: 5 * MINUTE_MS } } as const;
-  const played = await play(9, fleet, TWO_HANG);
-  expect([rollbackReasonsOf(played), endingOf(played).active]).toEqual([[], 'green']);
-});
-
-it('a failover with prefer: data stops waiting for a copy that stalls after the deadline', async () => {
-  const replication = { copyMs: 9 * MINUTE_MS, stallsAfterMs: 2 * MINUTE_MS };
-  const played = await play(8, { policy: { copyDeadlineMs, prefer: 'data' }, replication }, TWO_HANG);
-  expect(rollbackReasonsOf(played)).toEqual(['session replication has not caught up']);
-});
-
 it('the successor of a worker gets as long to start as the first worker', async () => {
   const fleet = { policy: { vault: { everyMs: MINUTE_MS, maxAgeMs: 10 * MINUTE_MS } } };
   const rests = event(70, ({ truth }) => Object.assign(truth.sessions.worker!, { diedAtMs: truth.nowMs }));

@@ -6,7 +6,7 @@ import { actionsOf, play, secondOf } from '../stories/play.ts';
 import type { Script } from '../world/drive.ts';
 import { at, type Trouble } from '../world/faults.ts';
 import { DEFAULT_CHECK } from '../world/fleet.ts';
-import { TWO_HANG } from './common.ts';
+import { NO_QUARANTINES, TWO_HANG } from './common.ts';
 
 const unread = (fromS: number, forS: number): Trouble => ({
   at: at(fromS),
@@ -14,7 +14,8 @@ const unread = (fromS: number, forS: number): Trouble => ({
   lastsMs: forS * 1_000,
 });
 
-const FLEET = { quietFromMs: at(120) };
+/** A quarantine would not wait for the read, and would repair the cluster in place. */
+const FLEET = { quietFromMs: at(120), policy: NO_QUARANTINES };
 
 it.each<[string, readonly Trouble[]]>([
   ['a command', [unread(0, 10), command('failover')(2)]],
@@ -29,8 +30,9 @@ it.each<[string, Partial<Script>]>([
   ['in low-cost mode', { ticksRarely: true, startAtMs: at(-310) }],
   ['if AWS confirms the loss late', { healthCheck: { ...DEFAULT_CHECK, unhealthyCount: 4 } }],
 ])('a read that fails just as the failover is due is retried %s', async (_, fleet) => {
-  const script = { ...fleet, quietFromMs: at(600) };
+  const script = { ...FLEET, ...fleet, quietFromMs: at(600) };
   const dueS = secondOf(await play(6, script, TWO_HANG), 'scale')!;
+  expect(dueS).toBeDefined();
 
   const played = await play(7, script, [...TWO_HANG, unread(dueS - 5, 10)]);
 
