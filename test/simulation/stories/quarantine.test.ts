@@ -235,7 +235,7 @@ describe('a single failure with one backup', () => {
     ['is lost', {}, [failingAction('quarantine', 'lost')]],
     ['comes late', { ssmReportMs: 9_000 }, []],
   ])("keeps them too if the host's answer %s", async (_, fleet, troubles) => {
-    const settings = { ...SLOW_BACKUPS, policy: { restart: false }, ...fleet };
+    const settings = { ...SLOW_BACKUPS, policy: {}, ...fleet };
     const played = await play(3, settings, pause(15)(2, 1), crash(3, 35), ...troubles);
     expect(actionsOf(played, ...ENDING).filter((each) => each.endsWith('i-2'))).toEqual([]);
     expect(played.users.destroyedShare).toBe(0);

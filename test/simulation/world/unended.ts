@@ -4,7 +4,6 @@
  * which it need not.
  */
 import type { TickReport } from '../../../src/controller/ports.ts';
-import { ASSUMED_IN_SYNC_MS } from '../../../src/core/diagnosis/backups.ts';
 import { blocksOf } from '../../../src/core/model/actions.ts';
 import { SYMPTOM_GONE_AFTER_MS } from '../../../src/core/safety/remedy.ts';
 import { T0 } from '../../support/core/observations.ts';
@@ -127,12 +126,15 @@ export const EXCEPTIONS: Readonly<Record<string, (it: Situation) => boolean>> = 
     truth.maintenance.isActive ||
     truth.aws.isRefreshing ||
     truth.staying().some((node) => isStopped(node, truth.nowMs)),
-  'The fleet has no backups or one member.': ({ truth }) => truth.fleet.backupCount === 0 || truth.staying().length <= 1,
+  'The fleet has no backups or one member.': ({ truth }) =>
+    truth.fleet.backupCount === 0 || truth.staying().length <= 1,
   'No member is healthy, or the hosts cannot quarantine.': (it) =>
     countOf(it, 'hung', 'stalled') > 0 &&
     (countOf(it, 'hung', 'stalled', 'down') >= it.truth.staying().length || it.truth.fleet.cannotQuarantine === true),
   // Until backups are in sync, the member that has left counts as a failure too.
-  'A member is slow or its application fails beside another failure, and copies are not counted or not trusted.': (it) =>
+  'A member is slow or its application fails beside another failure, and copies are not counted or not trusted.': (
+    it,
+  ) =>
     countOf(it, 'slow', 'application') > 0 && (it.broken.size > 1 || !areBackupsInSync(it)) && lacksCountedCopies(it),
   'A member is slow or pauses beside one that is slow, stalled or pauses.': (it) =>
     countOf(it, 'slow') > 0 && countOf(it, 'slow', 'stalled') > 1,
