@@ -1,6 +1,6 @@
 /** The rules for an unresponsive member that may hold the last copy of some data. It cannot hand that data over, but it may come back. */
 import { copiedLeaversOf } from '../data/measurement.ts';
-import { isResyncAssumed } from '../diagnosis/backups.ts';
+import { areBackupsInSync, isResyncAssumed } from '../diagnosis/backups.ts';
 import { killStateOf } from '../facts/operation.ts';
 import { type Assessment, blockedBy, blockedUnlessEvicted, type SafetyBlock, withOverride } from '../model/actions.ts';
 import type { MemberFacts } from '../model/derived-facts.ts';
@@ -103,9 +103,24 @@ export const lastCopyWaitEndOf = ({ policy, state, facts }: Assessment, { suspic
   );
 };
 
+/** The longest wait for new backups. If they stay out of sync, they have a page of their own before it ends. */
+export const BACKUPS_AWAITED_MS = 300_000;
+
 /** Whether the cluster was measured to have kept a copy of everything that the member holds. */
-export const isMeasuredHarmless = ({ state }: Assessment, instanceId: InstanceId): boolean =>
+const isMeasuredHarmless = ({ state }: Assessment, instanceId: InstanceId): boolean =>
   copiedLeaversOf(state).includes(instanceId);
+
+/** Nothing was lost with the quarantined member, but some entries have a single copy until the others have made backups. */
+export const awaitsBackupsWithout = (situation: Assessment, instanceId: InstanceId): boolean => {
+  const { state, cluster, observation } = situation;
+  const { startedAtMs = -Infinity } = quarantineOf(state, instanceId) ?? {};
+  return (
+    isMeasuredHarmless(situation, instanceId) &&
+    cluster.core.length > 1 &&
+    !areBackupsInSync(activeGroupState(state)) &&
+    observation.nowMs - startedAtMs < BACKUPS_AWAITED_MS
+  );
+};
 
 /**
  * The last-copy rule (I13) for an unresponsive member: only a person ends it. The gate applies this to every action.
@@ -114,7 +129,9 @@ export const isMeasuredHarmless = ({ state }: Assessment, instanceId: InstanceId
 export const blocksSilentLastCopy = (situation: Assessment, member: MemberFacts): readonly SafetyBlock[] => {
   const { instanceId } = member;
   const reason = lastCopyReasonOf(situation, member);
-  const isHeld = member.mayBeRunning && (reason !== null || !isMeasuredHarmless(situation, instanceId));
+  const isDispensable =
+    reason === null && isMeasuredHarmless(situation, instanceId) && !awaitsBackupsWithout(situation, instanceId);
+  const isHeld = member.mayBeRunning && !isDispensable;
   if (isHeld && quarantineOf(situation.state, instanceId) !== undefined)
     return [{ ...blockedUnlessEvicted('I13', `${instanceId} is in quarantine`, instanceId), code: 'quarantined' }];
   if (reason === null) return [];

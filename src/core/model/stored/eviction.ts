@@ -170,12 +170,10 @@ export const commandInFlight = (eviction: Eviction): string | null => {
 };
 
 /** Resets an eviction to unconfirmed, so that it is diagnosed again and then resumed or rolled back. */
-export const asUnconfirmed = ({ wasQuarantined: _, ...eviction }: Eviction): Eviction => ({
-  ...eviction,
-  confirmedAtMs: null,
-  evictedAtMs: null,
-  rungs: [],
-});
+export const asUnconfirmed = (eviction: Eviction): Eviction => {
+  const { wasQuarantined: _, ...others } = eviction;
+  return { ...others, confirmedAtMs: null, evictedAtMs: null, rungs: [] };
+};
 
 /**
  * Why a member is evicted.

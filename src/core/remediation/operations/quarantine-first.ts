@@ -11,9 +11,7 @@ import { isSame } from '../../model/observed/identity.ts';
 import { quarantineOf } from '../../model/quarantines.ts';
 import { activeGroupState } from '../../model/state.ts';
 import { causeOf, type Eviction, evictionStepOf } from '../../model/stored/eviction.ts';
-
-/** The longest wait for new backups. If they stay out of sync, they have a page of their own before it ends. */
-export const BACKUPS_AWAITED_MS = 300_000;
+import { BACKUPS_AWAITED_MS } from '../../safety/silent-member.ts';
 
 /** Whether the member's process is worth keeping for the cluster's sake. */
 const holdsCopies = ({ nodes }: Assessment, eviction: Eviction): boolean =>

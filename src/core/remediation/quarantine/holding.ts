@@ -10,7 +10,7 @@ import { activeGroupState } from '../../model/state.ts';
 import type { Quarantine } from '../../model/stored/quarantine.ts';
 import { peersOf, refusalForFence } from '../../safety/fence-peers.ts';
 import { blocksFor } from '../../safety/permit.ts';
-import { blocksSilentLastCopy } from '../../safety/silent-member.ts';
+import { awaitsBackupsWithout, BACKUPS_AWAITED_MS, blocksSilentLastCopy } from '../../safety/silent-member.ts';
 import { describeFailure, QUARANTINE_EXITS } from '../host-commands.ts';
 import { beginFence, commandBatchesOf, fenceAct, mayBeApplied } from '../operations/fence.ts';
 import { isHostUnreached } from '../triggers/last-copy-holders.ts';
@@ -139,11 +139,12 @@ const withAnswer = (it: Case): Quarantine | null => {
 /** Whether the measurement may yet permit an ordinary eviction, or has and that eviction is about to begin. */
 const awaitsMeasurement = ({ tick, record, member }: Case): boolean => {
   const heldMs = tick.observation.nowMs - record.phaseSinceMs;
-  if (member === undefined || record.needsDecision === true || heldMs >= MEASURED_WITHIN_MS) return false;
+  if (member === undefined || record.needsDecision === true) return false;
+  if (awaitsBackupsWithout(tick, record.instanceId)) return true;
+  const isEvictionDue = blocksSilentLastCopy(tick, member.facts).length === 0;
+  if (heldMs >= MEASURED_WITHIN_MS + (isEvictionDue ? BACKUPS_AWAITED_MS : 0)) return false;
   const isDropDue = member.facts.isListed && tick.cluster.core.length > 0 && heldMs < HEARD_WITHIN_MS;
-  return (
-    isDropDue || isResultAwaited(tick, MEASURED_WITHIN_MS) || blocksSilentLastCopy(tick, member.facts).length === 0
-  );
+  return isDropDue || isResultAwaited(tick, MEASURED_WITHIN_MS) || isEvictionDue;
 };
 
 /** Standby makes Auto Scaling launch a successor. A group that a failover leaves needs none. */

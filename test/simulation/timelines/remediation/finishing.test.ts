@@ -58,7 +58,7 @@ describe('a quarantine', () => {
   });
 
   it('whose response is lost is followed by the kill', async () => {
-    const played = await play(0.7, {}, [failingAction('quarantine', 'unknown', 1), hang(3)]);
+    const played = await play(0.7, {}, [failingAction('quarantine', 'lost', 1), hang(3)]);
     expect(actionsOf(played, 'kill', 'fence', 'replace')).toEqual(['kill i-3', 'replace i-3']);
   });
 

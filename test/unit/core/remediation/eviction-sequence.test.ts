@@ -58,6 +58,8 @@ const next = (given: Case) => {
   const nowMs = T0 + 1_000 * (given.atS ?? 1);
   return nextEvictionStep(evictionOf(given), {
     policy: POLICY,
+    beginsWithQuarantine: false,
+    awaitsBackups: false,
     listed: true,
     listedLast: true,
     mayHaveQuorum: false,
