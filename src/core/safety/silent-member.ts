@@ -80,9 +80,13 @@ const lastCopyReasonOf = (situation: Assessment, member: MemberFacts): string | 
   // A member whose instance is leaving has given up its own slot.
   const hasVacated = member.slot === null && member.isLeaving && missing.includes(null);
   if (synced.length === 0 && missing.length > (hasVacated ? 1 : 0)) return because('another member is missing');
+  const group = activeGroupState(state);
+  const isResynced = isResyncAssumed(policy, group, suspicion.sinceMs);
+  if (synced.length === 0 && !isOut && group.resync !== null && !isResynced)
+    return because('another member has just left');
   if (isOut && backups === 'unsynced') return because('it left the cluster while another member had failed');
   const risk = otherLoss ?? (failing && `${failing.instanceId} is not healthy either`);
-  const isAlone = !failing && isResyncAssumed(policy, activeGroupState(state), suspicion.sinceMs);
+  const isAlone = !failing && isResynced;
   return risk === undefined || isAlone ? null : because(risk);
 };
 

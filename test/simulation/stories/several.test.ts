@@ -12,7 +12,7 @@ const PERSON_ACTS_S = 420;
 const evictBoth = [command('evict')(PERSON_ACTS_S, 2), command('evict')(PERSON_ACTS_S + 30, 3)];
 
 const storiesOf = (prefer: 'mitigation' | 'data') => {
-  // The calm time outlasts the startup grace of dropped members, in which nothing happens.
+  // The calm time outlasts the wait for the operator, in which nothing happens.
   const fleet = { ...AS_INIT, hasElbChecks: true, calmMs: 330_000, policy: { restart: true, prefer } } as const;
   const byHand = <T>(commands: readonly T[]) => (prefer === 'data' ? commands : []);
   return [
