@@ -6,6 +6,7 @@ import { killStateOf } from '../../facts/operation.ts';
 import type { Action } from '../../model/actions.ts';
 import { isSame, targetOf } from '../../model/observed/identity.ts';
 import { inPhase } from '../../model/quarantines.ts';
+import { restartOf } from '../../model/restarts.ts';
 import { activeGroupState } from '../../model/state.ts';
 import type { Quarantine } from '../../model/stored/quarantine.ts';
 import { peersOf, refusalForFence } from '../../safety/fence-peers.ts';
@@ -88,7 +89,9 @@ export const hold = (given: Case): Progress => {
   const { tick, record, member } = given;
   const { state, observation } = tick;
   const eviction = state.evictions.find(isSame(record));
-  if (killStateOf(eviction, observation) === 'done') return { record: null };
+  // The tick that learns of the kill can already put a restart in the eviction's place.
+  const isRestarted = (restartOf(state, record.instanceId)?.startedAtMs ?? -Infinity) > record.startedAtMs;
+  if (isRestarted || killStateOf(eviction, observation) === 'done') return { record: null };
   if (eviction?.confirmedAtMs != null) return { record };
   const answered = withAnswer(given);
   if (answered !== null) return { record: answered };
