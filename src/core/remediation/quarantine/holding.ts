@@ -1,5 +1,5 @@
 /** The phases in which a quarantine keeps its member: until the host confirms it, and from then until a decision. */
-import { HEARD_WITHIN_MS, isResultAwaited, MEASURED_WITHIN_MS } from '../../data/measurement.ts';
+import { copiedLeaversOf, HEARD_WITHIN_MS, isResultAwaited, MEASURED_WITHIN_MS } from '../../data/measurement.ts';
 import { NEWER_PROCESS } from '../../diagnosis/host-reports.ts';
 import { standingOf } from '../../facts/instance.ts';
 import { killStateOf } from '../../facts/operation.ts';
@@ -144,7 +144,9 @@ const awaitsMeasurement = ({ tick, record, member }: Case): boolean => {
   const heldMs = tick.observation.nowMs - record.phaseSinceMs;
   if (member === undefined || record.needsDecision === true) return false;
   if (awaitsBackupsWithout(tick, record.instanceId)) return true;
-  const isEvictionDue = blocksSilentLastCopy(tick, member.facts).length === 0;
+  // A block that follows a harmless result can pass, as when a new member is listed before it is healthy.
+  const isEvictionDue =
+    copiedLeaversOf(tick.state).includes(record.instanceId) || blocksSilentLastCopy(tick, member.facts).length === 0;
   if (heldMs >= MEASURED_WITHIN_MS + (isEvictionDue ? BACKUPS_AWAITED_MS : 0)) return false;
   const isDropDue = member.facts.isListed && tick.cluster.core.length > 0 && heldMs < HEARD_WITHIN_MS;
   return isDropDue || isResultAwaited(tick, MEASURED_WITHIN_MS) || isEvictionDue;
