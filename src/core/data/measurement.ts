@@ -139,8 +139,12 @@ const reportsOn = (
   const serving = group.nodes[group.core[0] ?? ''];
   const isServing =
     node && serving && [node, serving].every(isMemberListConfirmed) && node.view?.includes(serving.address);
-  return isServing ? promotionsOf(observation, id) : [];
+  return isServing && !isOutnumbered(group, serving) ? promotionsOf(observation, id) : [];
 };
+
+/** While members of the larger side of a split miss their probes, the smaller side can pass for the serving one. */
+const isOutnumbered = ({ nodes }: GroupState, { view }: MemberState): boolean =>
+  Object.values(nodes).some((each) => each.strayingSinceMs !== null && (each.view?.length ?? 0) > (view?.length ?? 0));
 
 /**
  * Since when the process has been in the cluster. A tick without a healthy member makes all of them leavers, but one that
