@@ -198,7 +198,8 @@ const hearingsOf = (tick: Diagnosed & Pick<Tick, 'group'>, open: OpenDepartures)
     const { uuid, uuidSinceMs, failingSinceMs } = node;
     const sinceMs = Math.max(memberSinceOf(id, node, open) ?? 0, uuid === '' ? 0 : uuidSinceMs);
     const first = periods.find(({ toMs }) => toMs >= sinceMs);
-    if (first === undefined) return [];
+    // A process that restarts within seconds seems to join during its own departure.
+    if (first === undefined || (leavers.length === 1 && leavers[0] === id)) return [];
     const isInTime = ({ listenedMs }: Promotions): boolean => nowMs - listenedMs <= first.fromMs;
     const isComplete = ({ completeAgoMs = Infinity }: Promotions): boolean => startedAtMs - completeAgoMs >= dueAtMs;
     if (reportsOn(tick, id).some((each) => isInTime(each) && isComplete(each))) return 'heard';
