@@ -5,10 +5,22 @@ import { play } from './play.ts';
 
 describe('Quorate', () => {
   it('ends a replace command that a failover overtakes', async () => {
-    const faults = [command('replace')(0, 2), FAULTS.hang(1, 10), FAULTS.hang(3, 10)];
+    const faults = [command('replace')(0, 2), FAULTS.hang(1, 10), FAULTS.hang(3, 10), command('failover')(30)];
     const { state } = await play(6, { bootMs: 60_000 }, faults);
 
-    expect(state?.orders).toMatchObject([{ status: 'refused', detail: 'a failover took over' }]);
+    expect(state?.orders).toMatchObject([
+      { status: 'refused', detail: 'a failover took over' },
+      { kind: 'failover', status: 'done' },
+    ]);
+  });
+
+  it('finishes a replace command once the members that hang meanwhile are quarantined', async () => {
+    const faults = [command('replace')(0, 2), FAULTS.hang(1, 10), FAULTS.hang(3, 10)];
+    const { state, users } = await play(4, { bootMs: 60_000 }, faults);
+
+    expect(state?.orders).toMatchObject([{ status: 'done' }]);
+    expect(state?.quarantines).toMatchObject([{ instanceId: 'i-1' }, { instanceId: 'i-3' }]);
+    expect(users.lostShare).toBe(0);
   });
 
   it('announces no recovery while crashed members restart', async () => {

@@ -1,10 +1,10 @@
-/** Nothing is destroyed unless a counted copy remains, apart from a single failure and the end of the wait. */
+/** Nothing is destroyed unless a counted copy remains, apart from a single failure. */
 import { describe, expect, it } from 'vitest';
 import type { Played, Script } from '../world/drive.ts';
 import { at, type Trouble } from '../world/faults.ts';
 import { FASTEST_CHECK, PRODUCTION, SET_UP } from '../world/fleet.ts';
 import { deployment, event, FAULTS, inZone, processFault, serviceFault, terminating } from './faults.ts';
-import { actionsOf, endingOf, lastBlocksOf, play, secondOf } from './play.ts';
+import { actionsOf, endingOf, play, secondOf } from './play.ts';
 
 const { hang, crash, stall } = FAULTS;
 const pause = (seconds: number) => processFault({ kind: 'pause', lastsMs: seconds * 1_000 });
@@ -15,9 +15,19 @@ const RECOMMENDED = { ...SET_UP, failover: 'tell' } as const;
 const destructionsOf = (played: Played) => actionsOf(played, 'kill', 'fence', 'replace', 'terminate');
 const statusOf = ({ statuses }: Played) => statuses.at(-1)?.text.replace(/\s+/g, ' ');
 const pagesOf = ({ messages }: Played) => messages.filter(({ kind }) => kind === 'page');
+const quarantinedOf = ({ state }: Played) => state?.quarantines?.map(({ instanceId }) => instanceId) ?? [];
+const textsOf = ({ messages }: Played, kind: string) =>
+  messages.flatMap((each) => (each.kind === kind ? each.text.replace(/\s+/g, ' ') : [])).join('\n');
 
-const UNCONFIRMED: readonly (readonly [string, Partial<Script>, string])[] = [
-  ['a raised backup count', { hasRaisedBackups: true }, 'the map sessions lacks 5,500 backups of its 27,100 entries'],
+const DOUBTFUL_LOSS =
+  /\d+ of 271 partitions were lost, about \d+ % of the sessions, unless the maps have a second backup/;
+
+const UNCONFIRMED: readonly (readonly [string, Partial<Script>, string | RegExp])[] = [
+  [
+    'a raised backup count',
+    { hasRaisedBackups: true },
+    /the map sessions lacks 5,5\d\d backups of its 27,1\d\d entries/,
+  ],
   ['a count changed in code', { backupCount: 1, configAnswer: 'config backups=2 groups=no' }, '2 of every map entry'],
   ['a lower count for an empty map', { configAnswer: 'config backups=1 groups=no' }, '2 of every map entry'],
   ['a second member in the JVM', { configAnswer: 'config second' }, 'use one Hazelcast instance'],
@@ -39,24 +49,35 @@ it('an unread heap does not forbid a majority restart, and status says that its 
 it.each(UNCONFIRMED)('with %s, a majority that pauses is not killed, and status says why', async (_, fleet, words) => {
   const played = await play(3, { ...SET_UP, failover: 'rebuild', ...fleet }, [pause(25)(1, 10), pause(25)(2, 10)]);
   expect([destructionsOf(played), played.users.lostShare]).toEqual([[], 0]);
-  expect(statusOf(played)).toContain(words);
+  expect(statusOf(played)).toMatch(words);
 });
 
 it('a raised backup count does not hide the loss when two members crash', async () => {
   const played = await play(2, { ...DEFAULTS, backupCount: 2, hasRaisedBackups: true }, [crash(1, 20), crash(2, 20)]);
   expect(played.users.lostShare).toBeGreaterThan(0);
-  expect(played.state?.incident?.loss?.extent).toBe('some');
+  expect(played.state?.incident?.loss).toMatchObject({ extent: 'unknown', code: 'backupCount', isMeasured: true });
+  expect(textsOf(played, 'notice')).toMatch(DOUBTFUL_LOSS);
 });
 
-it.each<readonly [string, Partial<Script>]>([
-  ['a count changed in code', { configAnswer: 'config backups=2 groups=no' }],
-  ['a count that nothing checks', { configAnswer: 'config backups=2 groups=no', hidesEntryCounts: true }],
-  ['no backups', { backupCount: 0 }],
-])("after a deployment has outdated doctor's reading, a loss is paged with %s", async (_, fleet) => {
+describe("after a deployment has outdated doctor's reading", () => {
+  const deployed = { ...DEFAULTS, nodes: 3, stopsGracefully: true };
   const stops = [1, 2, 3].map((member) => serviceFault('stop', 2_000)(member, 50 * member - 50));
-  const crashes = fleet.backupCount === 0 ? [crash(1, 200)] : [crash(1, 200), crash(2, 200)];
-  const played = await play(5, { ...DEFAULTS, nodes: 3, stopsGracefully: true, ...fleet }, [...stops, ...crashes]);
-  expect(played.state?.incident?.loss).toMatchObject({ extent: 'some', percent: 33 });
+
+  it.each<readonly [string, Partial<Script>]>([
+    ['a count changed in code', { configAnswer: 'config backups=2 groups=no' }],
+    ['a count that nothing checks', { configAnswer: 'config backups=2 groups=no', hidesEntryCounts: true }],
+  ])('a loss that a second backup would cover is notified with %s', async (_, fleet) => {
+    const played = await play(5, { ...deployed, ...fleet }, [...stops, crash(1, 200), crash(2, 200)]);
+    const partitions = { lost: Math.round(271 * played.users.lostShare), of: 271 };
+    expect(played.state?.incident?.loss).toMatchObject({ extent: 'unknown', code: 'backupCount', partitions });
+    expect(textsOf(played, 'notice')).toMatch(DOUBTFUL_LOSS);
+  });
+
+  it('a loss is paged with no backups', async () => {
+    const played = await play(5, { ...deployed, backupCount: 0 }, [...stops, crash(1, 200)]);
+    expect(played.state?.incident?.loss).toMatchObject({ extent: 'some', percent: 34 });
+    expect(textsOf(played, 'page')).toContain('about 34 % of the sessions');
+  });
 });
 
 describe('silent members that hold the last copy', () => {
@@ -93,23 +114,37 @@ describe('silent members that hold the last copy', () => {
     ['after 60 s', {}, 60],
     ['after policy.lastCopyWait', { policy: { lastCopyWaitMs: 30_000 } }, 30],
     ['after their tolerance if that is 0', { policy: { lastCopyWaitMs: 0 } }, 10],
-    ['after their tolerance if another zone has a copy', { placesByZone: true }, 10],
-    ['after their tolerance if there is a second backup', { backupCount: 2 }, 10],
-    ['after 60 s if that backup is not counted', { backupCount: 2, hidesEntryCounts: true }, 60],
-  ])('are evicted %s', async (_, fleet, atS) => {
+    ['after 60 s if a second backup is not counted', { backupCount: 2, hidesEntryCounts: true }, 60],
+  ])('are quarantined %s', async (_, fleet, atS) => {
     const played = await play(1.5, { ...DEFAULTS, ...fleet }, inZone(hang, 2, 2));
-    expect(secondOf(played, 'kill i-2')).toBeGreaterThan(atS);
-    expect(secondOf(played, 'kill i-5')).toBeLessThan(atS + 8);
+    expect(secondOf(played, 'quarantine i-2')).toBeGreaterThan(atS);
+    expect(secondOf(played, 'quarantine i-5')).toBeLessThan(atS + 8);
+    expect([destructionsOf(played), played.users.lostShare]).toEqual([[], 0]);
+    expect(actionsOf(played, 'enterStandby')).toEqual(['enterStandby i-2', 'enterStandby i-5']);
+  });
+
+  it.each<readonly [string, Partial<Script>, string]>([
+    ['another zone has a copy', { placesByZone: true }, 'quarantine'],
+    ['there is a second backup', { backupCount: 2 }, 'kill'],
+  ])('are evicted after their tolerance if %s', async (_, fleet, first) => {
+    const played = await play(1.5, { ...DEFAULTS, ...fleet }, inZone(hang, 2, 2));
+    expect(secondOf(played, `${first} i-2`)).toBeGreaterThan(10);
+    expect(secondOf(played, `${first} i-5`)).toBeLessThan(18);
+    expect([actionsOf(played, 'kill'), played.users.lostShare]).toEqual([['kill i-2', 'kill i-5'], 0]);
   });
 
   it.each([
-    [1, 60],
-    [2, 20],
-  ] as const)('and take the quorum with them are rebuilt: with %i backups, after %i s', async (backupCount, atS) => {
-    const played = await play(2, { failover: 'rebuild', backupCount }, [hang(1), hang(2)]);
-    expect(secondOf(played, 'kill')).toBeGreaterThan(atS);
-    expect(secondOf(played, 'kill')).toBeLessThan(atS + 8);
-  });
+    [1, 'quarantine', 60],
+    [2, 'kill', 20],
+  ] as const)(
+    'and take the quorum with them are rebuilt: with %i backups, by a %s after %i s',
+    async (backupCount, action, atS) => {
+      const played = await play(2, { failover: 'rebuild', backupCount }, [hang(1), hang(2)]);
+      expect(secondOf(played, action)).toBeGreaterThan(atS);
+      expect(secondOf(played, action)).toBeLessThan(atS + 8);
+      expect(played.users.lostShare).toBe(0);
+    },
+  );
 
   it('get their time if they are in two zones, although copies are placed by zone', async () => {
     const played = await play(2, { ...DEFAULTS, placesByZone: true }, [pause(25)(2), pause(25)(3)]);
@@ -122,9 +157,16 @@ describe('silent members that hold the last copy', () => {
     expect(secondOf(played, 'fence')).toBeLessThan(35);
   });
 
-  it('wait without a limit with prefer: data, whatever the count', async () => {
+  it('get the whole wait with prefer: data, whatever the count, and are killed once no loss is measured', async () => {
     const played = await play(2, { ...DEFAULTS, backupCount: 2, policy: { prefer: 'data' } }, inZone(hang, 2, 2));
-    expect([destructionsOf(played), lastBlocksOf(played)]).toEqual([[], ['I13 i-2', 'I13 i-5']]);
+    expect(secondOf(played, 'quarantine')).toBeGreaterThan(60);
+    expect(actionsOf(played, 'quarantine', 'kill')).toEqual([
+      'quarantine i-2',
+      'quarantine i-5',
+      'kill i-2',
+      'kill i-5',
+    ]);
+    expect([played.users.lostShare, played.users.unreachableShare]).toEqual([0, 0]);
   });
 });
 
@@ -147,11 +189,13 @@ describe('a member that responds wrongly and holds the last copy', () => {
     expect(played.users.lostShare).toBe(0);
   });
 
-  it('is paged for, and evicted when the wait ends', async () => {
+  it('is paged for, and quarantined when the wait ends', async () => {
     const played = await play(2, fleet, afterCrash());
     expect(pagesOf(played)[0]?.atMs).toBeLessThan(at(24));
-    expect(secondOf(played, 'kill i-3')).toBeGreaterThan(64);
-    expect(secondOf(played, 'kill i-3')).toBeLessThan(72);
+    expect(secondOf(played, 'quarantine i-3')).toBeGreaterThan(64);
+    expect(secondOf(played, 'quarantine i-3')).toBeLessThan(72);
+    expect(destructionsOf(played)).not.toContain('kill i-3');
+    expect([quarantinedOf(played), played.users.lostShare]).toEqual([['i-3'], 0]);
   });
 
   it.each([1, 2, 3])('gets the whole wait although it recovers briefly (seed %i)', async (seed) => {
@@ -179,10 +223,15 @@ it.each<readonly [string, Partial<Script>, readonly Trouble[]]>([
     { reportsBackups: false, startAtMs: at(-420) },
     [serviceFault('stop', 5_000)(3, -90)],
   ],
-  ['beside one that is being terminated', {}, [terminating('Terminating:Wait')(3, -15)]],
 ])('a single hung member is evicted after its tolerance %s', async (_, fleet, troubles) => {
   const played = await play(1, { ...DEFAULTS, ...fleet }, [...troubles, hang(2)]);
   expect(secondOf(played, 'kill i-2')).toBeLessThan(14);
+});
+
+it('a single hung member is evicted after its tolerance beside one that is being terminated', async () => {
+  const played = await play(1, DEFAULTS, [terminating('Terminating:Wait')(3, -15), hang(2)]);
+  expect(secondOf(played, 'quarantine i-2')).toBeLessThan(14);
+  expect([actionsOf(played, 'kill'), played.users.lostShare]).toEqual([['kill i-2'], 0]);
 });
 
 describe('a stalled member', () => {
@@ -200,12 +249,23 @@ describe('a stalled member', () => {
   it.each<readonly [string, Partial<Script>, readonly Trouble[]]>([
     ['after a crash, if a map lacks copies', { ...RECOMMENDED, hasRaisedBackups: true }, afterCrash],
     ['after two crashes', { nodes: 7, backupCount: 2 }, [crash(1), ...afterCrash]],
-    ['beside another one, although a copy would remain', { backupCount: 2 }, [stall(2), stall(3)]],
-    ['if its backups are on an instance that is being terminated', {}, [FAULTS['in-hook'](2), stall(3, 20)]],
-  ])('is spared %s', async (_, fleet, troubles) => {
+  ])('is kept in quarantine %s', async (_, fleet, troubles) => {
     const played = await play(2, { ...DEFAULTS, ...fleet }, troubles);
     expect(actionsOf(played, 'kill')).not.toContain('kill i-3');
-    expect(lastBlocksOf(played)).toContain('I13 i-3');
+    expect(secondOf(played, 'quarantine i-3')).toBeGreaterThan(67);
+    expect([quarantinedOf(played), played.users.lostShare]).toEqual([['i-3'], 0]);
+    expect(pagesOf(played).at(-1)?.subject).toContain('i-3 is in quarantine');
+  });
+
+  it.each<readonly [string, Partial<Script>, readonly Trouble[], number]>([
+    ['beside another one, although a copy would remain', { backupCount: 2 }, [stall(2), stall(3)], 60],
+    ['if its backups are on an instance that is being terminated', {}, [FAULTS['in-hook'](2), stall(3, 20)], 80],
+  ])('gets the whole wait %s, and is restarted once no loss is measured', async (_, fleet, troubles, atS) => {
+    const played = await play(2.5, { ...DEFAULTS, ...fleet }, troubles);
+    const actions = actionsOf(played, 'quarantine', 'kill', 'start').filter((each) => each.endsWith('i-3'));
+    expect(secondOf(played, 'quarantine i-3')).toBeGreaterThan(atS);
+    expect(actions).toEqual(['quarantine i-3', 'kill i-3', 'start i-3']);
+    expect([quarantinedOf(played), played.users.lostShare, played.users.unreachableShare]).toEqual([[], 0, 0]);
   });
 
   it('is evicted beside an instance that is being terminated, if a third copy stays', async () => {

@@ -75,7 +75,9 @@ describe('with backups by zone', () => {
     const fleet = { ...SET_UP, failover: 'tell', placesByZone: true, zones: 2 } as const;
     const played = await play(3, fleet, [crash(2, 60), crash(3, 62)]);
     expect(played.users.lostShare).toBeGreaterThan(0);
-    expect(pagesOf(played)).toContain('with one backup');
+    expect(pagesOf(played)).toContain(
+      `${Math.round(271 * played.users.lostShare)} of 271 partitions were lost, about 44 % of the sessions.`,
+    );
   });
 
   it('one zone has one backup', async () => {
