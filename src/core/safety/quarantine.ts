@@ -17,9 +17,11 @@ export const blocksDoubtfulQuarantine = (situation: Assessment, member: MemberFa
   const isConfirmed = state.failover !== null && state.failover.from === state.active;
   const isUnseen =
     activeGroupState(state).isUnreadable === true || (!canServe && onlyZoneSeen(state, observation) !== null);
-  // A stall that began before the last quarantine has not followed the data of that member.
+  // A stall that began before the last quarantine has not followed the data of that member. A record without
+  // a symptom has taken over from an eviction, which had suspended the member before the record began.
   const isIndependent = quarantinesOf(state).some(
-    ({ fence, startedAtMs }) => fence === state.remedy?.fence && (suspicion?.sinceMs ?? Infinity) < startedAtMs,
+    ({ fence, symptom, startedAtMs }) =>
+      fence === state.remedy?.fence && symptom !== undefined && (suspicion?.sinceMs ?? Infinity) < startedAtMs,
   );
   const futile = isIndependent ? null : failedRemedy(situation, member);
   return [
