@@ -114,6 +114,10 @@ export const BACKUPS_AWAITED_MS = 300_000;
 const isMeasuredHarmless = ({ state }: Assessment, instanceId: InstanceId): boolean =>
   copiedLeaversOf(state).includes(instanceId);
 
+/** Whether AWS is taking every healthy member away, and their copies with them. */
+const areAllDeparting = ({ cluster, facts }: Assessment): boolean =>
+  cluster.core.length > 0 && cluster.core.every((id) => (facts.members.get(id)?.departsAtMs ?? null) !== null);
+
 /** Nothing was lost with the quarantined member, but some entries have a single copy until the others have made backups. */
 export const awaitsBackupsWithout = (situation: Assessment, instanceId: InstanceId): boolean => {
   const { state, cluster, observation } = situation;
@@ -134,7 +138,10 @@ export const blocksSilentLastCopy = (situation: Assessment, member: MemberFacts)
   const { instanceId } = member;
   const reason = lastCopyReasonOf(situation, member);
   const isDispensable =
-    reason === null && isMeasuredHarmless(situation, instanceId) && !awaitsBackupsWithout(situation, instanceId);
+    reason === null &&
+    isMeasuredHarmless(situation, instanceId) &&
+    !awaitsBackupsWithout(situation, instanceId) &&
+    !areAllDeparting(situation);
   const isHeld = member.mayBeRunning && !isDispensable;
   if (isHeld && quarantineOf(situation.state, instanceId) !== undefined)
     return [{ ...blockedUnlessEvicted('I13', `${instanceId} is in quarantine`, instanceId), code: 'quarantined' }];
