@@ -8,6 +8,7 @@ import { POLICY, T0 } from '../../support/core/observations.ts';
 import { drive, type Played } from '../world/drive.ts';
 import { SINGLES } from './combinations.ts';
 import { NAMED } from './named.ts';
+import { actionsOf } from './play.ts';
 
 const play = async (name: string): Promise<Played> =>
   await drive([...NAMED, ...SINGLES].find((each) => each.name === name)!.script);
@@ -72,8 +73,13 @@ it.each([
   'stopped while the master hangs',
   'starting while the master hangs',
   'starting while the master of three hangs, rebuild',
-])('%s: only the master is removed', async (name) => {
-  expect(destroyed(await play(name))).toEqual(['i-1']);
+])('%s: only the master is quarantined, and nothing is destroyed', async (name) => {
+  const played = await play(name);
+  expect(new Set(actionsOf(played, 'quarantine', 'enterStandby'))).toEqual(
+    new Set(['quarantine i-1', 'enterStandby i-1']),
+  );
+  expect([destroyed(played), played.users.lostShare]).toEqual([[], 0]);
+  expect(pages(played)).toContain('i-1 is in quarantine');
 });
 
 describe('two of five are cut off for 30 s', () => {

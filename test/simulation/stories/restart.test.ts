@@ -62,7 +62,7 @@ describe('the early drain', () => {
 
 describe('a member is restarted on its host', () => {
   it.each([
-    ['restart: hang', ['deregister', 'kill', 'start', 'register']],
+    ['restart: hang', ['deregister', 'quarantine', 'kill', 'start', 'register']],
     ['restart: crash', ['deregister', 'start', 'register']],
     ['restart: all crash', ['start']],
     ['restart: on command', ['deregister', 'stop', 'start', 'register']],
@@ -165,22 +165,22 @@ describe('without target health, being dropped', () => {
 });
 
 describe('members that hang outside the cluster during a failover', () => {
-  it('are killed before the switch, if the survivor misses probes', async () => {
-    const played = await play('two dropped, the survivor pauses, prefer mitigation');
-    expect(kinds(played).filter((kind) => ['kill', 'switch'].includes(kind))).toEqual(['kill', 'switch']);
-  });
+  it.each(['mitigation', 'data'])(
+    "are killed before the switch of an operator's failover, if the survivor misses probes: prefer %s",
+    async (prefer) => {
+      const played = await play(`two dropped, the survivor pauses, prefer ${prefer}`);
+      expect(kinds(played).filter((kind) => ['kill', 'switch'].includes(kind))).toEqual(['kill', 'switch']);
+    },
+  );
 
   it('are distinguished from members that are only cut off, whose return cancels the failover', async () => {
     const played = await play('two cut off while SSM works, the survivor pauses');
     expect(kinds(played)).toEqual(['scale', 'suspend', 'unsuspend']);
   });
 
-  it.each(['two dropped, failover', 'two dropped, the survivor pauses, prefer data'])(
-    'are spared: %s',
-    async (name) => {
-      const done = kinds(await play(name));
-      expect(done).toContain('switch');
-      expect(done).not.toContain('kill');
-    },
-  );
+  it('are spared if the survivor misses no probe', async () => {
+    const done = kinds(await play('two dropped, failover'));
+    expect(done).toContain('switch');
+    expect(done).not.toContain('kill');
+  });
 });

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { judge } from '../search/findings.ts';
 import { ordinaryStory, type Settings } from '../search/stories.ts';
 import { at, type Trouble } from '../world/faults.ts';
-import { DEFAULT_CHECK, FASTEST_CHECK } from '../world/fleet.ts';
+import { DEFAULT_CHECK, FASTEST_CHECK, HEALTHY_FLEET } from '../world/fleet.ts';
 import { applicationBreaks, FAULTS, processFault, serviceFault } from './faults.ts';
 import { actionsOf, secondOf } from './play.ts';
 
@@ -63,11 +63,15 @@ it('an instance that somebody starts as it is fenced is kept, and its member rej
   expect(actionsOf(played, 'fence', 'lift', 'register', 'replace')).toEqual(['fence i-1', 'lift i-1', 'register i-1']);
 });
 
-it('with prefer: data, a member is left to a person if backups were never confirmed', async () => {
+it('with prefer: data, a member is quarantined and left to a person if backups were never confirmed', async () => {
   const fleet = { resyncMs: 90_000, restartsAlways: true, policy: { prefer: 'data' }, startAtMs: at(30) } as const;
   const played = await play(3, fleet, FAULTS.crash(2, 10), processFault({ kind: 'zombie', goodIn10: 0 })(3, 50));
   expect([actionsOf(played, 'kill', 'fence', 'replace'), played.users.lostShare]).toEqual([[], 0]);
-  expect(pagesOf(played)).toHaveLength(1);
+  expect(actionsOf(played, 'quarantine', 'enterStandby')).toEqual(['quarantine i-3', 'enterStandby i-3']);
+  expect(pagesOf(played).map(({ subject }) => subject)).toEqual([
+    expect.stringContaining('last copy'),
+    expect.stringContaining('i-3 is in quarantine'),
+  ]);
 });
 
 describe('a refresh beside an old member that keeps crashing', () => {
@@ -96,6 +100,7 @@ describe('a refresh beside an old member that keeps crashing', () => {
 });
 
 describe('a stalled member beside one that AWS is taking away', () => {
+  const RESYNC_S = HEALTHY_FLEET.resyncMs / 1_000;
   const spot = (atS: number): Trouble => ({ at: at(atS), what: 'spot', nodes: [0] });
   const drains = (atS: number): Trouble => ({
     at: at(atS),
@@ -110,23 +115,42 @@ describe('a stalled member beside one that AWS is taking away', () => {
     ['a drain of five minutes', { nodes: 5 }, drains(2)],
   ])('is evicted in time for new backups after %s', async (_, fleet, departure) => {
     const played = await play(6, { ...RESTARTS, ...fleet }, FAULTS.stall(2), departure);
-    expect([secondOf(played, 'kill')! < 15, played.users.lostShare]).toEqual([true, 0]);
+    expect([secondOf(played, 'quarantine i-2')! < 15, played.users.lostShare]).toEqual([true, 0]);
+    expect(actionsOf(played, 'kill')).toEqual(['kill i-2']);
   });
 
+  it('is killed only after a quarantine and new backups if the fleet prefers data', async () => {
+    const played = await play(6, { policy: { prefer: 'data' } }, FAULTS.stall(2), spot(2));
+    expect(secondOf(played, 'kill i-2')).toBeGreaterThan(secondOf(played, 'quarantine i-2')! + RESYNC_S);
+    expect(played.users.lostShare).toBe(0);
+  });
+
+  it.each<[string, Settings, Trouble[], number]>([
+    ['under 90 s are left, and the time for backups is unknown', {}, [spot(0)], 30],
+    [
+      'the leaving member had nothing to drain',
+      { nodes: 5 },
+      [{ at: at(), what: 'deregistered', nodes: [0] }, drains(60)],
+      62,
+    ],
+  ])(
+    'gets the wait for a last copy, and is killed only after a quarantine and new backups, if %s',
+    async (_, fleet, departure, stallS) => {
+      const played = await play(6, fleet, ...departure, FAULTS.stall(2, stallS));
+      const quarantinedS = secondOf(played, 'quarantine i-2')!;
+      expect(quarantinedS).toBeGreaterThanOrEqual(stallS + 60);
+      expect(secondOf(played, 'kill i-2')).toBeGreaterThan(quarantinedS + RESYNC_S);
+      expect(played.users.lostShare).toBe(0);
+    },
+  );
+
   it.each<[string, Settings, readonly Trouble[]]>([
-    ['under 90 s are left, and the time for backups is unknown', {}, [spot(0), FAULTS.stall(2, 30)]],
     ['no other member stays', { nodes: 2, bootMs: 400_000 }, [FAULTS.stall(2), spot(2)]],
     [
       'the drain began while the inventory was unreadable',
       { nodes: 5 },
       [{ at: at(), what: 'inventoryError', lastsMs: 270_000 }, drains(2), FAULTS.stall(2, 275)],
     ],
-    [
-      'the leaving member had nothing to drain',
-      { nodes: 5 },
-      [{ at: at(), what: 'deregistered', nodes: [0] }, drains(60), FAULTS.stall(2, 62)],
-    ],
-    ['the fleet prefers data', { policy: { prefer: 'data' } }, [FAULTS.stall(2), spot(2)]],
     ['the drain began before Quorate ran', { nodes: 5, startAtMs: at(200) }, [drains(2), FAULTS.stall(2, 240)]],
     [
       'new backups have taken too long before',

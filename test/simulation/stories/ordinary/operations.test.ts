@@ -6,7 +6,7 @@ import { at } from '../../world/faults.ts';
 import { event, FAULTS, serviceFault } from '../faults.ts';
 import { actionsOf, secondOf } from '../play.ts';
 import { kindsOf } from '../transcript.ts';
-import { playJudged, playOrdinary } from './play.ts';
+import { playJudged, playOrdinary, subjectsOf } from './play.ts';
 
 const RESTARTS = { policy: { restart: true } } as const;
 
@@ -45,8 +45,17 @@ it('crashed members are not started while the holder of the data is cut off with
 });
 
 it('a member whose kill only moved the stall to the next owner is started again', async () => {
-  const played = await playOrdinary(RESTARTS, [FAULTS.poison(1)]);
+  const played = await playOrdinary({ ...RESTARTS, backupCount: 2 }, [FAULTS.poison(1)]);
   expect(actionsOf(played, 'kill', 'start', 'register', 'replace')).toEqual(['kill i-1', 'start i-1', 'register i-1']);
+});
+
+it('with one backup, that member stays in quarantine and gets a successor, and the next owner is left alone', async () => {
+  const played = await playOrdinary(RESTARTS, [FAULTS.poison(1)]);
+  const actions = actionsOf(played, 'quarantine', 'enterStandby', 'kill', 'start', 'replace');
+  expect(new Set(actions)).toEqual(new Set(['quarantine i-1', 'enterStandby i-1']));
+  expect(subjectsOf(played, 'page')).toContainEqual(expect.stringContaining('i-1 is in quarantine'));
+  expect(played.truth.isGood(played.truth.find('i-4')!)).toBe(true);
+  expect(played.users.lostShare).toBe(0);
 });
 
 const SLOW_SSM = { ssmMs: [6_000, 6_000], ssmReportMs: 6_000 } as const;
@@ -65,8 +74,15 @@ it('a stop is learnt of although SSM takes 6 s each way', async () => {
 const POISON_IN_REFRESH = [{ at: at(11), what: 'refresh', everyMs: 180_000 }, FAULTS.poison(2, 34)] as const;
 
 it('a member that was killed in vain during an instance refresh is started again without policy.restart', async () => {
-  const played = await playOrdinary({ backupCount: 2 }, POISON_IN_REFRESH);
+  // Quorum permits the kill only when the refresh's first new member has joined, which is after the default wait.
+  const played = await playOrdinary({ backupCount: 2, policy: { lastCopyWaitMs: 180_000 } }, POISON_IN_REFRESH);
   expect(actionsOf(played, 'kill', 'start', 'replace')).toEqual(['kill i-2', 'start i-2']);
+});
+
+it('with the default wait, that member is quarantined instead, and a page says so', async () => {
+  const played = await playOrdinary({ backupCount: 2 }, POISON_IN_REFRESH);
+  expect(actionsOf(played, 'quarantine', 'kill', 'start', 'replace')).toEqual(['quarantine i-2']);
+  expect(subjectsOf(played, 'page')).toContainEqual(expect.stringContaining('i-2 is in quarantine'));
 });
 
 it('a stalled member is not killed while a refresh terminates its only backups within seconds, even if it is next', async () => {
