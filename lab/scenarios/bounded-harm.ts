@@ -91,10 +91,13 @@ const poisonCallRestart: Scenario = {
   name: 'poison-call-restart',
   title: 'One call never returns, and the killed member is started again',
   story:
-    'As in poison-call, but Quorate may restart members. Its kill does not help, because the call moves to the next owner. Quorate must ' +
-    'start the killed member again, and that member must join the existing cluster while the call still blocks a partition thread.',
+    'As in poison-call, but with two backups, and Quorate may restart members. Its kill does not help, because the call moves to the ' +
+    'next owner. Quorate must start the killed member again, and that member must join the existing cluster while the call still ' +
+    'blocks a partition thread.',
   isVariant: true,
   restarts: true,
+  // With one known backup, the victim would stay in quarantine, because the next owner stalls before new backups are made.
+  backups: 2,
   expect: (played) => [...poisonContained(played), ...servedWhileBlocked(played)],
 };
 
@@ -105,7 +108,7 @@ const poisonCallMaster: Scenario = {
   story:
     'As in poison-call-restart, but the next owner of the key is the master. The restarted member must join through a master that has ' +
     'a blocked partition thread.',
-  // The key's backup is on the member that neither owns it nor calls it, so the youngest member makes the call.
+  // The key's first backup is on the member that neither owns it nor calls it, so the youngest member makes the call.
   strike: async ({ faults }, cast) =>
     await at(faults.poisonCall(callerOf({ ...cast, peers: cast.peers.toReversed() }), cast.victim.address)),
 };
