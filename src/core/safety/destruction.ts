@@ -142,6 +142,7 @@ const purposeOf = (before: State, planned: State, kind: MemberKind, instanceId: 
   // While the record only holds the member, an eviction or a failover that ends it passes its own rules.
   if (phase === 'asked' ? kind === 'quarantine' || kind === 'fence' : phase !== undefined && phase !== 'held')
     return 'quarantine';
+  if (phase === 'held' && kind === 'fence' && !planned.evictions.some(isSame({ instanceId }))) return 'quarantine';
   if (failover !== null && !PHASES_ALLOWING_EVICTION.includes(failover.phase)) return purposeIn(failover);
   const eviction = planned.evictions.find(isSame({ instanceId }));
   if (eviction === undefined && kind === 'kill' && planned.witnessedKill?.instanceId === instanceId) return 'eviction';

@@ -5,6 +5,7 @@ import { isTakenDown, killStateOf } from '../facts/operation.ts';
 import type { Assessment } from '../model/actions.ts';
 import { isEvictable } from '../model/diagnosis.ts';
 import type { Address, InstanceId, InstanceRef } from '../model/observed/identity.ts';
+import { quarantinesOf } from '../model/quarantines.ts';
 import { activeGroupState } from '../model/state.ts';
 
 /** The members that could fence the victim, and which of them is the master. */
@@ -72,7 +73,8 @@ export const peerIds = ({ state, cluster }: Assessment, instanceId: InstanceId):
 
 /**
  * The members that are fenced together with a vanished master, if the victim is one of them: those that have vanished
- * and are due for eviction, and those that their hosts have killed, which stay listed while there is no master.
+ * and are due for eviction, and those that their hosts have killed or quarantined, which stay listed while there is no
+ * master.
  */
 const lostWithMaster = (
   { state, nodes, observation }: Assessment,
@@ -82,8 +84,16 @@ const lostWithMaster = (
   const due = nodes.filter((node) => node.facts.hasVanished && isEvictable(node, observation.nowMs));
   if (!due.some(({ address }) => address === master)) return [];
   const killed = state.evictions.filter((each) => isTakenDown(killStateOf(each, observation)));
-  const lost = [...due, ...killed];
+  const held = quarantinesOf(state).filter(({ phase }) => phase === 'held');
+  const lost = [...due, ...killed, ...held];
   return lost.some(({ instanceId }) => instanceId === victim) ? lost : [];
+};
+
+/** Whether the member has to be fenced with a vanished master, whose successor would wait for it. */
+export const isLostWithMaster = (tick: Assessment, instanceId: InstanceId): boolean => {
+  const { nodes } = activeGroupState(tick.state);
+  const heads = new Set(peerIds(tick, instanceId).map((id) => nodes[id]?.view?.[0] ?? null));
+  return [...heads].some((head) => lostWithMaster(tick, instanceId, head).length > 0);
 };
 
 /** Why a fence cannot be started, or `null` if it can. */

@@ -239,8 +239,11 @@ const maintainFence = (tick: PlanContext, asked: Fence, inventory: Inventory): F
     isHealthy: tick.facts.members.get(asked.instanceId)?.isHealthy === true,
   };
   const before = withResults(asked, commands);
-  // A member stays fenced until its own host has confirmed its quarantine.
-  const isAwaited = quarantinesOf(state).some(({ fence, phase }) => fence === asked.fence && phase !== 'held');
+  // A member stays fenced until its own host has confirmed its quarantine, and a new master has dropped it.
+  const awaitsMaster = asked.isMaster && tick.facts.members.get(asked.instanceId)?.isListed === true;
+  const isAwaited = quarantinesOf(state).some(
+    ({ fence, phase }) => fence === asked.fence && (phase !== 'held' || awaitsMaster),
+  );
   const isNeeded =
     isAwaited ||
     state.evictions.some(

@@ -9,7 +9,7 @@ import { inPhase } from '../../model/quarantines.ts';
 import { restartOf } from '../../model/restarts.ts';
 import { activeGroupState } from '../../model/state.ts';
 import type { Quarantine } from '../../model/stored/quarantine.ts';
-import { peersOf, refusalForFence } from '../../safety/fence-peers.ts';
+import { isLostWithMaster, peersOf, refusalForFence } from '../../safety/fence-peers.ts';
 import { blocksFor } from '../../safety/permit.ts';
 import { awaitsBackupsWithout, BACKUPS_AWAITED_MS, blocksSilentLastCopy } from '../../safety/silent-member.ts';
 import { describeFailure, QUARANTINE_EXITS } from '../host-commands.ts';
@@ -99,10 +99,13 @@ export const hold = (given: Case): Progress => {
   if (member?.facts.mayBeRunning === false) return { record: null };
   const it = awaitsMeasurement(given) ? given : withDecisionDue(given);
   if (observation.nowMs - (record.sentAtMs ?? 0) >= RENEW_EVERY_MS && tick.holds.length === 0) return renew(it);
-  return {
+  const progress: Progress = {
     record: it.record,
     ...(maySetAside(it) && { acts: [{ kind: 'enterStandby', target: targetOf(record) }] }),
   };
+  const needsFence =
+    eviction === undefined && member?.facts.isListed === true && isLostWithMaster(tick, record.instanceId);
+  return needsFence ? withFence(it, progress) : progress;
 };
 
 /** A renewal also is the occasion to page for what is overdue, once. */
