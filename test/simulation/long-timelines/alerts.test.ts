@@ -107,7 +107,12 @@ describe('impact without a loss of quorum', () => {
     ['errors-with-a-member-outside-the-group', 30, { outsider: 'peer' }, [failing]],
     ['errors-on-two-members-that-get-traffic', 45, { healthCheck: SLOW_CHECK }, [{ ...failing, nodes: [1, 2] }]],
     ['intermittent-errors', 45, {}, [0, 12, 24, 36, 48].map((s) => ({ ...failing, at: at(s), lastsMs: 8_000 }))],
-    ['every-step-of-an-eviction-fails', 45, {}, [...STEPS.map((step) => failingAction(step)), hang(3)]],
+    [
+      'every-step-of-an-eviction-fails',
+      45,
+      { hidesBackupCount: true },
+      [...STEPS.map((step) => failingAction(step)), hang(3)],
+    ],
     [
       'terminated-member-stays-listed',
       45,

@@ -66,10 +66,10 @@ describe('one degraded member', () => {
     expect(secondOf(played, 'kill i-3')).toBeLessThan(withinS);
   });
 
-  it('that loses packets is fenced in the tick of its kill', async () => {
+  it('that loses packets is fenced in the tick of its quarantine', async () => {
     const { reports } = await watch(1.5, BALANCED, packetLoss(2, 0.3));
     const plans = reports.map(({ plan }) => (plan.kind === 'act' ? plan.acts.map(({ kind }) => kind) : []));
-    expect(plans.find((kinds) => kinds.includes('kill'))).toContain('fence');
+    expect(plans.find((kinds) => kinds.includes('quarantine'))).toContain('fence');
   });
 
   it.each<Partial<Script>>([{ backupCount: 0 }, { reportsBackups: false }])(

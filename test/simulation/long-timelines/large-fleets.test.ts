@@ -4,8 +4,8 @@ import { describe, expect, it } from 'vitest';
 import type { Action } from '../../../src/core/model/actions.ts';
 import { MEMBERS_MAX } from '../../../src/core/model/size-limits.ts';
 import { instanceOf } from '../../support/core/observations.ts';
-import { afterAction, event, FAULTS, failingAction, inZone, processFault } from '../stories/faults.ts';
-import { actionsOf, play, secondOf } from '../stories/play.ts';
+import { afterAction, command, event, FAULTS, failingAction, inZone, processFault } from '../stories/faults.ts';
+import { actionsOf, endingOf, play, secondOf } from '../stories/play.ts';
 import { story } from '../stories/story.ts';
 import { PARTITIONS } from '../world/data.ts';
 import { drive, type Played, type Script } from '../world/drive.ts';
@@ -20,6 +20,8 @@ const FLEET = {
   failover: 'tell',
   policy: { restart: true, lastCopyWaitMs: 0 },
 } as const;
+/** The other zones have a copy of all that one zone holds, so its members may be evicted together. */
+const BY_ZONE = { ...FLEET, placesByZone: true } as const;
 const vanish = FAULTS['host-gone'];
 const offline = (lastsMs: number) => processFault({ kind: 'offline', lastsMs });
 
@@ -38,6 +40,13 @@ const earlyLifts = ({ acts, truth }: Played) =>
 
 const pages = ({ messages }: Played) => messages.filter(({ kind }) => kind === 'page').map(({ subject }) => subject);
 
+const lossPageOf = ({ users }: Played) =>
+  `api needs you: about ${Math.round(100 * users.lostShare)} % of the sessions were lost`;
+
+/** An operator gives up the members of a zone. */
+const evicting = (first: number, atS: number) =>
+  [0, 1, 2].map((index) => command('evict')(atS + 10 * index, first + 3 * index));
+
 describe('a zone vanishes', () => {
   it.each([
     [9, 'ordinary members', 2, 3],
@@ -45,7 +54,7 @@ describe('a zone vanishes', () => {
     [50, 'ordinary members', 2, 17],
     [50, 'members with the master', 1, 17],
   ])('%i members, %s: one plan fences them until their instances are gone', async (nodes, _, first, count) => {
-    const played = await play(6, { ...FLEET, nodes }, inZone(vanish, first, count));
+    const played = await play(6, { ...BY_ZONE, nodes }, inZone(vanish, first, count));
 
     expect(outageS(played)).toBeLessThanOrEqual(20);
     expect(longestGapS(played)).toBeLessThanOrEqual(4);
@@ -54,7 +63,7 @@ describe('a zone vanishes', () => {
     expect(actionsOf(played, 'replace').length).toBe(count);
     expect(earlyLifts(played)).toEqual([]);
     expect(played.truth.fenced()).toEqual([]);
-    expect(pages(played)).toEqual([expect.stringMatching(/up to \d+ % of the sessions were lost$/)]);
+    expect([played.users.lostShare, pages(played)]).toEqual([0, []]);
     expect(played.messages.at(-1)!.text.split('\n').length).toBeLessThanOrEqual(12);
     expect(played.state!.incident!.members.length + (played.state!.incident!.otherMembers?.length ?? 0)).toBe(count);
   });
@@ -71,7 +80,7 @@ describe('a zone vanishes', () => {
     const played = await play(
       2,
       {
-        ...FLEET,
+        ...BY_ZONE,
         nodes: 9,
         adapt: (deps, { truth }) => ({
           ...deps,
@@ -92,22 +101,44 @@ describe('a zone vanishes', () => {
     expect(played.state).toMatchObject({ evictions: [], fences: [], kills: [] });
   });
 
-  it.each([
-    ['the others would have no quorum', { nodes: 6 }, [2, 3, 5].map((member) => vanish(member))],
-    ['the fleets file prefers data', { nodes: 9, policy: { prefer: 'data' } }, inZone(vanish, 2, 3)],
-  ] as const)('nobody is evicted, and somebody is paged, if %s', async (_, fleet, faults) => {
-    const played = await play(1.5, { ...FLEET, ...fleet }, faults);
+  it('nobody is evicted, and somebody is paged, if the others would have no quorum', async () => {
+    const played = await play(1.5, { ...FLEET, nodes: 6 }, [vanish(2), vanish(3), vanish(5)]);
 
     expect(actionsOf(played, 'kill', 'fence', 'replace')).toEqual([]);
     expect(pages(played)).not.toEqual([]);
   });
 
-  it('a kept member is left out, and a hung one follows by itself', async () => {
-    const kept = { at: at(-20), what: 'kept', nodes: [7], lastsMs: 600_000 } as const;
-    const played = await play(1, { ...FLEET, nodes: 11 }, [kept, ...inZone(vanish, 2, 3), FAULTS.hang(9)]);
+  it('with `prefer: data`, its members wait despite a counted copy, and are fenced before they are evicted', async () => {
+    const played = await play(1.5, { ...BY_ZONE, nodes: 9, policy: { prefer: 'data' } }, inZone(vanish, 2, 3));
 
-    expect(actionsOf(played, 'kill')).toEqual(['kill i-2', 'kill i-5', 'kill i-9']);
-    expect(secondOf(played, 'kill i-9')! - secondOf(played, 'kill i-5')!).toBeGreaterThan(0.5);
+    expect(played.messages.find(({ kind }) => kind === 'page')!.atMs).toBeLessThan(at(30));
+    expect(secondOf(played, 'fence')).toBeGreaterThan(60);
+    // The loss is measured as none in between.
+    expect(secondOf(played, 'kill')! - secondOf(played, 'fence')!).toBeGreaterThan(5);
+    expect([actionsOf(played, 'replace').length, played.users.lostShare]).toEqual([3, 0]);
+  });
+
+  it('members that may hold a last copy are only fenced, until an operator evicts them', async () => {
+    const played = await play(6, { ...FLEET, nodes: 9 }, [...inZone(vanish, 2, 3), ...evicting(2, 120)]);
+    const unasked = { ...played, acts: played.acts.filter(({ atMs }) => atMs < at(120)) };
+    const page = played.messages.findLast(({ kind, atMs }) => kind === 'page' && atMs < at(120));
+
+    expect(new Set(unasked.acts.map(({ act }) => act.kind))).toEqual(new Set(['deregister', 'fence']));
+    expect(new Set(actionsOf(unasked, 'fence'))).toEqual(new Set(['fence i-2', 'fence i-5', 'fence i-8']));
+    expect(outageS(played)).toBeLessThanOrEqual(20);
+    expect(pages(played)).toContain(lossPageOf(played));
+    expect(page?.text).toMatch(/launches no successor.*quorate evict --fleet api i-2/s);
+    expect(actionsOf(played, 'replace')).toEqual(['replace i-2', 'replace i-5', 'replace i-8']);
+    expect(earlyLifts(played)).toEqual([]);
+    expect(endingOf(played)).toEqual({ active: 'blue', serving: 9, left: [] });
+  });
+
+  it('a kept member is left out, and a hung one is taken out by itself', async () => {
+    const kept = { at: at(-20), what: 'kept', nodes: [7], lastsMs: 600_000 } as const;
+    const played = await play(1, { ...BY_ZONE, nodes: 11 }, [kept, ...inZone(vanish, 2, 3), FAULTS.hang(11)]);
+
+    expect(actionsOf(played, 'kill', 'quarantine').toSorted()).toEqual(['kill i-2', 'kill i-5', 'quarantine i-11']);
+    expect(Math.abs(secondOf(played, 'quarantine i-11')! - secondOf(played, 'kill i-5')!)).toBeGreaterThan(0.5);
   });
 
   it.each([
@@ -115,23 +146,30 @@ describe('a zone vanishes', () => {
     ['members with the master', 1],
   ])('%s: a member that the hosts refuse to fence does not undo the other fences', async (_, first) => {
     const refusing = event(-1, ({ truth }) => truth.hosts.unfenceable.add(truth.nodes[first + 5]!));
-    const played = await play(4, { ...FLEET, nodes: 9 }, [refusing, ...inZone(vanish, first, 3)]);
+    const played = await play(4, { ...BY_ZONE, nodes: 9 }, [refusing, ...inZone(vanish, first, 3)]);
 
     expect(new Set(earlyLifts(played).map(({ act }) => instanceOf(act)))).toEqual(new Set([`i-${first + 6}`]));
     expect(actionsOf(played, 'replace')).toHaveLength(3);
   });
 
-  it('the master is fenced as soon as a hung member, which would follow it, has been killed', async () => {
-    const played = await play(4, { ...FLEET, nodes: 11 }, [...inZone(vanish, 1, 3), FAULTS.hang(9)]);
+  it.each([
+    ['the same zone', 10, 3],
+    ['another zone', 9, 0],
+  ])(
+    'the master is fenced as soon as a hung member of %s, which would follow it, is quarantined',
+    async (_, hung, replaced) => {
+      const played = await play(4, { ...BY_ZONE, nodes: 11 }, [...inZone(vanish, 1, 3), FAULTS.hang(hung)]);
 
-    expect(secondOf(played, 'fence i-1')).toBeGreaterThan(secondOf(played, 'kill i-9')!);
-    expect(outageS(played)).toBeLessThanOrEqual(25);
-    expect(earlyLifts(played).filter(({ act }) => instanceOf(act) !== 'i-9')).toEqual([]);
-  });
+      expect(secondOf(played, 'fence i-1')).toBeGreaterThan(secondOf(played, `quarantine i-${hung}`)!);
+      expect(outageS(played)).toBeLessThanOrEqual(25);
+      expect(earlyLifts(played).filter(({ act }) => instanceOf(act) !== `i-${hung}`)).toEqual([]);
+      expect(actionsOf(played, 'replace')).toHaveLength(replaced);
+    },
+  );
 
   it('the master is not fenced while a member that vanished with it is kept', async () => {
     const kept = { at: at(-20), what: 'kept', nodes: [6], lastsMs: 600_000 } as const;
-    const played = await play(1.5, { ...FLEET, nodes: 9 }, [kept, ...inZone(vanish, 1, 3)]);
+    const played = await play(1.5, { ...BY_ZONE, nodes: 9 }, [kept, ...inZone(vanish, 1, 3)]);
 
     expect(actionsOf(played, 'fence', 'lift')).toEqual([]);
     expect(actionsOf(played, 'replace')).toEqual(['replace i-1', 'replace i-4']);
@@ -152,7 +190,7 @@ describe('a zone vanishes', () => {
       afterAction('fence', { at: at(), what: 'blind', observer, lastsMs: 20_000 }),
     );
     const isDown = afterAction('fence', { ...unread, read: 'group', lastsMs: 20_000 });
-    const played = await play(6, { ...FLEET, nodes: 9 }, [unread, isDown, ...blind, ...inZone(vanish, 1, 3)]);
+    const played = await play(6, { ...BY_ZONE, nodes: 9 }, [unread, isDown, ...blind, ...inZone(vanish, 1, 3)]);
 
     expect(earlyLifts(played)).toEqual([]);
     expect(actionsOf(played, 'replace')).toHaveLength(3);
@@ -171,8 +209,10 @@ it('the controller dies between a joint plan and its actions, and its successor 
   const played = await play(
     6,
     {
-      ...FLEET,
+      ...BY_ZONE,
       nodes: 9,
+      // The count of copies outlasts the gap between the two invocations.
+      policy: { ...FLEET.policy, blindGapMs: 20_000 },
       adapt: (deps) => ({
         ...deps,
         actuator: {
@@ -194,13 +234,13 @@ it('the controller dies between a joint plan and its actions, and its successor 
 });
 
 describe('the controller dies during a joint plan', () => {
-  /** The invocation dies just before its first call of this kind, and records none of the calls before it. */
-  const dyingBefore = (kind: Action['kind']): Pick<Script, 'adapt'> => {
-    let hasDied = false;
+  /** The invocation dies just before a call of this kind, by default the first, and records none of the calls before it. */
+  const dyingBefore = (kind: Action['kind'], nth = 1): Pick<Script, 'adapt'> => {
+    let calls = 0;
     const dieAt = (act: Action): void => {
-      if (hasDied || act.kind !== kind) return;
-      hasDied = true;
-      throw new Died('act');
+      if (act.kind !== kind) return;
+      calls += 1;
+      if (calls === nth) throw new Died('act');
     };
     return {
       adapt: ({ actuator, ...deps }) => ({
@@ -220,21 +260,23 @@ describe('the controller dies during a joint plan', () => {
     };
   };
 
-  it.each([
-    ['ordinary members', 2, 0],
-    ['members with the master', 1, 0],
-    ['after the wait for a last copy', 1, 60_000],
-  ])('%s: the fences that it has sent stay until the instances are gone', async (_, first, lastCopyWaitMs) => {
-    const fleet = { ...FLEET, nodes: 9, policy: { ...FLEET.policy, lastCopyWaitMs }, ...dyingBefore('kill') };
-    const played = await play(6, fleet, inZone(vanish, first, 3, 75));
+  it.each<[string, number, Partial<Script>]>([
+    ['ordinary members', 2, { ...BY_ZONE, ...dyingBefore('kill') }],
+    ['members with the master', 1, { ...BY_ZONE, ...dyingBefore('kill') }],
+    ['after the wait for a last copy', 1, { ...FLEET, policy: { restart: true }, ...dyingBefore('fence', 2) }],
+  ])('%s: the fences that it has sent stay until the instances are gone', async (_, first, fleet) => {
+    // The gap voids any count of copies, so the next invocation leaves the members to an operator.
+    const played = await play(7, { ...fleet, nodes: 9 }, [...inZone(vanish, first, 3, 75), ...evicting(first, 240)]);
 
     expect(earlyLifts(played)).toEqual([]);
+    expect(pages(played)).toContainEqual(expect.stringContaining('is not confirmed'));
+    expect(secondOf(played, 'replace')).toBeGreaterThan(240);
     expect(actionsOf(played, 'replace')).toHaveLength(3);
     expect(played.state).toMatchObject({ evictions: [], fences: [] });
   });
 
   it('a zone that returns is spared if no fence was sent', async () => {
-    const fleet = { ...FLEET, nodes: 9, ...dyingBefore('fence') };
+    const fleet = { ...BY_ZONE, nodes: 9, ...dyingBefore('fence') };
     const played = await play(4, fleet, inZone(offline(30_000), 2, 3, 75));
 
     expect(actionsOf(played, 'deregister')).not.toEqual([]);
@@ -247,7 +289,7 @@ describe('at any size', () => {
     const played = await play(2, { ...FLEET, nodes }, inZone(FAULTS.crash, 2, 6));
 
     expect(played.users.lostShare).toBeGreaterThan(0);
-    expect(pages(played)).toEqual([expect.stringMatching(/up to \d+ % of the sessions were lost$/)]);
+    expect(pages(played)).toEqual([lossPageOf(played)]);
   });
 
   it.each([7, 50])('one of %i members that is cut off from its peers is found and evicted', async (nodes) => {
