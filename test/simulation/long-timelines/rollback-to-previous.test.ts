@@ -7,12 +7,13 @@ import { runLoop } from '../../../src/controller/loop.ts';
 import type { State } from '../../../src/core/model/state.ts';
 import { hasPreviousRelease } from '../../support/package/releases.ts';
 import { loopOfPreviousRelease } from '../failover/previous-release.ts';
-import { command, event, FAULTS, once, poolFills } from '../stories/faults.ts';
+import { command, event, FAULTS, once, poolFills, processFault } from '../stories/faults.ts';
 import { actionsOf, endingOf } from '../stories/play.ts';
 import { story } from '../stories/story.ts';
-import { drive } from '../world/drive.ts';
-import type { Trouble } from '../world/faults.ts';
+import { drive, type Played } from '../world/drive.ts';
+import { at, type Trouble } from '../world/faults.ts';
 import { SET_UP } from '../world/fleet.ts';
+import type { Stage } from '../world/stage.ts';
 
 const { hang, stall, waves } = FAULTS;
 type Moment = readonly [string, Trouble, (state: State) => boolean];
@@ -60,5 +61,48 @@ describe.skipIf(!hasPreviousRelease)('the previous release', () => {
 
   it.each(MOMENTS)('is upgraded during %s', async (...moment) => {
     await expectOneRestart(moment, runLoop, deploys(-29, released));
+  });
+
+  /** Rolls back a fleet with one backup. Also returns what the previous release has done. */
+  const rollBack = async (minutes: number, faults: readonly Trouble[], isDue: (stage: Stage) => boolean) => {
+    let actsBefore = 0;
+    const rollback = event(0, (stage) => {
+      actsBefore = stage.acts.length;
+      stage.deploy(released);
+    });
+    // A fast kill is not preceded by a quarantine.
+    const fleet = {
+      ...SET_UP,
+      backupCount: 1,
+      profile: 'balanced',
+      policy: {},
+      failover: 'tell',
+      quietFromMs: at(60 * minutes),
+    } as const;
+    const played = await drive(story('', minutes, fleet, [...faults, once(isDue, rollback)]).script);
+    const afterwards: Played = { ...played, acts: played.acts.slice(actsBefore) };
+    return { played, afterwards };
+  };
+
+  it('leaves a quarantined instance in Standby alone', async () => {
+    const pause = processFault({ kind: 'pause', lastsMs: 150_000 });
+    const inStandby = ({ truth }: Pick<Stage, 'truth'>) =>
+      truth.nodes.filter(({ lifecycle }) => lifecycle === 'Standby');
+    const { played } = await rollBack(10, [pause(2), pause(3)], (stage) => inStandby(stage).length === 2);
+
+    expect(actionsOf(played, 'kill', 'stop', 'replace', 'terminate')).toEqual([]);
+    expect(inStandby(played).map(({ quarantine }) => quarantine !== null)).toEqual([true, true]);
+    expect([played.wrongs, endingOf(played).serving]).toEqual([[], 3]);
+  });
+
+  it('finishes an eviction that has only quarantined its victim', async () => {
+    const isQuarantined = ({ state }: Stage) => state?.evictions[0]?.wasQuarantined === true;
+    const { played, afterwards } = await rollBack(6, [hang(2)], isQuarantined);
+
+    // The previous release takes the quarantine for the kill.
+    expect(actionsOf(played, 'quarantine', 'kill', 'replace')).toEqual(['quarantine i-2', 'replace i-2']);
+    expect(actionsOf(afterwards, 'replace')).toEqual(['replace i-2']);
+    expect([played.users.lostShare, played.wrongs, played.state?.evictions]).toEqual([0, [], []]);
+    expect(endingOf(played)).toEqual({ active: 'blue', serving: 3, left: [] });
   });
 });
