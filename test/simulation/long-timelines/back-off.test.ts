@@ -13,6 +13,8 @@ import { NO_LAST_COPY_WAIT } from '../world/fleet.ts';
 const { hang } = FAULTS;
 const TELL = { failover: 'tell' } as const;
 const FIVE = { ...TELL, nodes: 5 } as const;
+/** Two failed members hold no last copy, so they are evicted and not quarantined. */
+const TWO_BACKUPS = { ...FIVE, backupCount: 2 } as const;
 
 /** The seconds between the attempts of one kind of action. Calls that share a tick count as one attempt. */
 const gapsOf = ({ acts }: Played, kind: Action['kind']): readonly number[] =>
@@ -69,7 +71,7 @@ it('ends a finishing eviction whose kill the host refuses', async () => {
   // members restart before SSM delivers the kills, so their hosts refuse to kill the new processes.
   const restart = serviceFault('restart', 0, 1_000);
   const restarts = once(({ state }) => (state?.evictions.length ?? 0) > 1, restart(2), restart(4));
-  const played = await play(2, { ...FIVE, ssmMs: [4_000, 4_000] }, [hang(2), hang(4), restarts]);
+  const played = await play(2, { ...TWO_BACKUPS, ssmMs: [4_000, 4_000] }, [hang(2), hang(4), restarts]);
 
   expect(played.reports.some(({ finishing }) => finishing.length > 0)).toBe(true);
   expect(played.truth.hosts.refusals.size).toBe(2);
@@ -93,7 +95,7 @@ describe('a final check that stays inconclusive', () => {
   };
 
   it('backs off, and does not delay the eviction of another member', async () => {
-    const played = await play(1.75, { ...FIVE, ...NO_LAST_COPY_WAIT, adapt }, [hang(3), hang(5, 85)]);
+    const played = await play(1.75, { ...TWO_BACKUPS, ...NO_LAST_COPY_WAIT, adapt }, [hang(3), hang(5, 85)]);
     const inconclusive = played.reports.filter(({ outcome }) => outcome?.kind === 'prevented');
 
     expect(inconclusive.length).toBeGreaterThanOrEqual(10);
@@ -114,10 +116,10 @@ describe('new instances of a bad release', () => {
   ];
 
   it('do not use up the rate limit for a member that hangs later', async () => {
-    const played = await play(4.5, fleet, [...BAD_RELEASE, hang(5, 250)]);
+    const played = await play(5, fleet, [...BAD_RELEASE, hang(5, 250)]);
 
     expect(actionsOf(played, 'kill')).toEqual(['kill i-6', 'kill i-7', 'kill i-8', 'kill i-5']);
-    expect(secondOf(played, 'kill i-5')).toBeLessThan(250 + 14);
+    expect(secondOf(played, 'quarantine i-5')).toBeLessThan(250 + 14);
   });
 
   it('are replaced at doubling intervals, with a block that gives the reason', async () => {

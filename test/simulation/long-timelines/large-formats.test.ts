@@ -44,8 +44,9 @@ describe.skipIf(!hasPreviousRelease)('a rollback of a large fleet', () => {
       ({ state }) => state !== null && isFencing(state),
       event(0, (stage) => stage.deploy(released)),
     );
+    // The other zones have a copy of everything, so the members are evicted and not quarantined.
     const played = await drive(
-      story('', 4, { ...FLEET, drainMs: 60_000 }, [...inZone(vanish, first, 3), rollback]).script,
+      story('', 4, { ...FLEET, drainMs: 60_000, placesByZone: true }, [...inZone(vanish, first, 3), rollback]).script,
     );
     const victims = [first, first + 3, first + 6].map((member) => `i-${member}`);
 

@@ -36,16 +36,16 @@ describe('replay', () => {
   });
 
   it('with profile eager evicts within one tick of a live fleet with that profile', async () => {
-    const killAt = ({ reports }: Recorded): number =>
-      reports.find(({ plan }) => plan.kind === 'act' && plan.acts.some((a) => a.kind === 'kill'))!.atMs;
+    const quarantineAt = ({ reports }: Recorded): number =>
+      reports.find(({ plan }) => plan.kind === 'act' && plan.acts.some((a) => a.kind === 'quarantine'))!.atMs;
     const eager = await record({ ...EVICTION, policy: PROFILES.eager });
     const { difference } = await replay(readRecording([eviction.bytes]), 'eager');
-    expect(killAt(eager)).toBeLessThan(killAt(eviction));
+    expect(quarantineAt(eager)).toBeLessThan(quarantineAt(eviction));
     // The times may differ by one tick: a replay has only the recorded ticks, while a live controller schedules an
     // extra tick for the moment the tolerance ends.
-    expect(Math.abs(difference!.atMs - killAt(eager))).toBeLessThanOrEqual(1_000);
-    expect(difference?.recordedLaterAtMs).toBe(killAt(eviction));
-    expect(difference?.replayed.actions).toContainEqual({ kind: 'kill', target: 'i-3' });
+    expect(Math.abs(difference!.atMs - quarantineAt(eager))).toBeLessThanOrEqual(1_000);
+    expect(difference?.recordedLaterAtMs).toBe(quarantineAt(eviction));
+    expect(difference?.replayed.actions).toContainEqual({ kind: 'quarantine', target: 'i-3' });
   });
 
   it('does not act yet with profile careful', async () => {

@@ -174,7 +174,7 @@ describe('quorate replay', () => {
   it('shows the first difference under another profile, and does not take it for an AWS profile', async () => {
     const { exit, out } = await quorate('replay', file, '--profile', 'eager');
     expect(exit).toBe(1);
-    expect(out).toMatch(/replayed .*kill i-3[\s\S]*earlier +by [\s\S]*Nothing after this tick can be known/);
+    expect(out).toMatch(/replayed .*quarantine i-3[\s\S]*earlier +by [\s\S]*Nothing after this tick can be known/);
     expect(process.env['AWS_PROFILE']).not.toBe('eager');
   });
 });

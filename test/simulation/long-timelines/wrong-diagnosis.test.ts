@@ -4,6 +4,7 @@
 import { describe, expect, it } from 'vitest';
 import { command, FAULTS, threadFault } from '../stories/faults.ts';
 import { actionsOf, lastBlocksOf, phasesOf, play } from '../stories/play.ts';
+import { sentAt } from '../stories/transcript.ts';
 import { reasonsOf, severed } from '../timelines/safety/support.ts';
 import { at } from '../world/faults.ts';
 
@@ -18,9 +19,12 @@ it.each([3, 5])(
     const noCapacity = { at: at(), what: 'noCapacity', lastsMs: Infinity } as const;
     const poison = threadFault({ on: 'partition', isPartial: true });
     const played = await play(6.5, { nodes, failover: 'rebuild' }, [noCapacity, poison(2)]);
-    expect([actionsOf(played, 'kill'), phasesOf(played)]).toEqual([['kill i-2'], []]);
+    // The stall prevents new backups, so the member stays in quarantine with its entries.
+    expect(new Set(actionsOf(played, 'quarantine'))).toEqual(new Set(['quarantine i-2']));
+    expect([actionsOf(played, 'kill', 'stop', 'replace', 'terminate'), phasesOf(played)]).toEqual([[], []]);
+    expect(sentAt(played, 'page')).not.toEqual([]);
     expect(lastBlocksOf(played)).toContain('I14 i-3');
-    expect(reasonsOf(played)).toMatch(/partition 1 .* after i-2 was killed .* follows the data/);
+    expect(reasonsOf(played)).toMatch(/partition 1 .* after i-2 was removed .* follows the data/);
   },
 );
 
@@ -44,19 +48,19 @@ describe('after a stalled member was killed and backups are in sync again', () =
   it("an operator's command evicts the second stalled member, and a third is spared again", async () => {
     const played = await play(2, SEVEN, [stall(2), stall(3, 50), command('evict')(60, 3), stall(4, 100)]);
     expect(actionsOf(played, 'kill')).toEqual(['kill i-2', 'kill i-3']);
-    expect(reasonsOf(played)).toContain('after i-3 was killed');
+    expect(reasonsOf(played)).toContain('after i-3 was removed');
   });
 
   it.each([
-    [390, ['kill i-2']],
-    [410, ['kill i-2', 'kill i-3']],
-  ])('the block ends 5 min after the symptom was last seen at 100 s: a stall at %i s', async (atS, kills) => {
+    [390, ['quarantine i-2']],
+    [410, ['quarantine i-2', 'quarantine i-3']],
+  ])('the block ends 5 min after the symptom was last seen at 100 s: a stall at %i s', async (atS, removals) => {
     const played = await play((atS + 15) / 60, SEVEN, [
       stall(2),
       threadFault({ lastsMs: 50_000 })(3, 50),
       stall(3, atS),
     ]);
-    expect(actionsOf(played, 'kill')).toEqual(kills);
+    expect(actionsOf(played, 'quarantine')).toEqual(removals);
   });
 });
 
