@@ -73,6 +73,7 @@ export const isSecondFailure = (judged: Judged): boolean => {
   const losses = departuresOfLosses(judged.played);
   return (
     judged.comparison!.losesMore &&
+    !isLoggedOutByQuarantine(judged) &&
     losses.some((loss) => hasSecondFailure(judged, loss)) &&
     !losses.some((loss) => wasPremature(judged, loss))
   );

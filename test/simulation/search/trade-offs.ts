@@ -106,7 +106,7 @@ export const TRADE_OFFS: readonly TradeOff[] = [
   },
   {
     holds: isReplacementBlocked,
-    story: ordinaryStory('replacement-blocked', { hasElbChecks: true }, [
+    story: ordinaryStory('replacement-blocked', { hasElbChecks: true, policy: { fleetKillsMax: 0 } }, [
       FAULTS['partial-stall'](1, 7),
       FAULTS.flap(3, 21),
     ]),
@@ -119,7 +119,7 @@ export const TRADE_OFFS: readonly TradeOff[] = [
   },
   {
     holds: isLeftBehind,
-    story: ordinaryStory('left-behind', { failover: 'standby' }, [
+    story: ordinaryStory('left-behind', { failover: 'standby', cannotQuarantine: true }, [
       processFault({ kind: 'zombie', goodIn10: 0 })(2, 4),
       threadFault({ on: 'partition', isPartial: true })(1, 5),
     ]),

@@ -4,6 +4,7 @@
  * which it need not.
  */
 import type { TickReport } from '../../../src/controller/ports.ts';
+import { ASSUMED_IN_SYNC_MS } from '../../../src/core/diagnosis/backups.ts';
 import { blocksOf } from '../../../src/core/model/actions.ts';
 import { SYMPTOM_GONE_AFTER_MS } from '../../../src/core/safety/remedy.ts';
 import { T0 } from '../../support/core/observations.ts';
@@ -136,6 +137,10 @@ export const EXCEPTIONS: Readonly<Record<string, (it: Situation) => boolean>> = 
     it,
   ) =>
     countOf(it, 'slow', 'application') > 0 && (it.broken.size > 1 || !areBackupsInSync(it)) && lacksCountedCopies(it),
+  'A member is slow or its application fails, and backups were never confirmed to be in sync.': (it) =>
+    countOf(it, 'slow', 'application') > 0 &&
+    !it.truth.fleet.reportsBackups &&
+    it.brokenSinceMs - it.truth.fleet.startAtMs < ASSUMED_IN_SYNC_MS,
   'A member is slow or pauses beside one that is slow, stalled or pauses.': (it) =>
     countOf(it, 'slow') > 0 && countOf(it, 'slow', 'stalled') > 1,
   'A member stalls within 5 minutes of the eviction of another stalled member.': (it) =>
