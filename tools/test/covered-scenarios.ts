@@ -59,7 +59,7 @@ export const COVERED: Readonly<Record<string, readonly Cover[]>> = {
     ['test/simulation/stories/pinned/singles.txt', 'gc 2 of 3 |'],
   ],
   'second-hangs': [
-    ['test/simulation/timelines/remediation/finishing.test.ts', 'a member that hangs while an earlier victim drains'],
+    ['test/simulation/timelines/remediation/finishing.test.ts', 'a member that hangs while the victim of an earlier'],
     'scenario.the-incident',
     'scenario.hung-member-elb',
   ],

@@ -83,7 +83,8 @@ describe('the recorder', () => {
 
   it('records why evidence is missing when the host never responds', async () => {
     const readOutput = async () => await Promise.resolve({ waiting: 'no agent' });
-    const { bytes } = await record(EVICTION, { readOutput });
+    // With two backups the kill comes first, and its output is given up before the invocation would wait for it.
+    const { bytes } = await record({ ...EVICTION, backupCount: 2 }, { readOutput });
     expect(evidenceIn(bytes)).toMatchObject([{ evidence: null, missing: 'no agent' }]);
   });
 });
