@@ -45,7 +45,11 @@ export const problemsOf = (situation: Situation): readonly Problem[] => {
     ...memberProblemsOf(situation, block !== null || (progress !== null && !isStuck)),
     degrading(situation),
   ];
-  const quarantines = quarantineProblemsOf(situation);
+  // A quarantine is part of the page for lost quorum, if that follows within seconds.
+  const isQuorumPageNear = quorum?.level === 'quiet';
+  const quarantines = quarantineProblemsOf(situation).map(
+    (each): Problem => (isQuorumPageNear && each.topic === 'quarantine' ? { ...each, level: 'quiet' } : each),
+  );
   return [
     ...impacts.filter(({ kind }) => kind === 'unrouted').map((each) => ofImpact(situation, each)),
     ...failoverProblemsOf(situation),
@@ -54,9 +58,7 @@ export const problemsOf = (situation: Situation): readonly Problem[] => {
     ...departureProblemsOf(situation),
     ...(quorum?.level === 'page' ? [failing?.level === 'notice' ? failing : null] : symptoms),
     // A loss is part of the page for lost quorum or for a quarantine, if one follows within seconds.
-    quarantines.length === 0 && (quorum?.level === 'quiet' || isQuarantinePageNear(situation))
-      ? null
-      : lostSessions(situation),
+    isQuorumPageNear || (quarantines.length === 0 && isQuarantinePageNear(situation)) ? null : lostSessions(situation),
     progress,
     ...remindersOf(situation),
   ]

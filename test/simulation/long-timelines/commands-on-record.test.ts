@@ -76,7 +76,9 @@ it('stops whose responses are lost in a row are one entry', async () => {
 it('the copy of a restarted, empty member does not reduce a total loss', async () => {
   const hang = processFault({ kind: 'pause', lastsMs: 45_000 });
   const troubles = [RESTART, hang(1, 17), hang(3, 17), command('failover')(36)];
-  const { last } = await play(troubles, { policy: { restart: true, lastCopyWaitMs: 0 } });
+  const { last, messages } = await play(troubles, { policy: { restart: true, lastCopyWaitMs: 0 } });
 
   expect(last).toContain('all sessions were lost');
+  // The quarantine, the loss and the lost quorum are due within seconds of each other.
+  expect(messages.filter(({ kind }) => kind === 'page')).toHaveLength(1);
 });
