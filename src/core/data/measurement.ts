@@ -142,9 +142,15 @@ const reportsOn = (
   return isServing && !isOutnumbered(group, serving) ? promotionsOf(observation, id) : [];
 };
 
-/** While members of the larger side of a split miss their probes, the smaller side can pass for the serving one. */
-const isOutnumbered = ({ nodes }: GroupState, { view }: MemberState): boolean =>
-  Object.values(nodes).some((each) => each.strayingSinceMs !== null && (each.view?.length ?? 0) > (view?.length ?? 0));
+/**
+ * While members of the larger side of a split miss their probes, the smaller side can pass for the serving one. So can
+ * any one of several equal minorities.
+ */
+const isOutnumbered = ({ nodes, seats }: GroupState, { view }: MemberState): boolean => {
+  const size = view?.length ?? 0;
+  const rivalSize = 2 * size < seats.length ? size : size + 1;
+  return Object.values(nodes).some((each) => each.strayingSinceMs !== null && (each.view?.length ?? 0) >= rivalSize);
+};
 
 /**
  * Since when the process has been in the cluster. A tick without a healthy member makes all of them leavers, but one that
