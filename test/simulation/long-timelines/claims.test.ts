@@ -65,7 +65,9 @@ it.each(CLAIMS)('a text that states %s has the field', (_, pattern, isBacked) =>
 it('the lines about users and sessions are made of the fields alone', () => {
   const wrong = messages.filter(({ text, briefing }) => {
     const { users, data, problem } = briefing as Briefing;
-    const lines = [describeUsers(users), data?.state === 'lost' ? describeDataClaim(data) : null];
+    // A list of actions, such as the end of a quarantine, does not repeat the loss that was paged before.
+    const statesLoss = data?.state === 'lost' && !('done' in (briefing as Briefing));
+    const lines = [describeUsers(users), statesLoss ? describeDataClaim(data) : null];
     return problem !== null && lines.some((line) => line !== null && !text.includes(line.slice(0, 200)));
   });
 

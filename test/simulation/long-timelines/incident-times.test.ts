@@ -46,7 +46,8 @@ it.each<[string, Partial<Script>]>([
 
 it.each([{}, { restart: true } as const])('the time of an eviction, with the policy %o', async (policy) => {
   const { history, report } = await told({ ...EVICTION, policy });
-  const [, time] = /(\d\d:\d\d) i-\d [^:]* kill Quorate done/.exec(history)!;
+  // The quarantine takes the member out. Its kill follows when the others have made new backups.
+  const [, time] = /(\d\d:\d\d) i-\d [^:]* quarantine Quorate done/.exec(history)!;
 
   expect(/evicted \d\d:([\d:]+)\W+after/.exec(report)?.[1]).toBe(time);
 });

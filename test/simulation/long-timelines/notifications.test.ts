@@ -10,7 +10,7 @@ import { expectTranscript, kindsOf, sentAt } from '../stories/transcript.ts';
 import { at, type Trouble } from '../world/faults.ts';
 import { DEFAULT_CHECK } from '../world/fleet.ts';
 
-const { hang } = FAULTS;
+const { crash, hang } = FAULTS;
 /** The heartbeat timeout outlasts every story, so that a fault stays as it is until it ends. */
 const TELL = { failover: 'tell', heartbeatMs: 3_600_000 } as const;
 /** Slower ticks keep the stories of half an hour cheap. */
@@ -38,7 +38,9 @@ describe('operators are notified', () => {
   });
 
   it('of a quorum loss that needs an operator with one page, and a reminder every 15 minutes', async () => {
-    const played = await play(34, { ...TELL, policy: SLOW_TICKS }, [hangsFor(1_920)(2), hangsFor(1_920)(3)]);
+    // A quarantine would bring the quorum back, so the wait for it outlasts the story.
+    const policy = { ...SLOW_TICKS, lastCopyWaitMs: 3_600_000 };
+    const played = await play(34, { ...TELL, policy }, [hangsFor(1_920)(2), hangsFor(1_920)(3)]);
     const [pagedS = Infinity] = sentAt(played, 'page');
 
     expect(kindsOf(played)).toEqual(['notice', 'page', 'reminder', 'reminder', 'closing']);
@@ -65,10 +67,18 @@ describe('operators are notified', () => {
   });
 
   it('when Auto Scaling health checks resume although nothing was evicted', async () => {
-    const played = await play(7, { ...TELL, hasElbChecks: true }, [hang(1), hang(2), hang(3)]);
+    const played = await play(7, { ...TELL, hasElbChecks: true }, [crash(1), crash(2), crash(3)]);
 
     expect(actionsOf(played, 'kill', 'unsuspend')).toEqual(['unsuspend blue']);
     await expectTranscript(played, 'health-checks-resume');
+  });
+
+  it('with one page when all members hang, whose last copies Auto Scaling must not replace', async () => {
+    const played = await play(7, { ...TELL, hasElbChecks: true }, [hang(1), hang(2), hang(3)]);
+
+    expect(kindsOf(played)).toEqual(['notice', 'page']);
+    expect(actionsOf(played, 'kill', 'replace', 'terminate', 'unsuspend')).toEqual([]);
+    expect(played.users.lostShare).toBe(0);
   });
 
   it('of the recovery from a network cut only when the members reach each other again', async () => {

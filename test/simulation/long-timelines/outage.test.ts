@@ -95,7 +95,9 @@ describe('the outage clock', () => {
 
   it('keeps running after an eviction when split-brain protection makes the remaining members refuse reads', async () => {
     const unserved = { share: 1, cause: 'refused', names: ['sessions'] } as const;
-    const adapt = probersFind((round, { truth }) => (truth.find('i-3')!.hasJoined ? round : { ...round, unserved }));
+    const adapt = probersFind((round, { truth }) =>
+      truth.isListed(truth.find('i-3')!) ? round : { ...round, unserved },
+    );
     const refusals: Trouble = { at: at(14), what: 'application', seenBy: 'users', lastsMs: Infinity };
     const played = await play(1.5, { ...TELL, bootMs: 105_000, adapt }, [hang(3), refusals]);
 

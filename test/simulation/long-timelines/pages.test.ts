@@ -18,7 +18,7 @@ import {
   putInStandby,
   threadFault,
 } from '../stories/faults.ts';
-import { play } from '../stories/play.ts';
+import { actionsOf, play } from '../stories/play.ts';
 import { expectTranscript, kindsOf, sentAt } from '../stories/transcript.ts';
 import type { Script } from '../world/drive.ts';
 import { at, type Trouble } from '../world/faults.ts';
@@ -70,6 +70,14 @@ const CASES: readonly (readonly [string, string, Partial<Script>, readonly Troub
   ['eviction-does-not-help', 'explain', {}, [...NOTHING_HELPS, hang(3)]],
 ];
 
+/** These cases end in a quarantine that needs a decision, which has a later page of its own. */
+const QUARANTINING: readonly string[] = [
+  'lost-quorum',
+  'lost-quorum-without-target-health',
+  'fault-follows-the-data',
+  'fault-follows-the-data-and-quorum-is-lost',
+];
+
 describe('one page is sent, with a few short lines, one step, and a command that is read-only or accepted', () => {
   it.each(CASES)('%s', async (name, expected, fleet, troubles) => {
     const played = await play(2, { ...TELL, ...fleet }, troubles);
@@ -79,7 +87,14 @@ describe('one page is sent, with a few short lines, one step, and a command that
     const lines = text.split('\n');
 
     await expectTranscript(played, `page-${name}`);
-    expect(sentAt(played, 'page')).toHaveLength(1);
+    const [, ...further] = played.messages.filter((each) => each.kind === 'page');
+    expect(further.map(({ subject }) => subject)).toEqual(
+      QUARANTINING.includes(name) ? [expect.stringContaining('in quarantine')] : [],
+    );
+    for (const { atMs } of further) {
+      expect(atMs).toBeGreaterThan(at(sentAt(played, 'page')[0]! + 30));
+      expect(actionsOf(played, 'kill', 'replace', 'terminate')).toEqual([]);
+    }
     expect(lines.length).toBeLessThanOrEqual(12);
     expect(lines.filter((line) => line.length > 260 || line.endsWith('...'))).toEqual([]);
     expect(text.match(/^You: /gm)).toHaveLength(1);

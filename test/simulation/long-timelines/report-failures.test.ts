@@ -43,14 +43,14 @@ describe('two hangs a minute apart', () => {
 
   beforeAll(async () => {
     const troubles = [FAULTS.hang(2, 30), FAULTS.hang(4, 90)];
-    ({ bytes } = await record({ ...PRODUCTION, nodes: 5, untilMs: T0 + 240_000, troubles }));
+    ({ bytes } = await record({ ...PRODUCTION, nodes: 5, untilMs: T0 + 260_000, troubles }));
     report = await reportFrom(bytes);
   });
 
   it('are two failures, each with its own times and its own replacement', () => {
-    expect(failuresIn(report)).toEqual(['i-2 32 42 43 45 157', 'i-4 90 100 101 103 215']);
+    expect(failuresIn(report)).toEqual(['i-2 32 42 43 46 175', 'i-4 90 100 101 104 232']);
     expect(report.summary.happened).toHaveLength(2);
-    expect(report.summary.figures.at(-1)).toMatchObject({ label: 'Duration', value: '194 s' });
+    expect(report.summary.figures.at(-1)).toMatchObject({ label: 'Duration', value: '211 s' });
   });
 
   it('have all their times in every format', async () => {
@@ -85,7 +85,7 @@ describe('two hangs a minute apart', () => {
 
 it('lists a member twice if it fails again after its restart', async () => {
   const report = await reportOn({ policy: { restart: true }, troubles: [FAULTS.hang(2, 30), FAULTS.hang(2, 90)] });
-  expect(failuresIn(report)).toEqual(['i-2 32 42 43 45 66', 'i-2 91 100 101 103 115']);
+  expect(failuresIn(report)).toEqual(['i-2 32 42 43 46 83', 'i-2 92 102 103 106 133']);
 });
 
 it('groups members that fail together, and does not wait for the old group to drain', async () => {

@@ -125,7 +125,7 @@ describe('a planned restart', () => {
 describe('a kill is on record', () => {
   const killsIn = async (fleet: Partial<Script>, ...troubles: readonly Trouble[]) => {
     const played = await drive(story('', 6, fleet, [FAULTS.hang(2), ...troubles]).script);
-    expect(played.messages.at(-1)?.text).toContain('i-2: kill');
+    expect(played.messages.at(-1)?.text).toMatch(/i-2: (quarantine, )?kill/);
     return mergedEntries(entriesOf(played)).filter(({ action }) => action === 'kill');
   };
 
