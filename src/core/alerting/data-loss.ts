@@ -118,7 +118,10 @@ const lossByDepartures = (tick: DataLossContext, account: DataAccount): Estimate
 const totalLossOf = (tick: DataLossContext): Estimate => {
   if (isOldGroupIntact(tick.state))
     return { extent: 'some', detail: 'those created since the switch; the old group still holds the earlier ones' };
-  return mayRestore(tick) ? LOSS_SINCE_SNAPSHOT : TOTAL_LOSS;
+  if (mayRestore(tick)) return LOSS_SINCE_SNAPSHOT;
+  return tick.state.quarantines === undefined
+    ? TOTAL_LOSS
+    : { ...TOTAL_LOSS, detail: 'only members in quarantine may still hold some' };
 };
 
 const TOTAL_LOSS: Estimate = { extent: 'all', percent: 100, detail: 'no member that held them survived' };
