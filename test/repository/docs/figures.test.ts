@@ -24,7 +24,7 @@ describe('the figures', () => {
   it('are corrected, and a false claim is found', () => {
     expect(withFigures('1 minute<!--=startupGrace--> 9<!--=EXITS_MIN-->')).toMatch(/^5 minutes<.* 3</);
     expect(() => withFigures('1 s<!--@gc8:kill-->')).toThrow('has no kill');
-    expect(falseClaimsIn('<!--@wait:no-loss--><!--@hang:no-loss--><!--@hang:no-action-->')).toHaveLength(2);
+    expect(falseClaimsIn('<!--@wait:no-page--><!--@hang:no-loss--><!--@hang:no-action-->')).toHaveLength(2);
   });
 
   it('quote every story of the manual', () => {
