@@ -29,6 +29,7 @@ it.each<[string, number, { lost: number; doubtful: number }, BackupCount]>([
     lost,
     doubtful,
     of: lost > 0 ? 7 : 0,
+    percent: lost > 0 ? 29 : 0,
   });
 });
 
