@@ -44,11 +44,15 @@ const isBlockedBy = (rule: string, situation: Assessment): boolean =>
     ({ rail }) => rail === rule,
   );
 
+const killing = (outcome: 'done' | 'failed'): Change =>
+  evicting(3, { rungs: [{ rung: 'kill', outcome, startedAtMs: T0, deadlineMs: T0, detail: '', commandId: null }] });
+
 it.each<[string, boolean, Change]>([
   ['nothing else is known', true, all()],
   ['it answers wrongly', false, node(3, { suspicion: { ...SUSPICION, evidence: 'fault' } })],
   ['its instance is stopped', false, thirdInstance({ ec2State: 'stopped' })],
-  ['it has been killed', false, evicting(3)],
+  ['it has been killed', false, killing('done')],
+  ['its kill has failed', true, killing('failed')],
   ['its eviction has not killed it yet', true, evicting(3, { confirmedAtMs: null })],
   ['another member has been killed', true, evicting(2)],
 ])('a silent member that may hold the last copy is rechecked when %s: %s', (_, isDue, change) => {
@@ -73,7 +77,8 @@ it.each<[string, boolean, Change]>([
   ['a peer has restarted', true, peerRestarted],
   ['a peer has restarted, but it answers late', false, all(peerRestarted, node(3, { isResponsive: true }))],
   ['a peer has restarted, and it is no longer listed', true, all(peerRestarted, memory(3, { listedSinceMs: null }))],
-  ['backups were never in sync', false, neverSynced],
+  ['backups were never in sync', false, all(neverSynced, group({ resync: null }))],
+  ['backups were never in sync, and a member has just left', true, neverSynced],
   ['backups were never in sync, and a peer is failing', true, all(neverSynced, node(2, { suspicion: SUSPICION }))],
 ])('a silent member is waited for when %s: %s', (_, isAwaited, change) => {
   const situation = withFacts(all(group({ resync: { sinceMs: T0, safeRounds: 0 } }), change)(hung));
