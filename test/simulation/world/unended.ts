@@ -110,7 +110,8 @@ const followsStall = ({ truth }: Situation, node: Node): boolean => {
   const fromMs = (node.badSinceMs ?? NEVER) - SYMPTOM_GONE_AFTER_MS;
   return truth.groups[truth.active].data.departures.some(
     ({ node: other, atMs, how }) =>
-      how === 'ended' &&
+      // A quarantine makes the peers drop the member before its process ends.
+      how !== 'crashed' &&
       other !== node &&
       atMs > fromMs &&
       stalls.some((fault) => fault.at < atMs && truth.hit(fault, other)),
