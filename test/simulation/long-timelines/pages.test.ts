@@ -88,8 +88,8 @@ describe('one page is sent, with a few short lines, one step, and a command that
 
     await expectTranscript(played, `page-${name}`);
     const [, ...further] = played.messages.filter((each) => each.kind === 'page');
-    expect(further.map(({ subject }) => subject)).toEqual(
-      QUARANTINING.includes(name) ? [expect.stringContaining('in quarantine')] : [],
+    expect(further.map(({ subject }) => subject.includes('in quarantine'))).toEqual(
+      QUARANTINING.includes(name) ? [true] : [],
     );
     for (const { atMs } of further) {
       expect(atMs).toBeGreaterThan(at(sentAt(played, 'page')[0]! + 30));
