@@ -19,8 +19,8 @@ describe('a quarantine', () => {
   const begin = { ...command, kind: 'quarantine', startedBeforeMs: 1_795_000_000_000 } as const;
 
   it.each([
-    ['begin', begin, { StartedBefore: ['1795000000000'] }],
-    ['renew', { ...begin, isRenewal: true }, { StartedBefore: ['1795000000000'] }],
+    ['begin', begin, { StartedBefore: ['1795000000000'], CaptureMs: ['1000'] }],
+    ['renew', { ...begin, isRenewal: true }, { StartedBefore: ['1795000000000'], CaptureMs: ['1000'] }],
     ['release', { ...command, kind: 'release', port: 5703 }, { Port: ['5703'], Reached: ['yes'] }],
   ] as const)('is sent with Mode=%s', async (mode, act, own) => {
     expect(await perform(act)).toMatchObject({ kind: act.kind, outcome: 'done', commandId: 'command-1' });
