@@ -44,7 +44,9 @@ it('a victim that an operator detaches is not terminated, and blocks no other ev
   ]);
   const replaced = played.acts.filter(({ act }) => ['replace', 'terminate'].includes(act.kind));
   expect(replaced).toMatchObject([{ act: { target: { instanceId: 'i-4' } } }]);
-  expect(replaced[0]?.atMs).toBeLessThan(at(130));
+  // The hung member is out after its tolerance. Its replacement waits for new backups.
+  expect(played.acts.findLast(({ act }) => act.kind === 'quarantine')?.atMs).toBeLessThan(at(122));
+  expect(replaced[0]?.atMs).toBeLessThan(at(135));
   expect(played.reports.at(-1)).toMatchObject({ inFlight: null, finishing: [] });
 });
 
