@@ -9,7 +9,7 @@ import { isMemberListConfirmed } from '../diagnosis/membership.ts';
 import { RESTART_MS } from '../diagnosis/process.ts';
 import { promotionsOf } from '../facts/probes.ts';
 import type { Diagnosed } from '../model/actions.ts';
-import { backupCountOf } from '../model/backup-count.ts';
+import { mapBackupCountOf } from '../model/backup-count.ts';
 import { isScaledToZero } from '../model/observation.ts';
 import { type InstanceId, isSame } from '../model/observed/identity.ts';
 import type { Promotions } from '../model/observed/probes.ts';
@@ -173,7 +173,8 @@ const withPromotions = (tick: Tick, known: Measurement | undefined): Measurement
       .filter(({ batches }) => batches.length > 0);
   });
   if (reports.length === 0) return known;
-  const backups = backupCountOf(state, nowMs);
+  // Hazelcast promotes only a backup that it had placed, so the zones that are left afterwards do not matter.
+  const backups = mapBackupCountOf(state, nowMs);
   const partitions = withLostPartitions(known?.partitions, reports, backups);
   // A loss shows a departure even if no member list has.
   const record = known?.open === undefined && partitions !== known?.partitions ? opened(tick, known, []) : known;

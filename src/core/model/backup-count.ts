@@ -18,11 +18,17 @@ export interface BackupCount {
   readonly isAssumed: boolean;
 }
 
-export const backupCountOf = (state: State, nowMs: number): BackupCount => {
+/** The count of the maps themselves, however few zones there are to hold their backups. */
+export const mapBackupCountOf = (state: State, nowMs: number): BackupCount => {
   const known = knownBackupCountOf(state, nowMs);
   return known === null || (known.count > 0 && isOverstated(state, nowMs))
     ? { count: DEFAULT_BACKUPS, isAssumed: true }
-    : { count: Math.min(known.count, backupsAllowedByZones(state)), isAssumed: false };
+    : { count: known.count, isAssumed: false };
+};
+
+export const backupCountOf = (state: State, nowMs: number): BackupCount => {
+  const { count, isAssumed } = mapBackupCountOf(state, nowMs);
+  return { count: Math.min(count, backupsAllowedByZones(state)), isAssumed };
 };
 
 /** Only members with data count. The instances of a lost zone can stay in the group long after their backups have moved. */

@@ -60,6 +60,7 @@ describe('a loss that is not measured is called an estimate', () => {
 it.each<[string, Settings, readonly Trouble[]]>([
   ['one member crashes', {}, [FAULTS.crash(2, 20)]],
   ['two crash beside two backups', { nodes: 5, backupCount: 2 }, twoCrashes],
+  ['two of three zones crash beside two backups', { backupCount: 2, placesByZone: true }, twoCrashes],
   [
     'two stop gracefully at once',
     { nodes: 5, stopsGracefully: true },
