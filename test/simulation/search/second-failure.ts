@@ -79,13 +79,18 @@ export const isSecondFailure = (judged: Judged): boolean => {
   );
 };
 
+/** Without a survivor to drop it, a member's departure is dated by its failure, which comes before the quarantine. */
+const wasQuarantinedAfterWait = (played: Judged['played'], { node, atMs }: Departure): boolean =>
+  (actionsOn(played, node, 'quarantine')[0]?.atMs ?? -Infinity) - atMs >= played.truth.policy.lastCopyWaitMs;
+
 /**
  * Quorate destroyed nothing, and sessions went missing when it quarantined a member that had had its wait, or whose peer
  * failed afterwards. Without Quorate, the requests for those sessions fail instead, or the member returns.
  */
 export const isLoggedOutByQuarantine = (judged: Judged): boolean => {
   const { played, comparison } = judged;
-  const isByQuarantine = (loss: Loss): boolean => loss.some((each) => causeOf(played, each)?.act.kind === 'quarantine');
+  const isByQuarantine = (loss: Loss): boolean =>
+    loss.some((each) => causeOf(played, each)?.act.kind === 'quarantine' || wasQuarantinedAfterWait(played, each));
   const losses = departuresOfLosses(played);
   return (
     comparison!.by === 'sessions' &&
