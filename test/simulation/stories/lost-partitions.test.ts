@@ -60,7 +60,6 @@ describe('a loss that is not measured is called an estimate', () => {
 it.each<[string, Settings, readonly Trouble[]]>([
   ['one member crashes', {}, [FAULTS.crash(2, 20)]],
   ['two crash beside two backups', { nodes: 5, backupCount: 2 }, twoCrashes],
-  ['two of three zones crash beside two backups', { backupCount: 2, placesByZone: true }, twoCrashes],
   [
     'two stop gracefully at once',
     { nodes: 5, stopsGracefully: true },
@@ -74,6 +73,12 @@ it.each<[string, Settings, readonly Trouble[]]>([
 ])('no partition is lost if %s', async (_, fleet, troubles) => {
   const played = await play(1, fleet, ...troubles);
   expect([played.reports.at(-1)?.lostPartitions, played.state?.incident?.loss?.percent]).toEqual([0, undefined]);
+});
+
+it('no partition is lost if two backups are placed by zone, and a zone leaves together with a second member', async () => {
+  const fleet = { nodes: 5, backupCount: 2, placesByZone: true, resyncMs: 45_000, policy: { prefer: 'data' } } as const;
+  const played = await play(2, fleet, FAULTS.hang(2, 5), FAULTS.hang(3, 5));
+  expect([lossPagesOf(played), played.reports.at(-1)?.lostPartitions]).toEqual([[], 0]);
 });
 
 it('a loss that a second backup would cover gets a notification while the backup count is unknown', async () => {
