@@ -74,6 +74,7 @@ const json = (stack) => {
     source: 'quorate',
     time: '<time>',
     incident: '<account>/<region>/<alarm>',
+    alert: '<account>/<region>/<alarm>',
     fleet: null,
     mode: null,
     alarm: '<alarm>',

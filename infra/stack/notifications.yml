@@ -84,6 +84,7 @@ Resources:
                 moment: { DataType: String, StringValue.$: $.detail.moment }
                 severity: { DataType: String, StringValue.$: $.detail.severity }
                 incident: { DataType: String, StringValue.$: $.detail.incident }
+                alert: { DataType: String, StringValue.$: $.detail.page.dedup_key }
             # Retries for five minutes.
             Retry: [{ ErrorEquals: [States.ALL], IntervalSeconds: 5, BackoffRate: 2, MaxAttempts: 6 }]
             End: true
@@ -113,7 +114,7 @@ Resources:
       Description: Events for programs that subscribe to a topic
       EventBusName: !Ref Bus
       # Member condition events are too frequent, and notifications for operators have their own topic.
-      EventPattern: { source: [quorate], detail-type: [{ anything-but: [NodeConditionChanged, Message] }] }
+      EventPattern: { source: [quorate], detail-type: [{ anything-but: [NodeConditionChanged, Message, AlertResolved] }] }
       Targets: [{ Id: events, Arn: !Ref EventsTopic, RoleArn: !GetAtt PeopleRole.Arn }]
   # Failed invocations, and ticks that the scheduler could not deliver. The queue is normally empty.
   DeadLetters:

@@ -67,7 +67,7 @@ const pagerDutyWebhookOf = (name, region, stack) => ({
   address: `https://events.${region === 'eu' ? 'eu.' : ''}pagerduty.com/v2/enqueue`,
   // The pattern omits messages about incidents that Quorate remediates automatically, so that they page nobody.
   pattern: {
-    'detail-type': ['Message'],
+    'detail-type': ['Message', 'AlertResolved'],
     detail: { moment: ['person', 'reminder', 'over', 'test'] },
   },
   input: { InputPath: '$.detail.page' },
@@ -83,7 +83,7 @@ const alertWebhookOf = ({ urlSecret, format }, stack) => ({
   descriptions: ['Names the sender to deploy.webhook', 'Receives messages and alarms', 'What deploy.webhook receives'],
   auth: SENDER,
   address: secret(urlSecret),
-  pattern: { 'detail-type': ['Message'] },
+  pattern: { 'detail-type': format === 'json' ? ['Message', 'AlertResolved'] : ['Message'] },
   input: { InputPath: `$.detail.webhook.${format}` },
   alarms: alarmPosts[format](stack),
 });

@@ -11,6 +11,8 @@ interface NotificationFields {
   readonly moment: string;
   readonly severity: 'info' | 'warning' | 'critical';
   readonly incident: string;
+  /** The key by which a receiver tells a new alert from a repeated one. */
+  readonly alert: string;
   readonly subject: string;
   readonly text: string;
 }
@@ -21,15 +23,15 @@ interface NotificationFields {
  */
 export const postsOf = (fields: NotificationFields, deployment: object | null, link?: string) => {
   const { atMs, ...message } = fields;
-  const { moment, severity, incident, subject, text } = message;
+  const { moment, severity, alert, subject, text } = message;
   const payload = { summary: subject, source: 'quorate', severity, custom_details: { text } };
   const links = link === undefined ? {} : { links: [{ href: link, text: 'Runbook' }] };
   return {
     chat: { text: `*${escapeForSlack(subject)}*\n${escapeForSlack(text)}` },
     page:
       moment === 'over'
-        ? { event_action: 'resolve' as const, dedup_key: incident }
-        : { event_action: 'trigger' as const, dedup_key: incident, payload, ...links },
+        ? { event_action: 'resolve' as const, dedup_key: alert }
+        : { event_action: 'trigger' as const, dedup_key: alert, payload, ...links },
     webhook: {
       json: { source: 'quorate', time: new Date(atMs).toISOString(), ...message, alarm: null, deployment },
       teams: teamsCardOf(fields, link),

@@ -194,6 +194,7 @@ export const EVENT_SCHEMAS = {
       'critical: a person is needed; warning: Quorate deals with it; info: it can wait',
     ),
     incident: described(v.string(), 'the same in all messages about one incident'),
+    alert: v.optional(described(v.string(), 'new with each page, and the same in the messages that follow it')),
     subject: described(v.string(), 'one short line'),
     text: described(v.string(), 'lines for people, with line feeds between them'),
     chat: described(v.object({ text: v.string() }), 'the same, as Slack and other chats take it'),
@@ -207,6 +208,14 @@ export const EVENT_SCHEMAS = {
     briefing: v.optional(
       described(v.looseObject({}), 'the fields of which the text is made, as in quorate status --json'),
     ),
+  }),
+  AlertResolved: v.object({
+    ...commonFields,
+    moment: v.picklist(['over']),
+    incident: v.string(),
+    alert: described(v.string(), 'an earlier alert of the incident than the one in its closing Message'),
+    page: described(v.looseObject({}), 'as PagerDuty takes it (Events API v2)'),
+    webhook: described(v.object({ json: v.looseObject({}) }), 'as deploy.webhook gets it'),
   }),
   MemoryRunsOut: v.object({
     ...commonFields,

@@ -175,16 +175,29 @@ export const messageEvents = (report: TickReport, sender: Sender): readonly Quor
   const { fleet, message } = report;
   if (message === undefined) return [];
   const written = writeMessage(report, message, sender.flags, sender.runbookUrl);
+  const incident = `${fleet}-${message.sinceMs}`;
+  const pages = message.moment === 'advice' ? 0 : (message.state.told?.pages ?? 0);
   const told = {
     ...commonFieldsOf(report),
     moment: message.moment,
     severity: SEVERITIES[message.moment],
-    incident: `${fleet}-${message.sinceMs}`,
+    incident,
+    alert: alertOf(incident, pages),
     ...signed(written, sender),
   };
   const posts = postsOf(told, sender.target, written.link);
-  return [{ name: 'Message', detail: { ...told, ...posts, briefing: { ...written.briefing } } }];
+  // A request to PagerDuty resolves one key, and EventBridge makes one request for each event.
+  const resolved = Array.from({ length: message.moment === 'over' ? pages : 0 }, (_, earlier): QuorateEvent => {
+    const alert = alertOf(incident, earlier);
+    const { page, webhook } = postsOf({ ...told, alert }, sender.target);
+    const detail = { ...commonFieldsOf(report), incident, alert, page, webhook: { json: webhook.json } };
+    return { name: 'AlertResolved', detail: { ...detail, moment: 'over' } };
+  });
+  return [{ name: 'Message', detail: { ...told, ...posts, briefing: { ...written.briefing } } }, ...resolved];
 };
+
+/** PagerDuty appends a trigger with an open key to that alert's log, and rings nobody. So each page has a new key. */
+const alertOf = (incident: string, pages: number): string => (pages === 0 ? incident : `${incident}-${pages}`);
 
 export type CommonEventFields = Pick<TickReport, 'fleet' | 'atMs' | 'mode'>;
 
@@ -204,7 +217,7 @@ const noticeOf = (
 ): QuorateEvent => {
   const incident = `${every.fleet}-${kind.moment}-${every.atMs}`;
   const { subject, text } = signed(written, sender);
-  const told = { ...every, ...kind, incident, subject, text };
+  const told = { ...every, ...kind, incident, alert: incident, subject, text };
   return { name: 'Message', detail: { ...told, ...postsOf(told, sender.target) } };
 };
 

@@ -139,6 +139,7 @@ const send = (situation: Situation, moment: Message['moment'], problems: readonl
     sinceMs: told.atMs === null ? (state.incident?.sinceMs ?? told.sinceMs) : told.sinceMs,
     atMs: nowMs,
     ...(moment !== 'begun' && { pagedAtMs: nowMs }),
+    ...(moment === 'person' && { pages: (told.pages ?? 0) + 1 }),
     topics: added(told.topics, moment === 'person' ? ['paged', ...keys] : keys),
     victims: added(
       told.victims,

@@ -63,8 +63,12 @@ fleets:
   };
   const put = async (events: readonly QuorateEvent[]) =>
     await received(events.length, async () => {
-      const entry = { EventBusName: PREFIX, Source: 'quorate', DetailType: 'Message' };
-      const Entries = events.map(({ detail }) => ({ ...entry, Detail: JSON.stringify(detail) }));
+      const entry = { EventBusName: PREFIX, Source: 'quorate' };
+      const Entries = events.map(({ name, detail }) => ({
+        ...entry,
+        DetailType: name,
+        Detail: JSON.stringify(detail),
+      }));
       await stack.aws.events.send(new PutEventsCommand({ Entries }));
     });
   const setAlarm = async (name: string, state: 'ALARM' | 'OK') =>
@@ -93,17 +97,19 @@ describe.skipIf(skipWithoutMoto)('a JSON webhook', { timeout: 180_000 }, () => {
     expect(await notifyChecks()).toMatchObject({ subscribers: 'ok' });
   });
 
-  it('gets every message of an incident under one key', async () => {
+  it('gets every message of an incident under one key, and the end of each alert', async () => {
     const events = (await shadowReports()).flatMap((each) => messageEvents(each, SENDER));
     const bodies = v.parse(v.array(v.record(v.string(), v.unknown())), await put(events));
+    const incident = String(bodies[0]?.['incident']);
 
-    expect(bodies.map(({ moment, severity }) => [moment, severity])).toEqual([
-      ['begun', 'warning'],
-      ['begun', 'warning'],
-      ['person', 'critical'],
-      ['over', 'info'],
+    expect(bodies.map(({ moment, severity, alert }) => [moment, severity, alert])).toEqual([
+      ['begun', 'warning', incident],
+      ['begun', 'warning', incident],
+      ['person', 'critical', `${incident}-1`],
+      ['over', 'info', `${incident}-1`],
+      ['over', 'info', incident],
     ]);
-    expect(new Set(bodies.map(({ incident }) => incident)).size).toBe(1);
+    expect(new Set(bodies.map((each) => each['incident'])).size).toBe(1);
   });
 
   it('gets quotation marks and line breaks in a name as text', async () => {
@@ -193,7 +199,9 @@ describe.skipIf(skipWithoutMoto)('a Teams webhook', { timeout: 180_000 }, () => 
 
   it('gets a card with the subject and every line of a message, and a link to the runbook', async () => {
     const sender = { ...SENDER, runbookUrl: 'https://wiki.example.com/runbook' };
-    const events = (await shadowReports()).flatMap((each) => messageEvents(each, sender));
+    const events = (await shadowReports())
+      .flatMap((each) => messageEvents(each, sender))
+      .filter(({ name }) => name === 'Message');
     const cards = (await put(events)).map(shownOf);
 
     expect(cards.map(({ lines }) => lines.join('\n'))).toEqual(

@@ -5,6 +5,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createSqsQueue } from '../../../lab/aws/eventbridge/event-targets.ts';
 import { records } from '../../../lab/aws/gateway/parameters.ts';
 import { messageEvents, testEvent } from '../../../src/aws/telemetry/report-events.ts';
+import { command, FAULTS } from '../../simulation/stories/faults.ts';
+import { play } from '../../simulation/stories/play.ts';
 import { shadowReports } from '../../simulation/stories/shadow.ts';
 import { deployFleets } from '../../support/region/deployed-fleets.ts';
 import { type Bench, clientsOf, skipWithoutMoto, until } from '../../support/region/region-fixture.ts';
@@ -59,13 +61,43 @@ describe.skipIf(skipWithoutMoto)('operators', () => {
     ]);
     expect(bench.mails[0]?.text.split('\n')[0]).toMatch(/^Users: /);
     expect(bench.mails[0]?.text).toMatch(/\nDeployment: account 123456789012, region eu-central-1, stage test$/);
-    // Slack receives all four notifications. PagerDuty receives only the page and its resolution.
+    // Slack receives all four notifications. PagerDuty receives only the page and the resolution of both keys.
     const hosts = bench.posted.map(({ url }) => new URL(url).hostname);
     expect(hosts.filter((host) => host === 'hooks.slack.com')).toHaveLength(4);
-    expect(hosts.filter((host) => host === 'events.pagerduty.com')).toHaveLength(2);
+    expect(hosts.filter((host) => host === 'events.pagerduty.com')).toHaveLength(3);
     expect(JSON.parse(bench.posted[0]?.body ?? '')).toEqual({
       text: expect.stringMatching(/^\*api: requests are failing: i-3/),
     });
+  });
+
+  it('are rung by PagerDuty for each page of an incident, and are left with no open alert', async () => {
+    const fleet = { failover: 'tell', bootMs: 30_000, resyncMs: 3_000, policy: { fleetKillsMax: 0 } } as const;
+    const { reports } = await play(5, fleet, [
+      FAULTS.stall(2, 0),
+      FAULTS.crash(2, 40),
+      FAULTS.crash(3, 41),
+      command('failover')(90),
+    ]);
+    const events = reports.flatMap((each) => messageEvents(each, SENDER));
+    const [before, mails] = [bench.posted.length, bench.mails.length];
+    for (const { name, detail } of events) {
+      const entry = { EventBusName: 'quorate-test', Source: 'quorate', DetailType: name };
+      await aws.events.send(new PutEventsCommand({ Entries: [{ ...entry, Detail: JSON.stringify(detail) }] }));
+    }
+    const messages = reports.flatMap(({ message }) => message ?? []);
+    await until(async () => await Promise.resolve(bench.mails.length === mails + messages.length));
+
+    // PagerDuty's "Event Management": a trigger whose key is open is only appended to that alert's log.
+    const open = new Set<string>();
+    const rung: string[] = [];
+    for (const { body } of bench.posted.slice(before).filter(({ url }) => url.includes('pagerduty'))) {
+      const { event_action: action, dedup_key: key, payload } = JSON.parse(body);
+      if (action === 'trigger' && !open.has(key)) rung.push(payload.summary);
+      if (action === 'trigger') open.add(key);
+      else open.delete(key);
+    }
+    expect(rung).toEqual([expect.stringContaining('blocked'), expect.stringContaining('quorum lost')]);
+    expect([rung.length, [...open]]).toEqual([messages.filter(({ moment }) => moment === 'person').length, []]);
   });
 
   it("are paged by a test message in PagerDuty's event format", async () => {
@@ -143,7 +175,12 @@ describe.skipIf(skipWithoutMoto)('operators', () => {
     const attributes = (await readPages()).map(({ MessageAttributes }) =>
       Object.fromEntries(Object.entries(MessageAttributes).map(([name, { Value }]) => [name, Value])),
     );
-    const common = { fleet: 'api', mode: 'shadow', incident: messages[0]?.incident };
+    const common = {
+      fleet: 'api',
+      mode: 'shadow',
+      incident: messages[0]?.incident,
+      alert: `${messages[0]?.incident}-1`,
+    };
     expect(attributes).toEqual([
       { ...common, moment: 'person', severity: 'critical' },
       { ...common, moment: 'over', severity: 'info' },

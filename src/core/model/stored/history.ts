@@ -8,7 +8,7 @@ import { InstanceId } from '../observed/identity.ts';
 import { StoredPolicy } from '../stored-policy.ts';
 import { Degrading, LostHandshakes } from './degraded.ts';
 import { WatchedRefresh } from './departures.ts';
-import { type DataOf, OptionalTrue } from './fields.ts';
+import { type DataOf, Integer, OptionalTrue } from './fields.ts';
 import { ProcessEnd } from './host-record.ts';
 import { Measurement } from './measurement.ts';
 
@@ -443,6 +443,8 @@ export const NotificationState = v.looseObject({
   /** When the last page was due, and when the last outage of the incident began. Each outage pages once. */
   pagedAtMs: v.exactOptional(Ms),
   outageSinceMs: v.exactOptional(Ms),
+  /** How many pages were sent, without their repetitions. Each is an alert of its own for the receiver. */
+  pages: v.exactOptional(Integer),
   /** The topics of the notifications sent. */
   topics: v.array(v.string()),
   /** Members that were evicted or, in shadow mode, would have been. */
