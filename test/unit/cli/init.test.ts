@@ -17,10 +17,10 @@ import { LISTENER } from '../../support/package/fleets.ts';
 const newFolder = (): string => mkdtempSync(join(inject('scratch'), 'init-'));
 
 /** Runs `init` with a user who gives `answers` by question topic, and otherwise presses Enter. */
-const init = async (folder: string, answers: Readonly<Record<string, string>> = {}) => {
+const init = async (folder: string, answers: Readonly<Record<string, string>> = {}, flags: string[] = []) => {
   const [out, error, asked]: [string[], string[], string[]] = [[], [], []];
   const exit = await run(
-    ['init', folder, '--no-aws'],
+    ['init', folder, '--no-aws', ...flags],
     {
       out: (line) => void out.push(line),
       error: (line) => void error.push(line),
@@ -154,7 +154,7 @@ describe('quorate init', () => {
     expect(error).toContain('name a folder, as in ../our-quorate');
   });
 
-  it('changes no existing file', async () => {
+  it('adds a fleet to a fleets file, and changes nothing else', async () => {
     const folder = newFolder();
     writeFileSync(join(folder, 'package.json'), '{}');
     writeFileSync(join(folder, '.gitignore'), 'dist/\n.quorate/');
@@ -163,13 +163,36 @@ describe('quorate init', () => {
 
     const { exit, asked, error } = await init(folder, STANDBY);
 
-    expect([exit, asked]).toEqual([2, []]);
-    expect(error).toContain('fleets.yml is there already, and is left as it is');
-    expect(readFileSync(join(folder, 'fleets.yml'), 'utf8')).toBe(fleets);
+    expect([exit, asked.filter((question) => /region|subnets|security group|Email/.test(question))]).toEqual([0, []]);
+    expect(error).toContain('fleets.yml, which has api.');
+    expect(readFileSync(join(folder, 'fleets.yml'), 'utf8').slice(0, fleets.length)).toBe(fleets);
+    expect(readFleetsFile(join(folder, 'fleets.yml'))).toMatchObject([
+      { name: 'api' },
+      { name: 'shop', group: 'shop-blue', standby: { group: 'shop-green' }, policy: { mode: 'shadow' } },
+    ]);
     expect(readFileSync(join(folder, 'package.json'), 'utf8')).toBe('{}');
     expect(readFileSync(join(folder, '.gitignore'), 'utf8')).toBe(
       'dist/\n.quorate/\nnode_modules/\n.quorate-recordings/\n',
     );
+  });
+
+  it.each<[Record<string, string>, string[], string]>([
+    [{}, [], 'api-servers belongs to fleet api already'],
+    [{ 'Auto Scaling group': 'web', 'short name': 'api' }, [], 'has fleet api already'],
+    [{ 'Auto Scaling group': 'web', 'IPv4 blocks': 'ten' }, [], 'nothing was written'],
+    [{}, ['--yes'], 'pass --group to add a fleet'],
+    [{}, ['--stage', 'test'], 'leave out --stage'],
+    [{}, ['--staging'], 'leave out --staging'],
+    [{}, ['--region', 'us-east-1'], 'leave out --region'],
+  ])('adds no fleet for %j %j', async (answers, flags, problem) => {
+    const folder = newFolder();
+    await init(folder);
+    const fleets = readFileSync(join(folder, 'fleets.yml'), 'utf8');
+
+    const { exit, error } = await init(folder, answers, flags);
+
+    expect([exit === 0, error.replaceAll(/\s+/g, ' ')]).toEqual([false, expect.stringContaining(problem)]);
+    expect(readFileSync(join(folder, 'fleets.yml'), 'utf8')).toBe(fleets);
   });
 });
 

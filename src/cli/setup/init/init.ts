@@ -6,6 +6,7 @@ import { readingOf } from '../../../aws/sdk/call.ts';
 import { type AwsClients, createClients } from '../../../aws/sdk/clients.ts';
 import { findCredentialsProblem } from '../../../aws/sdk/connections.ts';
 import { forManualRetry } from '../../../aws/sdk/failure.ts';
+import type { Fleet } from '../../../config/fleet.ts';
 import { readFleetsFile } from '../../../config/read-fleets.ts';
 import { ConfigInvalid, QuorateError } from '../../../controller/errors.ts';
 import { DEFAULT_POLICY } from '../../../core/policy.ts';
@@ -18,6 +19,7 @@ import { WrongUsage } from '../../shared/options.ts';
 import { withProgress } from '../../shared/progress.ts';
 import { EXIT, type Exit, type Session } from '../../shared/terminal.ts';
 import { check } from '../check.ts';
+import { deploymentNotes, openExisting, withAddedFleet } from './added-fleet.ts';
 import { type Account, readAccount, readGroupResources } from './aws-groups.ts';
 import { readBoundaries } from './boundary.ts';
 import { createDialogue, type Dialogue } from './dialogue.ts';
@@ -32,28 +34,33 @@ import { NOTHING_TAGGED, offerTags, otherRoutes, resourcesOf, type Tagging } fro
 import { ruleLines, securityGroupLines } from './terraform.ts';
 import { noteUnread, requireAnswers } from './unread.ts';
 
-/** @throws WrongUsage if a fleets file already exists, or if the folder is Quorate's own */
-export const init = async (folder: string, options: InitOptions, terminal: Session): Promise<Exit> => {
+/** @throws WrongUsage if the folder is Quorate's own */
+export const init = async (folder: string, given: InitOptions, terminal: Session): Promise<Exit> => {
   if (resolve(folder) === HOME) {
     throw new WrongUsage('this is where Quorate itself is: name a folder, as in ../our-quorate');
   }
   const file = join(folder, 'fleets.yml');
-  if (existsSync(file)) throw new WrongUsage(`${file} is there already, and is left as it is`);
   // Users may pass a fleets file here by mistake, because other commands take a file while `init` takes a folder.
   if (/\.ya?ml$/.test(folder))
     throw new WrongUsage(`${folder} looks like a file: name the folder that is to hold fleets.yml`);
   if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() === false)
     throw new WrongUsage(`${folder} is a file: name the folder that is to hold fleets.yml`);
+  const { isInteractive } = createDialogue(given, terminal);
+  const existing = existsSync(file) ? await openExisting(file, given, isInteractive) : null;
+  const options = existing?.options ?? given;
   const dialogue = createDialogue(options, terminal);
+  if (existing !== null)
+    terminal.error(`Adding a fleet to ${file}, which has ${existing.fleets.map(({ name }) => name).join(', ')}.`);
   if (options.fleets !== undefined && resolve(options.fleets) !== resolve(file))
     dialogue.notes.push(`--fleets is ignored: init writes ${file}, which you can rename`);
   const clients = options.aws ? createClients() : null;
   try {
-    const found = await discover(dialogue, clients);
+    const found = await discover(dialogue, clients, existing?.fleets ?? []);
     const answers = await askRest(dialogue, found);
     const example = readFileSync(join(HOME, 'fleets.example.yml'), 'utf8');
     mkdirSync(folder, { recursive: true });
-    writeFileSync(file, firstFleet(example, answers, options.terraform !== true));
+    const own = firstFleet(example, answers, options.terraform !== true);
+    writeFileSync(file, existing === null ? own : withAddedFleet(file, own));
     const { written } = dialogue;
     written.push(...new Set([file, ...writeRepository(folder, dialogue.notes)]));
     // `check` prints a summary of the new file, so that the user sees the security group rules that `deploy` will add
@@ -62,11 +69,13 @@ export const init = async (folder: string, options: InitOptions, terminal: Sessi
     const hasSeenSummary = dialogue.isInteractive && found.around !== null;
     if (isChecked && check(file, terminal, hasSeenSummary) !== EXIT.fine) {
       terminal.error(
-        `No tag was set. Delete ${file} and run init again; or correct the file, and doctor prints the commands for the tags.`,
+        `No tag was set. ${existing === null ? `Delete ${file} and run init again; or correct the file` : `Correct ${file}`}, and doctor prints the commands for the tags.`,
       );
       return EXIT.unhealthy;
     }
-    if (found.around !== null) dialogue.notes.push(startupGraceNote(found.around.group), ...sizeNotes(answers.size));
+    if (found.around !== null)
+      dialogue.notes.push(startupGraceNote(found.around.group), ...sizeNotes(answers.size, existing === null));
+    if (existing !== null) dialogue.notes.push(...deploymentNotes(existing, answers));
     const tagging = await tag(answers, found, dialogue);
     const todo = options.terraform === true ? [securityGroupTerraform(file, answers)] : [];
     return printOutcome({ written, tagging, todo, next: nextSteps(folder, options) }, dialogue);
@@ -94,11 +103,15 @@ const isValid = (file: string): boolean => {
   }
 };
 
-const discover = async (dialogue: Dialogue, clients: AwsClients | null): Promise<Discovered> => {
+const discover = async (
+  dialogue: Dialogue,
+  clients: AwsClients | null,
+  others: readonly Fleet[],
+): Promise<Discovered> => {
   const { options, terminal, notes } = dialogue;
   const account = clients === null ? null : await tryReadAccount(clients, dialogue);
   if (account !== null) await warnOfQuota(account.clients, dialogue);
-  const group = await askGroup(dialogue, account);
+  const group = await askGroup(dialogue, account, others);
   const around =
     account === null
       ? null
@@ -117,7 +130,7 @@ const discover = async (dialogue: Dialogue, clients: AwsClients | null): Promise
       throw new QuorateError('nothing was written: not confirmed');
     }
   }
-  return { account, group, around, boundaries: around === null ? [] : await readBoundaries(around, dialogue) };
+  return { account, group, around, others, boundaries: around === null ? [] : await readBoundaries(around, dialogue) };
 };
 
 const tryReadAccount = async (clients: AwsClients, { isInteractive, terminal }: Dialogue): Promise<Account | null> => {

@@ -1,6 +1,6 @@
 /** The questions of a first `quorate init`. Each proposes what AWS or the host reported. */
 import { FLEET_TAG } from '../../../aws/inventory/group.ts';
-import { BY_TAG } from '../../../config/fleet.ts';
+import { BY_TAG, type Fleet } from '../../../config/fleet.ts';
 import { WrongUsage } from '../../shared/options.ts';
 import { type Account, type GroupResources, groupAdmitting } from './aws-groups.ts';
 import { askBoundary, type Boundary } from './boundary.ts';
@@ -70,9 +70,16 @@ interface DeployAnswers {
 export const NEW = 'new';
 
 /** @throws WrongUsage if a guess could make Quorate touch the wrong group */
-export const askGroup = async (dialogue: Dialogue, account: Account | null): Promise<string> => {
+export const askGroup = async (
+  dialogue: Dialogue,
+  account: Account | null,
+  others: readonly Fleet[],
+): Promise<string> => {
   const { ask, options, terminal, isInteractive } = dialogue;
+  const ownerOf = (name: string): Fleet | undefined =>
+    others.find(({ group, standby }) => name === group || name === standby?.group);
   const groups = (account?.groups ?? [])
+    .filter(({ name }) => ownerOf(name) === undefined)
     .map(({ name, instances }) => ({ name, size: instances.length }))
     .toSorted((a, b) => b.size - a.size);
   const listed = groups.map(({ name, size }) => `${name} (${size})`).join(', ') || 'none';
@@ -87,13 +94,18 @@ export const askGroup = async (dialogue: Dialogue, account: Account | null): Pro
   // With `--staging` and several groups to choose from, none is proposed. The usual proposal is the largest group,
   // which is more likely production than staging.
   const proposal = isAmbiguous && options.staging === true ? '' : (groups[0]?.name ?? 'api-servers');
-  return await ask(options.group, 'The Auto Scaling group of the cluster', proposal);
+  const group = await ask(options.group, 'The Auto Scaling group of the cluster', proposal);
+  const owner = ownerOf(group);
+  if (owner !== undefined) throw new WrongUsage(`${group} belongs to fleet ${owner.name} already: name another group`);
+  return group;
 };
 
 export interface Discovered {
   readonly account: Account | null;
   readonly group: string;
   readonly around: GroupResources | null;
+  /** The fleets that the file has already. */
+  readonly others: readonly Fleet[];
   readonly boundaries: readonly Boundary[];
 }
 
@@ -171,12 +183,16 @@ const canRestart = (
  * `quorate:fleet`, which determines the instances that Quorate may terminate.
  * @throws WrongUsage
  */
-const askName = async ({ ask, options }: Dialogue, { account, group }: Discovered): Promise<string> => {
+const askName = async ({ ask, options }: Dialogue, { account, group, others }: Discovered): Promise<string> => {
   const names = new Map((account?.groups ?? []).map(({ name, tag }) => [name, tag ?? undefined]));
   const own = names.get(group);
-  const fallback = options.staging === true ? 'api-staging' : 'api';
+  const isInFile = (name: string): boolean => others.some((each) => each.name === name);
+  const first = options.staging === true ? 'api-staging' : 'api';
+  const fallback = isInFile(first) ? `api-${others.length + 1}` : first;
   const isFree = account !== null && (own !== undefined || ![...names.values()].includes(fallback));
   const name = await ask(options.fleet, 'A short name for it', own ?? fallback, labelIf(isFree, 'fleet name'));
+  if (isInFile(name))
+    throw new WrongUsage(`the fleets file has fleet ${name} already: choose another name with --fleet`);
   if (own !== undefined && own !== name) {
     throw new WrongUsage(`${group} has the tag ${FLEET_TAG}=${own}: use that name, or remove it`);
   }

@@ -17,13 +17,14 @@ export const memoryFields = (members: number): readonly Field[] =>
   ]);
 
 /** The rate limit is only proposed, because raising it permits more kills. */
-export const sizeNotes = (members: number): readonly string[] => {
+export const sizeNotes = (members: number, hasSetMemory: boolean): readonly string[] => {
   const oversize = describeOversize(members);
   const memory = memoryToRaise(members, DEFAULT_MEMORY);
   const limit = proposedRateLimit(members, DEFAULT_POLICY);
   return [
     oversize && `${oversize}: remediation may be late, and a switchover is refused`,
-    memory.length > 0 &&
+    hasSetMemory &&
+      memory.length > 0 &&
       `${members} instances need ${describeMemory(memory)}; the file has that, and it raises the cost`,
     limit !== null &&
       `Quorate kills members in at most ${DEFAULT_POLICY.fleetKillsMax} incidents an hour, and then only pages. For ${members} instances, consider adding under policy:  fleetKillsMax: ${limit}`,
