@@ -1,5 +1,5 @@
 /**
- * The command `serverless deployed`, which only reads: it saves the deployed stack's template and tags for `quorate deploy --dry-run`.
+ * The command `serverless deployed`, which only reads: it saves the deployed stack's template and tags for `quorate deploy`.
  * It is a plugin because the Serverless Framework has the CloudFormation client, and resolves the stack's name and region.
  */
 /** @import { Serverless } from './types.d.ts' */

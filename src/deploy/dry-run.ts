@@ -37,7 +37,7 @@ export const compareWithDeployed = async (
   );
   if (!deployedTemplate.success)
     throw new QuorateError(
-      'the deployed template is not JSON, so another tool made the stack: preview the change with that tool',
+      'the deployed template is not JSON, so another tool made the stack: preview and deploy the change with that tool',
     );
   const before = { resources: deployedTemplate.output.Resources, tags: deployed?.tags ?? {} };
   const after = { resources: v.parse(StackTemplate, await read(TEMPLATE)).Resources, tags };

@@ -90,6 +90,10 @@ const modesOf = (resources: ComparedResources): StackVersion['tags'] =>
     }),
   );
 
+/** The fleets that the deployed stack has, and the new one lacks. */
+export const removedFleetsOf = ({ modes }: StackChanges): readonly string[] =>
+  modes.flatMap(({ name, to }) => (to === null ? (/^(.+)\.mode$/.exec(name)?.[1] ?? []) : []));
+
 const fleetChanges = (before: ComparedResources, after: ComparedResources): StackChanges['settings'] => {
   const staying = Object.entries(after).flatMap(([id, { Metadata }]) =>
     Metadata['settings'] === undefined || before[id] === undefined ? [] : [[before[id].Metadata, Metadata] as const],

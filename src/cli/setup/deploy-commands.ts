@@ -66,6 +66,7 @@ export const addDeployCommands = (program: Command, run: Run): void => {
   withPackageOptions(program.command('deploy'))
     .description('deploy Quorate, or apply changes of the fleets file')
     .option('--dry-run', 'show which modes, permissions and resources would change; change nothing')
+    .option('--remove <fleet...>', 'confirm that the stack loses these fleets, which the fleets file no longer has')
     .action(actionFor('deploy', 'nothing was deployed'));
   withPackageOptions(program.command('remove'))
     .description('delete the stack, but keep its state and recordings')

@@ -19,6 +19,7 @@ import { type FrameworkOptions, runFramework } from '../../deploy/framework.ts';
 import { packageService, policyPartsIn } from '../../deploy/package.ts';
 import { PLAIN_FOLDER } from '../../deploy/plain-template.ts';
 import { awaitRollback, ROLLBACK_NOTICE, startsRollback } from '../../deploy/rollback.ts';
+import { removedFleetsOf } from '../../deploy/stack-changes.ts';
 import { type WatchedFleets, watchedFleets } from '../../deploy/watched-fleets.ts';
 import { type FleetStatus, statusOf } from '../../views/status.ts';
 import { examineFleets } from '../inspect/doctor.ts';
@@ -33,13 +34,18 @@ import { printRefusal } from '../shared/refusal.ts';
 import { targetSuffix } from '../shared/target.ts';
 import { EXIT, type Exit, paint, type Session } from '../shared/terminal.ts';
 import { dryRunLines } from './dry-run-lines.ts';
-import { leftovers, reasonToWait } from './removal.ts';
+import { leftovers, objectionToRemoval, reasonToWait } from './removal.ts';
 
 interface PackageOptions extends GlobalOptions {
   readonly out: string;
   readonly param: readonly string[];
   readonly verbose?: boolean;
   readonly dryRun?: boolean;
+}
+
+interface DeployOptions extends PackageOptions {
+  /** The fleets that may be removed without a confirmation. */
+  readonly remove?: readonly string[];
 }
 
 export interface RemoveOptions extends PackageOptions {
@@ -140,7 +146,7 @@ const deployStack = async (options: PackageOptions, terminal: Session): Promise<
   }
 };
 
-export const deploy = async (options: PackageOptions, terminal: Session): Promise<Exit> => {
+export const deploy = async (options: DeployOptions, terminal: Session): Promise<Exit> => {
   const clients = createTableClients();
   // Credentials are checked first, so that a user who forgot to sign in does not wait for packaging.
   const awsProblem = await findCredentialsProblem(clients);
@@ -151,12 +157,14 @@ export const deploy = async (options: PackageOptions, terminal: Session): Promis
   const watched = await buildPackage(options, terminal);
   const fleets = fleetsOf(watched);
   const { stage } = options;
+  const comparing = compareWithDeployed(argumentsOf(options), await signedOptions(options, terminal));
+  const changes = await withProgress('CloudFormation', comparing, terminal);
   if (options.dryRun === true) {
-    const comparing = compareWithDeployed(argumentsOf(options), await signedOptions(options, terminal));
-    const changes = await withProgress('CloudFormation', comparing, terminal);
     printProse({ ok: true, dryRun: true, stage, fleets, ...changes }, terminal, (shown) => dryRunLines(shown, stage));
     return EXIT.fine;
   }
+  const objection = await objectionToRemoval(removedFleetsOf(changes), options, terminal);
+  if (objection !== null) return printRefusal(refusal('refused', `nothing was deployed: ${objection}`), terminal, '');
   const output = await deployStack(options, terminal);
   const readStackInfo = async (): Promise<string> =>
     await runFramework(['info', '--verbose', ...argumentsOf(options)], await signedOptions(options, terminal));

@@ -1,19 +1,39 @@
 /** Formats `deploy --dry-run`. Modes and permissions come first, because they determine what Quorate may destroy. */
 import type { DryRun } from '../../deploy/dry-run.ts';
-import type { SettingChange } from '../../deploy/stack-changes.ts';
+import { removedFleetsOf, type SettingChange } from '../../deploy/stack-changes.ts';
 
 const SIGNS = { add: '+', modify: '~', remove: '-' } as const;
+
+const PARTICIPLES = { add: 'added', modify: 'modified', remove: 'removed' } as const;
 
 const section = (title: string, lines: readonly string[]): readonly string[] =>
   lines.length === 0 ? [`${title}: no change`] : [`${title}:`, ...lines.map((line) => `  ${line}`)];
 
 const settingLine = ({ name, from, to }: SettingChange): string => `${name}: ${from ?? '(none)'} -> ${to ?? '(none)'}`;
 
-export const dryRunLines = (
-  { isNew, modes, settings, permissions, resources, tags }: DryRun,
-  stage: string,
-): readonly string[] => [
-  `dry run  deploy would ${isNew ? 'create' : 'update'} the stack quorate-${stage}; nothing was changed`,
+/** Such as "3 added, 1 removed". */
+const tally = (changes: readonly { readonly action: keyof typeof SIGNS }[]): string =>
+  [...Map.groupBy(changes, ({ action }) => action)]
+    .map(([action, all]) => `${all.length} ${PARTICIPLES[action]}`)
+    .join(', ') || 'no change';
+
+export const dryRunLines = (changes: DryRun, stage: string): readonly string[] => {
+  const { isNew, modes, permissions, resources } = changes;
+  const removed = removedFleetsOf(changes);
+  return [
+    `dry run  deploy would ${isNew ? 'create' : 'update'} the stack quorate-${stage}; nothing was changed`,
+    ...(removed.length === 0
+      ? []
+      : [`warning  it would stop watching ${removed.join(', ')}, and ask for a confirmation`]),
+    `summary  modes: ${modes.map(settingLine).join(', ') || 'no change'}`,
+    `         permissions: ${tally(permissions)}`,
+    `         resources: ${tally(resources)}`,
+    '',
+    ...detailLines(changes),
+  ];
+};
+
+const detailLines = ({ modes, settings, permissions, resources, tags }: DryRun): readonly string[] => [
   ...section('Modes', modes.map(settingLine)),
   ...section(
     'Permissions',

@@ -1,6 +1,6 @@
 /**
- * Checks a fleet's state for `quorate remove`: an action to wait for, or changes that nothing will roll back after the
- * removal.
+ * The checks before fleets are removed: a confirmation, an action to wait for, and changes that nothing will roll back
+ * afterwards.
  */
 
 import { type Fleet, fleetOn, withFollowed } from '../../config/fleet.ts';
@@ -13,7 +13,25 @@ import { suspensionsOf } from '../../core/remediation/reversible/suspension-reco
 import { shell } from '../../core/shell.ts';
 import { OPERATION_NAMES, refreshCommands } from '../../text/operations.ts';
 import { type FleetStatus, isStale } from '../../views/status.ts';
+import { confirm } from '../operate/send-command.ts';
 import { commandLine, type GlobalOptions } from '../shared/options.ts';
+import type { Session } from '../shared/terminal.ts';
+
+/** Why a deploy may not take these fleets out of the stack; `null`: a flag or the operator has confirmed each. */
+export const objectionToRemoval = async (
+  removed: readonly string[],
+  { remove = [], stage, fleets }: GlobalOptions & { readonly remove?: readonly string[] },
+  terminal: Session,
+): Promise<string | null> => {
+  const unconfirmed = removed.filter((name) => !remove.includes(name));
+  const objection = `stage ${stage} would lose the schedule and the alarms of ${unconfirmed.join(', ')}, which ${fleets} lacks. Add what is missing to the file, choose another stage, or confirm with ${shell`--remove ${removed}`}`;
+  for (const name of unconfirmed) {
+    const what = `remove fleet ${name}, which ${fleets} lacks, from stage ${stage}`;
+    const consequence = 'deletes its schedule and its alarms, and leaves it unmonitored';
+    if (terminal.ask === null || !(await confirm(what, consequence, { name, options: {}, terminal }))) return objection;
+  }
+  return null;
+};
 
 /**
  * Returns the message with which `quorate remove` refuses: the action that is in progress, and how to wait for it.

@@ -158,6 +158,7 @@ export const updatedStack = ({ action }: StubCall): object | undefined => {
   if (action.includes('/functions/')) return new Refusal('ResourceNotFoundException', 'Function not found', 404);
   return {
     DescribeStacks: { Stacks: [{ ...stack, StackStatus: 'CREATE_COMPLETE', Outputs: [] }] },
+    GetTemplate: { TemplateBody: JSON.stringify({ Resources: {} }) },
     DescribeStackResource: { StackResourceDetail: { PhysicalResourceId: 'bucket' } },
     ListStackResources: { StackResourceSummaries: [] },
     UpdateStack: stack,

@@ -37,3 +37,14 @@ it('shows a joined ARN as one value', () => {
     `  + One: Allow sns:Publish on arn:\${AWS::Partition}:sns:topic`,
   );
 });
+
+it('leads with a summary, and with the fleet that would go', () => {
+  const deployed = stackOf('AWS::Scheduler::Schedule', { Description: 'Quorate watches fleet web (act)' });
+
+  expect(linesOf(deployed, { resources: {}, tags: {} }).slice(1, 5)).toEqual([
+    'warning  it would stop watching web, and ask for a confirmation',
+    'summary  modes: web.mode: act -> (none)',
+    '         permissions: no change',
+    '         resources: 1 removed',
+  ]);
+});
