@@ -9,7 +9,8 @@ import { exitsOf } from '../diagnosis/exits.ts';
 import { isMemberListConfirmed, outsidersOf } from '../diagnosis/membership.ts';
 import { hasServiceFailed } from '../facts/process.ts';
 import type { Diagnosed } from '../model/actions.ts';
-import { type BackupCount, backupCountOf } from '../model/backup-count.ts';
+import { isPlacedByZone } from '../model/backup-config.ts';
+import { type BackupCount, backupCountOf, zoneCountOf } from '../model/backup-count.ts';
 import { clusterHasQuorum } from '../model/diagnosis.ts';
 import { isScaledToZero } from '../model/observation.ts';
 import { isSame } from '../model/observed/identity.ts';
@@ -279,7 +280,8 @@ export const departed = (state: State, holder: Holder, holders: readonly Holder[
   const riskSinceMs =
     state.summary?.isOutOfSync === true ? 0 : (group.nodes[holder.instanceId]?.failingSinceMs ?? nowMs);
   const { unsteadySinceMs: _, ...known } = holder;
-  return { ...known, goneAtMs: nowMs, riskSinceMs, of: sharing.length + outsidersOf(group).length };
+  const zones = isPlacedByZone(group) && { zones: zoneCountOf(group, sharing) };
+  return { ...known, goneAtMs: nowMs, riskSinceMs, of: sharing.length + outsidersOf(group).length, ...zones };
 };
 
 /**

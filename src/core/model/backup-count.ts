@@ -6,6 +6,7 @@ import { mapsLackingCopies } from './copies.ts';
 import { InstanceId } from './observed/identity.ts';
 import { activeGroupState, type State } from './state.ts';
 import { type DataOf, Integer, Ms } from './stored/fields.ts';
+import type { GroupState } from './stored/group.ts';
 
 /** Hazelcast's default: one synchronous backup. */
 export const DEFAULT_BACKUPS = 1;
@@ -31,15 +32,21 @@ export const backupCountOf = (state: State, nowMs: number): BackupCount => {
   return { count: Math.min(count, backupsAllowedByZones(state)), isAssumed };
 };
 
-/** Only members with data count. The instances of a lost zone can stay in the group long after their backups have moved. */
+export const zoneCountOf = ({ nodes }: GroupState, members: readonly { readonly instanceId: InstanceId }[]): number =>
+  new Set(members.flatMap(({ instanceId }) => nodes[instanceId]?.zone ?? [])).size;
+
+/**
+ * The zones count as they were when backups were last made. The instances of a lost zone can leave the group before
+ * that, or stay in it long afterwards.
+ */
 const backupsAllowedByZones = (state: State): number => {
   const group = activeGroupState(state);
   if (!isPlacedByZone(group)) return Infinity;
-  const holders = state.summary?.holders?.filter((each) => !each.isBackedUp && each.emptySinceMs === undefined);
+  const holders = state.summary?.holders?.filter(({ isBackedUp }) => !isBackedUp);
   const members =
-    holders?.flatMap(({ instanceId }) => group.nodes[instanceId] ?? []) ??
-    Object.values(group.nodes).filter(({ listedSinceMs }) => listedSinceMs !== null);
-  return copiesInZones(new Set(members.flatMap(({ zone }) => zone ?? [])).size) - 1;
+    holders?.filter(({ emptySinceMs }) => emptySinceMs === undefined) ??
+    Object.entries(group.nodes).flatMap(([instanceId, node]) => (node.listedSinceMs === null ? [] : { instanceId }));
+  return copiesInZones(Math.max(zoneCountOf(group, members), ...(holders ?? []).map(({ zones = 0 }) => zones))) - 1;
 };
 
 /** Whether the entry counts show fewer backups than the members are configured with. */

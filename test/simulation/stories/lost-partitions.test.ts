@@ -81,6 +81,12 @@ it('no partition is lost if two backups are placed by zone, and a zone leaves to
   expect([lossPagesOf(played), played.reports.at(-1)?.lostPartitions]).toEqual([[], 0]);
 });
 
+it('an estimate counts the zones of the members whose instances have left the group', async () => {
+  const fleet = { backupCount: 2, placesByZone: true, reportsBackups: false };
+  const played = await play(2, fleet, FAULTS.hang(2, 5), FAULTS.hang(3, 5));
+  expect([lossPagesOf(played), played.users.loggedOutShare]).toEqual([[], 0]);
+});
+
 it('a loss that a second backup would cover gets a notification while the backup count is unknown', async () => {
   const restart = serviceFault('restart', 0);
   const played = await play(2, { backupCount: 2, hidesBackupCount: true }, restart(2, 30), restart(3, 30));

@@ -41,6 +41,8 @@ const Holder = v.looseObject({
   riskSinceMs: v.exactOptional(Ms),
   /** The number of members that held data when this process left. */
   of: v.exactOptional(v.number()),
+  /** The number of their zones, if backups are placed by zone. */
+  zones: v.exactOptional(v.number()),
   /** After the process left, all members have reported once that backups are in sync. Certainty takes two reports. */
   isBackedUp: v.exactOptional(v.literal(true)),
   /** The process left or restarted between two ticks that were far apart, so Quorate did not see how it ended. */
