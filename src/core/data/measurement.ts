@@ -30,6 +30,8 @@ const PUSHED_WITHIN_MS = 500;
 const REPORT_DELAY_MS = 10_000;
 /** How long a record outside an incident lasts. An incident that is about its departures has begun by then. */
 const KEPT_MS = 60_000;
+/** A prober forgets an event after two minutes (prober/client/listener.ts). */
+const EVENTS_KEPT_MS = 120_000 - REPORT_DELAY_MS;
 /** Limits the size of the fleet's row. */
 const PERIODS_MAX = 8;
 
@@ -120,6 +122,7 @@ const opened = ({ before, nowMs }: Tick, known: Measurement | undefined, more: r
   const isJoined = last !== undefined && (last.toMs >= before.lastTickMs || periods.length >= PERIODS_MAX);
   const period = { fromMs: isJoined ? last.fromMs : before.lastTickMs, toMs: nowMs };
   const open = {
+    readAtMs: before.lastTickMs,
     ...known?.open,
     periods: [...(isJoined ? periods.slice(0, -1) : periods), period],
     leavers: [...new Set([...leavers, ...more])],
@@ -139,8 +142,14 @@ const reportsOn = (
   const serving = group.nodes[group.core[0] ?? ''];
   const isServing =
     node && serving && [node, serving].every(isMemberListConfirmed) && node.view?.includes(serving.address);
-  return isServing && !isOutnumbered(group, serving) ? promotionsOf(observation, id) : [];
+  return isServing && !isOutnumbered(group, serving) && !isBeingDropped(group, node)
+    ? promotionsOf(observation, id)
+    : [];
 };
+
+/** A member that wakes after it was dropped has its old list for a moment, while its peers' lists lack it already. */
+const isBeingDropped = ({ nodes, core }: GroupState, { address }: MemberState): boolean =>
+  [...new Set(core.map((id) => nodes[id]?.lastView))].some((list) => list?.includes(address) === false);
 
 /**
  * While members of the larger side of a split miss their probes, the smaller side can pass for the serving one. So can
@@ -167,6 +176,7 @@ const withPromotions = (tick: Tick, known: Measurement | undefined): Measurement
   const { state, group, before, nowMs } = tick;
   const fromMs = (known?.open?.periods[0]?.fromMs ?? before.lastTickMs) - REPORT_DELAY_MS;
   const reports = Object.entries(group.nodes).flatMap(([id, node]) => {
+    if (promotionsOf(tick.observation, id).every(({ batches }) => batches.length === 0)) return [];
     const ageMaxMs = nowMs - Math.max(fromMs, memberSinceOf(id, node, known?.open) ?? Infinity);
     return reportsOn(tick, id)
       .map((each) => ({ ...each, batches: each.batches.filter(({ ageMs }) => ageMs < ageMaxMs) }))
@@ -198,6 +208,7 @@ const hearingsOf = (tick: Diagnosed & Pick<Tick, 'group'>, open: OpenDepartures)
   const { periods, leavers } = open;
   const { group, observation } = tick;
   const { nowMs, startedAtMs } = observation;
+  if (hasExpired(open, nowMs)) return ['unheard'];
   const dueAtMs = (periods.at(-1)?.toMs ?? nowMs) + PUSHED_WITHIN_MS;
   const members = Object.entries(group.nodes).filter(([, node]) => isListed(node));
   const responding = new Set(tick.nodes.filter(({ isResponsive }) => isResponsive).map(({ instanceId }) => instanceId));
@@ -224,6 +235,17 @@ const hearingsOf = (tick: Diagnosed & Pick<Tick, 'group'>, open: OpenDepartures)
 
 const waitedMsOf = ({ periods }: OpenDepartures, nowMs: number): number => nowMs - (periods.at(-1)?.toMs ?? 0);
 
+/** Whether the probers may have forgotten events that were never taken from their reports. */
+const hasExpired = ({ readAtMs = Infinity }: OpenDepartures, nowMs: number): boolean =>
+  nowMs - readAtMs > EVENTS_KEPT_MS;
+
+const withReading = (tick: Tick, open: OpenDepartures): OpenDepartures => {
+  const isSkipped = ([id, node]: readonly [InstanceId, MemberState]): boolean =>
+    isListed(node) && reportsOn(tick, id).length < promotionsOf(tick.observation, id).length;
+  const isRead = !hasExpired(open, tick.nowMs) && !Object.entries(tick.group.nodes).some(isSkipped);
+  return isRead ? { ...open, readAtMs: tick.nowMs } : open;
+};
+
 /** Closes the open departures once all survivors are heard, or once it is certain that one will not be. */
 const withResult = (tick: Tick, record: Measurement): Measurement => {
   const { open, ...closed } = record;
@@ -231,7 +253,7 @@ const withResult = (tick: Tick, record: Measurement): Measurement => {
   const { nowMs } = tick;
   const hearings = hearingsOf(tick, open);
   const isHeard = hearings.every((each) => each === 'heard');
-  const { unheardSinceMs = nowMs, ...awaited } = open;
+  const { unheardSinceMs = nowMs, ...awaited } = withReading(tick, open);
   const isUnheard = hearings.includes('unheard');
   const isFailed = isUnheard && waitedMsOf(open, nowMs) >= HEARD_WITHIN_MS && nowMs - unheardSinceMs >= UNHEARD_MS;
   if (!isHeard && !isFailed) return { ...record, open: { ...awaited, ...(isUnheard && { unheardSinceMs }) } };

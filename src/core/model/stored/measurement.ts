@@ -13,6 +13,8 @@ const OpenDepartures = v.looseObject({
    * map; or `sessions`. Absent: no promotion was heard.
    */
   cost: v.exactOptional(v.string()),
+  /** The last tick that skipped no report on a member. */
+  readAtMs: v.exactOptional(Ms),
   /** Since when some survivor has had no prober that listened early enough. */
   unheardSinceMs: v.exactOptional(Ms),
 });
