@@ -78,7 +78,9 @@ export const incidentAfter = (
   const earlierMs = Math.max(0, (outage?.failing?.atMs ?? 0) - sinceMs);
   // Only trouble ends the quiet time, so that a single missed probe does not prolong the incident.
   const quietSinceMs = isTrouble ? null : (known?.quietSinceMs ?? (health === 'recovered' ? nowMs : null));
-  const isOver = quietSinceMs !== null && nowMs - quietSinceMs >= ALERT_TIMES.incidentQuietMs;
+  // The closing message takes the loss from the incident.
+  const awaitsClosing = known?.loss !== undefined && before.told?.atMs != null;
+  const isOver = quietSinceMs !== null && nowMs - quietSinceMs >= ALERT_TIMES.incidentQuietMs && !awaitsClosing;
   const isWorse = known === null || rankOf(cluster.condition) < rankOf(known.cluster);
   const worst = isWorse
     ? { cluster: cluster.condition, because: cluster.because.slice(0, TEXT_MAX) }
@@ -161,7 +163,7 @@ const withData = (tick: IncidentContext, incident: Incident, data: DataOutcome):
     ...((isComplete || incident.isMeasured) && { isMeasured: isComplete === true }),
     ...(isBackupAssumed && { isBackupAssumed }),
     ...(hasMerged && known && { loss: { ...known, hasMerged } }),
-    ...(isNews && { loss: { ...found, isPending: true, atMs: observation.nowMs } }),
+    ...(isNews && { endedMs: null, loss: { ...found, isPending: true, atMs: observation.nowMs } }),
   };
 };
 
