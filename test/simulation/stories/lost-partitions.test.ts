@@ -1,10 +1,10 @@
 /** What Quorate says that departures have cost, compared with what they have cost. */
 import { describe, expect, it } from 'vitest';
 import { judge, lossPagesOf } from '../search/findings.ts';
-import { ordinaryStory, type Settings } from '../search/stories.ts';
+import { ordinaryStory, type Settings, wideStory } from '../search/stories.ts';
 import type { Played } from '../world/drive.ts';
 import { at, type Trouble } from '../world/faults.ts';
-import { FAULTS, processFault, serviceFault } from './faults.ts';
+import { FAULTS, processFault, serviceFault, threadFault } from './faults.ts';
 import { actionsOf } from './play.ts';
 
 const play = async (minutes: number, fleet: Settings, ...troubles: readonly Trouble[]) => {
@@ -82,7 +82,7 @@ it('no partition is lost if two backups are placed by zone, and a zone leaves to
 });
 
 it('an estimate counts the zones of the members whose instances have left the group', async () => {
-  const fleet = { backupCount: 2, placesByZone: true, reportsBackups: false };
+  const fleet = { backupCount: 2, placesByZone: true, reportsBackups: false } as const;
   const played = await play(2, fleet, FAULTS.hang(2, 5), FAULTS.hang(3, 5));
   expect([lossPagesOf(played), played.users.loggedOutShare]).toEqual([[], 0]);
 });
@@ -119,4 +119,49 @@ describe('two members that the cluster has dropped', () => {
     expect(lostPartitionsOf(played) > 0).toBe(other === SHARING);
     expect(actionsOf(played, 'kill').length).toBe(isEvicted ? 2 : 0);
   });
+});
+
+it.each(
+  [
+    wideStory(
+      'events that the probers forget between rare ticks leave the loss unmeasured',
+      {
+        nodes: 19,
+        bootMs: 30_000,
+        resyncMs: 2_000,
+        isRestOff: true,
+        ticksRarely: true,
+        heartbeatMs: 58_837,
+        seed: 181_887_967,
+      },
+      [FAULTS.stall(8, 44), FAULTS.stall(9, 48), { at: at(56), what: 'routingError', lastsMs: 300_000 }],
+    ),
+    wideStory(
+      'a member that wakes with its old list reports no loss for the cluster',
+      { heartbeatMs: 10_045, resyncMs: 45_000, policy: { prefer: 'data', restart: true }, seed: 317_643_364 },
+      [pause(11_398)(1, 240)],
+    ),
+    wideStory(
+      'the closing message states a loss that was found as the incident ended',
+      {
+        nodes: 7,
+        hasElbChecks: true,
+        backupCount: 2,
+        healthCheck: { intervalMs: 5_000, healthyCount: 2, unhealthyCount: 2 },
+        isRestOff: true,
+        policy: { prefer: 'data' },
+        placesByZone: true,
+        zones: 2,
+        startAtMs: at(90),
+        ticksRarely: true,
+        seed: 591_735_251,
+      },
+      [
+        threadFault({ on: 'all', isPartial: true, staggerMs: 40_000, lastsMs: 60_000 })(9, 35),
+        { at: at(197), what: 'rolling', bootMs: 20_000 },
+      ],
+    ),
+  ].map(({ name, script }) => [name, script] as const),
+)('%s', async (_, script) => {
+  expect((await judge(script)).played.breaches).toEqual([]);
 });
