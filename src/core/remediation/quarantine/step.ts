@@ -34,6 +34,9 @@ const RESULT_MS = 5_000;
 export const ANSWERED_WITHIN_MS = COMMAND_EXPIRY_MS + RESULT_MS;
 /** The interval between attempts that SSM has not accepted. */
 const RETRY_MS = 3_000;
+/** A host that has not answered for this long can stay away for hours, so it is then asked once a minute. */
+const QUICK_RETRIES_MS = 120_000;
+const SLOW_RETRY_MS = 60_000;
 
 /** The longest wait for AWS before a person is paged. */
 export const OVERDUE_MS = 600_000;
@@ -50,8 +53,11 @@ export const answerOf = ({ tick, record }: Case): Extract<CommandStatus, { statu
 };
 
 /** Whether the last action has had its time. A host that has refused one is asked no sooner than one that is silent. */
-export const isRetryDue = ({ tick, record: { sentAtMs = -Infinity, commandId, failure } }: Case): boolean =>
-  tick.observation.nowMs - sentAtMs >= (commandId === null && failure === undefined ? RETRY_MS : ANSWERED_WITHIN_MS);
+export const isRetryDue = ({ tick, record }: Case): boolean => {
+  const { sentAtMs = -Infinity, phaseSinceMs, commandId, failure } = record;
+  const everyMs = commandId === null && failure === undefined ? RETRY_MS : ANSWERED_WITHIN_MS;
+  return tick.observation.nowMs - sentAtMs >= (sentAtMs - phaseSinceMs < QUICK_RETRIES_MS ? everyMs : SLOW_RETRY_MS);
+};
 
 /** The fields that every command to the member's host has. */
 export const commandTo = ({ tick, record }: Case) => ({
