@@ -45,11 +45,14 @@ export const probableLossOf = (account: DataAccount): LostShare | null => {
   return share.percent > 0 && (isAbrupt || (share.percent === 100 && !share.isUpperBound)) ? share : null;
 };
 
-/** Whether the latest departures are measured, or are about to be. A loss happens when the last copy leaves. */
+/**
+ * Whether the latest departures are measured, or are about to be. A loss happens when the last copy leaves. Without a
+ * survivor, the departure that was noticed last may be an earlier one, whose result says nothing about the others.
+ */
 export const isLeftToMeasurement = ({ holders }: DataAccount): boolean => {
   const gone = holders.filter(isGone).toSorted(byDeparture);
   const latest = gone.filter(({ goneAtMs }) => goneAtMs === gone.at(-1)?.goneAtMs);
-  return latest.length > 0 && latest.every(({ measured }) => measured !== undefined);
+  return latest.length > 0 && gone.length < holders.length && latest.every(({ measured }) => measured !== undefined);
 };
 
 const byDeparture = (a: Holder, b: Holder): number => (a.goneAtMs ?? 0) - (b.goneAtMs ?? 0);

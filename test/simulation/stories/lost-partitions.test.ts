@@ -142,6 +142,23 @@ it.each(
       [pause(11_398)(1, 240)],
     ),
     wideStory(
+      'a harmless departure that is noticed last does not hide a total loss',
+      {
+        nodes: 2,
+        bootMs: 30_000,
+        heartbeatMs: 21_468,
+        restartsAlways: true,
+        isUnitDisabled: true,
+        policy: { prefer: 'data' },
+        profile: 'fast',
+        seed: 1_017_638_632,
+      },
+      [
+        { at: at(72), what: 'patching', everyMs: 240_000 },
+        { at: at(105), what: 'service', nodes: [1], how: 'unclearStop', downMs: 40_000, bootMs: 30_000 },
+      ],
+    ),
+    wideStory(
       'the closing message states a loss that was found as the incident ended',
       {
         nodes: 7,
