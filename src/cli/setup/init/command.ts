@@ -8,7 +8,7 @@ import type { InitFlags } from './options.ts';
 export const addInit = (program: Command, { terminal, setExit }: Run): void => {
   program
     .command('init')
-    .description('discover your cluster, and write its fleets file or add it to that')
+    .description('discover your cluster, and write or extend its fleets file')
     .argument('[folder]', 'where to write; created if it is missing', '.')
     .option('--staging', 'set up a fleet to rehearse on, with mode act and the rehearsal tag')
     .addOption(
