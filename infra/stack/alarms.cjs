@@ -33,7 +33,7 @@ const alarmsOf = (name) => ({
    * heartbeat can leave a minute without a data point.
    */
   blind: {
-    AlarmDescription: `critical: Quorate cannot evaluate fleet ${name} or store its state, and takes no action. docs/runbook.md, "blind"`,
+    AlarmDescription: `critical: Quorate is blind: it cannot evaluate fleet ${name} or store its state, and takes no action. The members may be serving. Run quorate doctor, which names a security group that keeps the probers out. docs/runbook.md, "blind"`,
     MetricName: 'Heartbeat',
     Statistic: 'Maximum',
     ComparisonOperator: 'LessThanThreshold',

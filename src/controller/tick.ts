@@ -147,7 +147,13 @@ export const tickWithoutStore = async (
   const state = decision.learnt;
   const plan: Plan = { kind: 'hold', holds, nextCheckAtMs };
   const ending = { outcome: null, before, message: null };
-  const report = reportOf(context, observation, { ...decision, state, plan }, ending);
+  // Without its stored member slots, a fleet looks new.
+  const isUnknown =
+    activeGroupState(state).seats.length === 0 && ['Unknown', 'Forming'].includes(decision.cluster.condition);
+  const cluster = isUnknown
+    ? { ...decision.cluster, because: `its stored state is unavailable: ${reason}` }
+    : decision.cluster;
+  const report = reportOf(context, observation, { ...decision, state, plan, cluster }, ending);
   context.deps.recorder?.record({ policy: context.policy, before, observation, decision, report });
   return { report, state };
 };

@@ -1,14 +1,14 @@
 /**
  * Accepts or refuses operators' commands (`orders` in the fleet's state row). Each request id is decided once, and its
  * result is stored. A command passes the same safety rules as an automatic action, with four exceptions: it skips the
- * failure tolerance, the final check of the member, the gate for destructive actions (safety/gate.ts) and the fleet's
- * rate limit.
+ * failure tolerance, the final check of the member, the gate for destructive actions (safety/gate.ts) and the
+ * rate limits.
  */
 
 import { killStateOf, replacementOf } from './facts/operation.ts';
 import { begin, chooseRecoveryPath, force, type RecoveryPath, requiredSize } from './failover/begin.ts';
 import { beginRetiringGroup, blocksRetiringGroup } from './failover/retained.ts';
-import { abort } from './failover/transitions.ts';
+import { abort, blocksAbort } from './failover/transitions.ts';
 import { hasTrafficLeft } from './group-by-tag.ts';
 import {
   blockedBy,
@@ -18,17 +18,17 @@ import {
   type PlanContext,
   reasonWithCommand,
   type SafetyBlock,
+  withoutOverride,
 } from './model/actions.ts';
-import type { Diagnosis } from './model/diagnosis.ts';
+import { clusterHasQuorum, type Diagnosis } from './model/diagnosis.ts';
 import { inFlightOf, withEviction } from './model/evictions.ts';
 import { instanceIn } from './model/observation.ts';
 import type { OperatorCommand } from './model/observed/commands.ts';
 import { type InstanceId, isSame } from './model/observed/identity.ts';
 import { isDetached } from './model/observed/inventory.ts';
-import { inPhase, quarantineOf, quarantinesOf, withQuarantine } from './model/quarantines.ts';
+import { inPhase, quarantineOf, withQuarantine } from './model/quarantines.ts';
 import { describeOversize, OVERSIZE_REMEDY } from './model/size-limits.ts';
 import { activeGroupState, type OperatorCommandRecord, type State, withCommandResult } from './model/state.ts';
-import type { Summary } from './model/stored/history.ts';
 import { beginEviction } from './remediation/operations/eviction.ts';
 import { beginGracefulReplacement, blocksGracefulReplacement } from './remediation/operations/replacement.ts';
 import { beginPlannedRestart, isHostFit } from './remediation/operations/restart-begin.ts';
@@ -51,26 +51,50 @@ const TRANSIENT_BLOCK_WAIT_MS = 20_000;
 const STALE_MS = 60_000;
 const STALE = `${ruleName('I2')}: the command is too old to run: try again with a new request id`;
 
-const REPLACED = `${ruleName('I1')}: another group receives the traffic, and an action in the previous one has not ended: try again when that is done`;
+const REPLACED = blockedBy(
+  'I1',
+  'another group receives the traffic, and an action in the previous one has not ended: try again when that is done',
+);
+
+type Command = Pick<OperatorCommand, 'kind' | 'instanceId' | 'onlyIfHealthy'>;
+
+/**
+ * Why the command would be refused now; empty: it would be accepted. Whatever suggests a command asks here.
+ * @param way for a failover or a switchover, the recovery path to assume
+ */
+export const blocksCommand = (tick: PlanContext, command: Command, way?: RecoveryPath): readonly SafetyBlock[] => {
+  const { state, observation } = tick;
+  const { kind, instanceId } = command;
+  if (kind === 'abort') return blocksAbort(state.failover);
+  if (hasTrafficLeft(observation.inventory)) return [REPLACED];
+  if (instanceId !== null) return blocksMemberCommand(tick, command, instanceId);
+  if (kind !== 'retire') return blocksFleetCommand(tick, kind === 'move' ? kind : 'failover', way);
+  const busy = blocksWhileBusy(state, kind, null);
+  return busy.length > 0 ? busy : blocksRetiringGroup(tick);
+};
 
 /** Decides the oldest undecided command. Returns `null` if there is none, or if it waits for a block to clear. */
 export const decideOperatorCommand = (tick: PlanContext): PlanAndState | null => {
-  const { state, nodes, observation } = tick;
+  const { state, observation } = tick;
   const order = observation.orders.find(({ id }) => state.orders.every((each) => each.id !== id));
   if (order === undefined) return null;
   if (observation.nowMs - order.atMs > STALE_MS) return refused(tick, order, STALE);
-  if (order.kind !== 'abort' && hasTrafficLeft(observation.inventory)) return refused(tick, order, REPLACED);
-  if (order.kind === 'retire') return decideRetire(tick, order);
-  const { instanceId } = order;
-  if (instanceId === null) return decideFleetCommand(tick, order);
-  if (order.kind === 'release' && quarantineOf(state, instanceId) === undefined)
-    return refused(tick, order, `${instanceId} is not in quarantine`);
+  const holds = blocksCommand(tick, order);
+  if (holds.length > 0) return awaitsBlocks(tick, order, holds) ? null : refusedBy(tick, order, holds);
+  if (order.kind === 'retire') return beginRetiringGroup(accepted(tick, order, 'retire'), order.id);
+  if (order.kind === 'abort' && state.failover !== null) {
+    const done = withRecord(tick, order, { status: 'done', detail: 'it is being rolled back' });
+    return abort({ ...tick, state: done }, state.failover, `${order.by}: ${order.reason}`);
+  }
+  return order.instanceId === null ? beginFailover(tick, order) : beginOnMember(tick, order, order.instanceId);
+};
+
+const beginOnMember = (tick: PlanContext, order: OperatorCommand, instanceId: InstanceId): PlanAndState => {
+  const { state, nodes, observation } = tick;
   const node = nodes.find(isSame({ instanceId }));
-  const holds = blocksMemberCommand(tick, order, instanceId);
-  if (awaitsBlocks(tick, order, holds)) return null;
   const orderId = order.id;
   const quarantine = quarantineOf(state, instanceId);
-  if (quarantine !== undefined && holds.length === 0) {
+  if (quarantine !== undefined) {
     const ending = inPhase(
       { ...quarantine, orderId },
       order.kind === 'release' ? 'release' : 'kill',
@@ -80,7 +104,7 @@ export const decideOperatorCommand = (tick: PlanContext): PlanAndState | null =>
     const replaced = { status: 'refused', detail: 'a later command has ended it', atMs: observation.nowMs } as const;
     return idlePlan(tick, { ...next, orders: withCommandResult(next.orders, quarantine.orderId, replaced) });
   }
-  if (node === undefined || holds.length > 0) return refusedBy(tick, order, holds);
+  if (node === undefined) return refused(tick, order, `${instanceId} is not a member of the fleet`);
   const next = accepted(tick, order, order.kind);
   const eviction = state.evictions.find(isSame(node));
   // An eviction that the gate (safety/gate.ts) has blocked continues, because a command overrides the gate.
@@ -103,56 +127,58 @@ const awaitsBlocks = ({ observation }: PlanContext, order: OperatorCommand, hold
   const isTransient =
     holds.some((block) => ruleOf(block).isDoubt) ||
     holds.every(({ untilMs }) => untilMs !== null && untilMs < lateAtMs);
-  return holds.length > 0 && isTransient && observation.nowMs < lateAtMs;
+  return isTransient && observation.nowMs < lateAtMs;
 };
 
-const decideRetire = (tick: PlanContext, order: OperatorCommand): PlanAndState | null => {
-  const busy = blocksWhileBusy(tick.state, 'retire', null);
-  const holds = busy.length > 0 ? busy : blocksRetiringGroup(tick);
-  if (awaitsBlocks(tick, order, holds)) return null;
-  if (holds.length > 0) return refusedBy(tick, order, holds);
-  return beginRetiringGroup(accepted(tick, order, 'retire'), order.id);
+/**
+ * Whether the command would be accepted now. The standby group is read only once a command needs it, so one that has
+ * not been read is taken to be fit.
+ */
+export const wouldAccept = (tick: PlanContext, command: Command): boolean => {
+  if (command.kind !== 'failover' && command.kind !== 'move') return blocksCommand(tick, command).length === 0;
+  const way = chooseRecoveryPath(tick, 'order');
+  const isUnread = way.against.length > 0 && way.against.every((block) => ruleOf(block).isDoubt);
+  return blocksCommand(tick, command, isUnread ? { ...way, path: 'move', against: [] } : way).length === 0;
 };
 
-/** Lists the commands that would be accepted now, so that an alert never recommends a command that would be refused. */
-export const acceptedCommands = (tick: PlanContext): NonNullable<Summary['accepted']> => {
-  const troubled = tick.nodes.filter(
-    ({ suspicion, condition, slow }) => suspicion !== null || condition !== 'Healthy' || slow !== undefined,
-  );
-  const acceptedFor = (kind: OperatorCommand['kind']): readonly InstanceId[] =>
-    [...new Set([...troubled, ...quarantinesOf(tick.state)].map(({ instanceId }) => instanceId))].filter(
-      (instanceId) => blocksMemberCommand(tick, { kind }, instanceId).length === 0,
-    );
-  const failover = blocksFleetCommand(tick, 'failover', chooseRecoveryPath(tick, 'order')).length === 0;
-  return { evict: acceptedFor('evict'), replace: acceptedFor('replace'), failover };
-};
+/** Takes from each block the command that would override it, if another rule would refuse that command. */
+export const withAcceptedOverrides = (tick: PlanContext, blocks: readonly SafetyBlock[]): readonly SafetyBlock[] =>
+  blocks.map((block) => {
+    const { override, instanceId } = block;
+    return override === undefined || wouldAccept(tick, { kind: override.name, instanceId })
+      ? block
+      : withoutOverride(block);
+  });
 
 const blocksFleetCommand = (
   tick: PlanContext,
   kind: 'failover' | 'move',
-  way: RecoveryPath,
+  way: RecoveryPath = chooseRecoveryPath(tick, 'order'),
 ): readonly SafetyBlock[] => {
   const busy = blocksWhileBusy(tick.state, kind, null);
-  return [...tick.holds, ...(kind === 'move' && busy.length === 0 ? blocksSwitchover(tick, way) : busy)];
+  if (busy.length > 0) return [...tick.holds, ...busy];
+  return [...tick.holds, ...(kind === 'move' ? blocksSwitchover(tick, way) : blocksNeedlessRebuild(tick, way))];
 };
 
-/** Decides `failover`, `move` and `abort`. */
-const decideFleetCommand = (tick: PlanContext, order: OperatorCommand): PlanAndState | null => {
+/** A rebuild ends when the cluster has quorum, so in such a cluster it would end before it had done anything. */
+const blocksNeedlessRebuild = ({ state, cluster }: PlanContext, way: RecoveryPath): readonly SafetyBlock[] =>
+  way.path === 'rebuild' && state.failover === null && clusterHasQuorum(cluster)
+    ? [...(way.against.length > 0 ? way.against : [blockedBy('I3', NO_STANDBY)]), blockedBy('I3', HAS_QUORUM)]
+    : [];
+
+const HAS_QUORUM = 'a cluster that has quorum is not rebuilt: evict or replace its failed members instead';
+
+/** Carries out `failover` and `move`. */
+const beginFailover = (tick: PlanContext, order: OperatorCommand): PlanAndState | null => {
   const { state, observation } = tick;
-  if (order.kind === 'abort') return decideAbort(tick, order);
-  const kind = activeGroupState(state).loss === null ? 'order' : 'loss';
   const way = chooseRecoveryPath(tick, 'order');
-  const holds = blocksFleetCommand(tick, order.kind === 'move' ? 'move' : 'failover', way);
-  const isTransient = holds.some((block) => ruleOf(block).isDoubt);
   // The command waits for the standby group and the routing to be read, because it would otherwise rebuild in place.
-  const unread = holds.length > 0 ? [] : way.against.filter((block) => ruleOf(block).isDoubt);
-  if ((isTransient || unread.length > 0) && observation.nowMs < order.atMs + TRANSIENT_BLOCK_WAIT_MS) return null;
-  if (holds.length > 0) return refusedBy(tick, order, holds);
+  const isUnread = way.against.some((block) => ruleOf(block).isDoubt);
+  if (isUnread && observation.nowMs < order.atMs + TRANSIENT_BLOCK_WAIT_MS) return null;
   if (state.failover !== null) return force(accepted(tick, order, state.failover.path), state.failover, order.id);
-  // A cluster that has quorum can wait for another command, so a failed read is no reason to rebuild it.
-  if (unread.length > 0 && kind === 'order') return refusedBy(tick, order, unread);
   const isPlanned = order.kind === 'move';
-  const asked = { begunBy: kind, isPlanned, isForced: !isPlanned, orderId: order.id } as const;
+  const begunBy = activeGroupState(state).loss === null ? 'order' : 'loss';
+  const asked = { begunBy, isPlanned, isForced: !isPlanned, orderId: order.id } as const;
   const allowed = order.allowsEmptyMaps && { allowsEmptyMaps: order.allowsEmptyMaps };
   return begin(accepted(tick, order, way.path), { ...way, because: reasonOf(order) }, { ...asked, ...allowed });
 };
@@ -176,27 +202,19 @@ const blocksSwitchover = (
 const NO_SESSIONS = 'the fleets file names no session maps to replicate: all users would be logged out';
 const NO_STANDBY = 'the fleets file names no standby group';
 
-const decideAbort = (tick: PlanContext, order: OperatorCommand): PlanAndState => {
-  const { failover } = tick.state;
-  if (failover === null) return refused(tick, order, `${ruleName('I1')}: no failover is under way`);
-  const state = withRecord(tick, order, { status: 'done', detail: 'it is being rolled back' });
-  const next = { ...tick, state };
-  const aborted = abort(next, failover, `${order.by}: ${order.reason}`);
-  return typeof aborted === 'string' ? refused(tick, order, `${ruleName('I1')}: ${aborted}`) : aborted;
-};
-
 /** `replace` and `restart` are graceful for a member that can hand its data over. Any other member is killed. */
 const canStopGracefully = ({ condition, suspicion }: Diagnosis): boolean =>
   suspicion === null && ['Healthy', 'Impaired', 'Severed'].includes(condition);
 
 const blocksMemberCommand = (
   tick: PlanContext,
-  { kind, onlyIfHealthy }: Pick<OperatorCommand, 'kind' | 'onlyIfHealthy'>,
+  { kind, onlyIfHealthy }: Command,
   instanceId: InstanceId,
 ): readonly SafetyBlock[] => {
   const { state, nodes } = tick;
   const quarantine = quarantineOf(state, instanceId);
   if (quarantine !== undefined) return blocksQuarantineCommand(tick, kind, quarantine);
+  if (kind === 'release') return [blockedBy('I1', `${instanceId} is not in quarantine`, instanceId)];
   const node = nodes.find(isSame({ instanceId }));
   const blocksKill = (purpose: 'eviction' | 'nextStep'): readonly SafetyBlock[] =>
     blocksFor(tick, { kind: 'kill', purpose, instanceId, isCommanded: true });
@@ -242,10 +260,10 @@ const isStoppedAtGate = (tick: PlanContext, node: Diagnosis): boolean => {
 
 const refusedBy = (tick: PlanContext, order: OperatorCommand, holds: readonly SafetyBlock[]): PlanAndState => {
   const passes = (block: SafetyBlock): boolean => willPass(block, tick.observation.nowMs);
-  const detail = holds
+  const detail = withAcceptedOverrides(tick, holds)
     .map((block) => (passes(block) ? describeBlock(block) : `${ruleName(block.rail)}: ${reasonWithCommand(block)}`))
     .join('; ');
-  if (holds.length === 0 || !holds.every(passes)) return refused(tick, order, detail);
+  if (!holds.every(passes)) return refused(tick, order, detail);
   const decided = { status: 'refused', detail: `${detail}. This passes by itself`, willPass: true } as const;
   return idlePlan(tick, withRecord(tick, order, decided));
 };

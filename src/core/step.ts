@@ -21,12 +21,14 @@ import { problemsOf } from './alerting/problems.ts';
 import { healthOf } from './alerting/recovery.ts';
 import { withCrashes } from './alerting/repeated-exits.ts';
 import { shadowSummaryOf, summaryOf } from './alerting/summary.ts';
+import { withAcceptedOverrides } from './commands.ts';
 import { withDataAccount } from './data/account.ts';
 import { withMeasurement } from './data/measurement.ts';
 import { assess } from './derived/assess.ts';
 import { withCountedCopies } from './diagnosis/counted-copies.ts';
 import { diagnose } from './diagnosis/diagnose.ts';
 import { withExits } from './diagnosis/exits.ts';
+import { withFilteredProbers } from './diagnosis/filtered-probers.ts';
 import { withHostReports } from './diagnosis/host-reports.ts';
 import { withOptionalReads } from './diagnosis/optional-reads.ts';
 import { withQuarantinesKnown } from './diagnosis/quarantined.ts';
@@ -34,13 +36,21 @@ import { withSilences } from './diagnosis/silences.ts';
 import { awaitsRepeat, membersWhere, possiblyFailsUsers } from './facts/serving.ts';
 import { withSilenceExcused } from './failover/sessions.ts';
 import { withFollowedGroup } from './group-by-tag.ts';
-import type { Assessment, Change, Diagnosed, HostQuery, Plan, PlanAndState } from './model/actions.ts';
+import {
+  type Assessment,
+  blocksOf,
+  type Change,
+  type Diagnosed,
+  type HostQuery,
+  type Plan,
+  type PlanAndState,
+} from './model/actions.ts';
 import type { ClusterDiagnosis, Diagnosis } from './model/diagnosis.ts';
 import type { Observation } from './model/observation.ts';
 import type { InstanceId } from './model/observed/identity.ts';
 import { withOwnStandby } from './model/observed/inventory.ts';
 import { activeGroupState, type State } from './model/state.ts';
-import { planNext } from './plan.ts';
+import { planNext, tickOf } from './plan.ts';
 import type { Policy } from './policy.ts';
 import { planHostQueries } from './remediation/host-queries.ts';
 import { withWitnessedTolerance } from './remediation/triggers/silent-member.ts';
@@ -96,7 +106,7 @@ export const step = (policy: Policy, stored: State, given: Observation): StepRes
 const interpret = (stored: State, given: Observation): { readonly state: State; readonly observation: Observation } => {
   const { state, observation } = withOptionalReads(
     withFollowedGroup(stored, given.inventory),
-    withQuarantinesKnown(stored, given),
+    withQuarantinesKnown(stored, withFilteredProbers(given)),
   );
   if (!observation.inventory.ok) return { state, observation };
   const value = withOwnStandby(observation.inventory.value, state.retirement);
@@ -126,7 +136,11 @@ const decide = (situation: Assessment): Decision => {
     policy.mode === 'shadow' && planned.plan.kind === 'hold'
       ? planNext({ ...situation, policy: { ...policy, mode: 'act' }, observation: { ...observation, pause: null } })
       : null;
-  return { state: withRechecksDue(situation, state), plan: planned.plan, unheld, questions };
+  const { plan } = planned;
+  const holds = blocksOf(plan).some(({ override }) => override !== undefined) && {
+    holds: withAcceptedOverrides(tickOf({ ...situation, state }), blocksOf(plan)),
+  };
+  return { state: withRechecksDue(situation, state), plan: { ...plan, ...holds }, unheld, questions };
 };
 
 /** Stores the summary and the incident. What hurts users is taken from the situation, and does not depend on the plan. */

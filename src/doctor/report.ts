@@ -69,6 +69,7 @@ export type DoctorReport = DataOf<typeof DoctorReport>;
 
 /** The id of the check that repeats the controller's verdict. */
 export const OUTAGE_CHECK = 'outage';
+export const PAUSE_CHECK = 'pause';
 
 export interface Fix {
   readonly fix: string;

@@ -70,6 +70,7 @@ export const INDEXED_PHRASES = [
   'would',
   'planned restart',
   'has taken',
+  'rate limit is spent',
   'still paused',
   'still running',
   'suspended',

@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
 import type { FleetEvaluation } from '../controller/evaluate-once.ts';
+import { withAcceptedOverrides } from '../core/commands.ts';
 import { withFacts } from '../core/derived/assess.ts';
 import { blocksOf, type SafetyBlock } from '../core/model/actions.ts';
 import type { Diagnosis } from '../core/model/diagnosis.ts';
@@ -10,6 +11,7 @@ import { inFlightOf } from '../core/model/evictions.ts';
 import type { InstanceId } from '../core/model/observed/identity.ts';
 import { isRestarting } from '../core/model/restarts.ts';
 import type { State } from '../core/model/state.ts';
+import { tickOf } from '../core/plan.ts';
 import { blocksReplacement } from '../core/safety/operator-intent.ts';
 import { blocksFor, blocksRemoval } from '../core/safety/permit.ts';
 
@@ -45,9 +47,10 @@ export const blocksAgainstMember = (
       : blocksRemoval(assessment, instanceId)),
     ...blocksReplacement(assessment, instanceId),
   ].filter((block, at, all) => all.findIndex((each) => isDeepStrictEqual(each, block)) === at);
-  if (busy === null) return blocks;
+  const own = withAcceptedOverrides(tickOf(assessment), blocks);
+  if (busy === null) return own;
   const reason = `${busy.instanceId} is being removed`;
-  return [{ rail: 'I1', instanceId, reason, untilMs: null }, ...blocks];
+  return [{ rail: 'I1', instanceId, reason, untilMs: null }, ...own];
 };
 
 /** Quorate leaves a healthy member alone, and one that it is restarting. */

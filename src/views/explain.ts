@@ -5,6 +5,7 @@
 
 import * as v from 'valibot';
 import type { FleetEvaluation } from '../controller/evaluate-once.ts';
+import { blocksCommand, withAcceptedOverrides } from '../core/commands.ts';
 import { withFacts } from '../core/derived/assess.ts';
 import { describeImpairment } from '../core/diagnosis/member.ts';
 import { judgementFor } from '../core/diagnosis/process.ts';
@@ -15,6 +16,7 @@ import { type InstanceId, isSame } from '../core/model/observed/identity.ts';
 import type { Instance } from '../core/model/observed/inventory.ts';
 import { activeGroupState } from '../core/model/state.ts';
 import { type MemberState, NODE_CONDITIONS } from '../core/model/stored/group.ts';
+import { tickOf } from '../core/plan.ts';
 import type { Policy } from '../core/policy.ts';
 import { withWitnessedTolerance } from '../core/remediation/triggers/silent-member.ts';
 import { evictionLoss } from '../core/safety/expected-loss.ts';
@@ -70,6 +72,8 @@ const MemberExplanation = v.object({
   aws: list(v.string()),
   /** The safety rules that would block the member's eviction now. */
   holds: list(BlockJson),
+  /** The safety rules that would refuse an operator's `evict` now. The previous release does not report them. */
+  refusals: v.exactOptional(list(BlockJson)),
   /** Quorate wants to remove the member, so those rules matter. */
   isRemovalWanted: v.boolean(),
   /** The data that would be lost if the member were evicted. */
@@ -136,6 +140,7 @@ const memberReport = (evaluation: FleetEvaluation, member: Diagnosis): MemberRep
   const { rounds, nowMs } = observation;
   const instance = instanceIn(observation, instanceId);
   const holds = blocksAgainstMember(evaluation, instanceId);
+  const tick = tickOf(withFacts({ ...decision, state: decision.learnt, policy, observation }));
   const suspected = describeSuspicion(member, nowMs);
   const degrading = decision.state.summary?.degrading?.find(isSame(member));
   const isOut = evaluation.before.evictions.some((each) => each.instanceId === instanceId && each.evictedAtMs !== null);
@@ -164,8 +169,9 @@ const memberReport = (evaluation: FleetEvaluation, member: Diagnosis): MemberRep
       .map(([id]) => id),
     aws: instance === undefined ? ['not in the group'] : describeAwsStatus(instance, nowMs),
     holds,
+    refusals: withAcceptedOverrides(tick, blocksCommand(tick, { kind: 'evict', instanceId })),
     isRemovalWanted: isRemovalWanted(evaluation, member),
-    expectedLoss: evictionLoss(withFacts({ ...decision, policy, observation }), instanceId),
+    expectedLoss: evictionLoss(tick, instanceId),
     next: whatIsNext(evaluation, member, isRemovalWanted(evaluation, member) ? holds : []),
   };
 };

@@ -8,7 +8,7 @@ import { isRehearsal } from '../core/alerting/incident.ts';
 import type { ListedActions, Message } from '../core/alerting/message.ts';
 import { situationOf } from '../core/alerting/problem.ts';
 import { problemsOf } from '../core/alerting/problems.ts';
-import { reminderIntervalOf } from '../core/alerting/reminders.ts';
+import { NO_REPEAT_MS, reminderIntervalOf } from '../core/alerting/reminders.ts';
 import { ALERT_TIMES } from '../core/alerting/times.ts';
 import type { State } from '../core/model/state.ts';
 import type { OutsideExit } from '../core/model/stored/history.ts';
@@ -86,14 +86,21 @@ export const writeMessage = (
   const { briefing, titles, also } = newsOf(message);
   const subjects = titles.map(subjectOf);
   const subject = subjects.find(({ length }) => length <= SUBJECT_MAX) ?? subjectOf(titles[1]);
-  const { problem, step, refresh } = briefing;
+  const { problem, step, refresh, ifNobodyActs } = briefing;
   const link = `${runbookUrl ?? RUNBOOK}#${problem?.section}`;
+  const advice = [
+    ...stepLines(step, flags),
+    ...(ifNobodyActs === undefined ? [] : [`If nobody acts: ${ifNobodyActs}.`]),
+  ];
+  // A page begins with its step, because a phone shows only the first lines.
+  const isPage = moment === 'person' || moment === 'reminder';
   const lines = [
+    ...(isPage ? advice : []),
     ...proseOf(briefing, also).map((line) => printable(line, LINE_MAX)),
     ...exitLines(incident),
     ...(moment === 'advice' ? [] : oldGroupLines(state)),
     ...(message.topic === 'suspended' ? [] : suspensionLines(state)),
-    ...stepLines(step, flags),
+    ...(isPage ? [] : advice),
     ...(refresh === undefined ? [] : [`Refresh: ${refresh.text}.`, commandOf(refresh, flags)]),
     `Next: ${describeNextMessage(message)}.`,
     ...(step === null ? moreLines('status', flags) : [`Runbook: ${link}`]),
@@ -162,6 +169,7 @@ const stepLines = (step: Step | null, flags: string): readonly string[] =>
 const moreLines = (command: string, flags: string): readonly string[] => ['More:', quorateCommand(command, flags)];
 
 const describeNextMessage = ({ moment, topic, state, pause }: Message): string => {
+  if (moment === 'advice' && reminderIntervalOf(topic) === NO_REPEAT_MS) return 'no further message about this';
   if (moment === 'advice') return `a reminder every ${seconds(reminderIntervalOf(topic))} while this lasts`;
   const isRepeated = problemsOf(situationOf(state, pause)).some((each) => each.level === 'page' && each.isRepeated);
   return `a message when it is over${isRepeated ? `, and a reminder every ${seconds(ALERT_TIMES.repeatPageMs)}` : ''}`;

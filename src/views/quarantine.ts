@@ -5,6 +5,7 @@ import type { State } from '../core/model/state.ts';
 import type { Quarantine } from '../core/model/stored/quarantine.ts';
 import { shell } from '../core/shell.ts';
 import { describeQuarantinePhase } from '../text/quarantine.ts';
+import { isAccepted } from './briefing/accepted.ts';
 
 export const QuarantineView = v.object({
   instanceId: v.string(),
@@ -24,9 +25,13 @@ export const QuarantineView = v.object({
 });
 export type QuarantineView = v.InferOutput<typeof QuarantineView>;
 
-export const quarantineViewOf = ({ active }: Pick<State, 'active'>, record: Quarantine): QuarantineView => {
+export const quarantineViewOf = (
+  { active, summary }: Pick<State, 'active' | 'summary'>,
+  record: Quarantine,
+): QuarantineView => {
   const { instanceId, address, side, startedAtMs, because, phase, lostPercent = null } = record;
   const needsDecision = awaitsDecision(record);
+  const evict = shell`evict ${instanceId} --reason "..."`;
   const isReleasable = needsDecision && phase === 'held' && side === active;
   return {
     instanceId,
@@ -39,7 +44,7 @@ export const quarantineViewOf = ({ active }: Pick<State, 'active'>, record: Quar
     lostPercent,
     needsDecision,
     commands: {
-      evict: needsDecision ? shell`evict ${instanceId} --reason "..."` : null,
+      evict: needsDecision && isAccepted(summary, evict) ? evict : null,
       release: isReleasable ? shell`release ${instanceId} --dry-run` : null,
     },
   };

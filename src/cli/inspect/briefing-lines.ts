@@ -14,7 +14,7 @@ const optional = (label: string, text: string | null | undefined): readonly stri
  * @param running the command that prints these lines, which is not suggested again
  */
 export const briefingLines = (
-  { problem, users, data, activity, step, refresh }: Briefing,
+  { problem, users, data, activity, step, refresh, ifNobodyActs }: Briefing,
   flags: string,
   running: string,
 ): readonly string[] => [
@@ -22,6 +22,7 @@ export const briefingLines = (
   ...labelled('now', activity.text),
   ...(step === null ? labelled('you', 'nothing to do') : stepLines('you', step, flags, running)),
   ...(step?.option === undefined ? [] : stepLines('or', step.option, flags, running)),
+  ...optional('if not', ifNobodyActs),
   ...(refresh === undefined ? [] : stepLines('refresh', refresh, flags)),
   ...optional('users', users.state === 'unknown' && problem === null ? null : describeUsers(users)),
   ...optional('data', data && describeDataClaim(data)),

@@ -15,6 +15,8 @@ export const countLines = (summary: Summary | undefined, nowMs: number): readonl
     return labelled('requests', `unknown: ${countsRead?.error ?? why}`);
   }
   const { fromMs, requests, errors, responseMs } = last;
+  if (summary.outage?.seenAtMs === summary.atMs && summary.outage.sinceMs >= fromMs + MINUTE_MS)
+    return labelled('requests', 'not counted yet: the last minute in CloudWatch is from before this outage');
   const time = responseMs === null ? 'unknown' : `${count(responseMs)} ms`;
   return [
     ...labelled('requests', `${count(errors)} of ${plural(requests, 'request')} got a 5xx; mean response time ${time}`),

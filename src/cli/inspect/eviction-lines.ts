@@ -12,18 +12,15 @@ import { paintMember } from './colours.ts';
 import { dryRunLines, headLines, safetyBlockLines } from './report-lines.ts';
 
 /**
- * An `explain` report without the safety blocks that an operator's `evict` or `replace` command overrides. If any block
- * remains, the verdict is `unhealthy`, so the exit code is 1, as with `failover --dry-run`.
+ * An `explain` report with only the safety blocks that would refuse an operator's `evict`. If there is any,
+ * the verdict is `unhealthy`, so the exit code is 1, as with `failover --dry-run`.
  */
 export const EvictionReport = v.pipe(
   ExplainReport,
   v.transform((report) => {
     const [quarantine] = report.quarantines;
     if (quarantine !== undefined) return { ...report, nodes: [], verdict: VERDICTS[quarantine.eviction.status] };
-    const nodes = report.nodes.map((node) => {
-      const holds = node.holds.filter(({ override }) => override?.name !== 'evict' && override?.name !== 'replace');
-      return { ...node, holds };
-    });
+    const nodes = report.nodes.map(({ refusals, ...node }) => ({ ...node, holds: refusals ?? node.holds }));
     const isBlocked = nodes.some(({ holds }) => holds.length > 0);
     const verdict: ReportVerdict = isBlocked ? 'unhealthy' : 'fine';
     return { ...report, nodes, verdict };

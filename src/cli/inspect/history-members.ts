@@ -1,7 +1,7 @@
 /** What `quorate history` says about the members of an incident that the list of actions does not account for. */
 
 import { firstActionOn } from '../../core/alerting/action-log.ts';
-import { type ActionEntry, isRequest } from '../../core/model/stored/action-log.ts';
+import { type ActionEntry, isAcceptedRequest } from '../../core/model/stored/action-log.ts';
 import type { Affected, Incident } from '../../core/model/stored/history.ts';
 import { conditionOf, hasNoFault, provenRequesterOf } from '../../text/affected-members.ts';
 import { describeExit, describeFurtherExits, exitDuring } from '../../text/outside-exits.ts';
@@ -12,7 +12,7 @@ import type { HistoryRow } from './history-table.ts';
 export const memberRows = (incident: Incident, actions: readonly ActionEntry[]): readonly HistoryRow[] => {
   const { members, otherMembers = [], sinceMs, isLogged } = incident;
   const isRequested = (member: Affected): boolean =>
-    hasNoFault(member) && actions.some((each) => isRequest(each) && each.target === member.instanceId);
+    hasNoFault(member) && actions.some((each) => isAcceptedRequest(each) && each.target === member.instanceId);
   const unlisted = members.filter((each) => firstActionOn(actions, each) === undefined && !isRequested(each));
   const others = otherMembers.filter((id) => actions.every(({ target }) => target !== id));
   const notes = [

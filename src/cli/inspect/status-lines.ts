@@ -26,6 +26,8 @@ import { describeOperation, FAILOVER_PHASES } from '../../text/operations.ts';
 import { quoted } from '../../text/printable.ts';
 import { span } from '../../text/span.ts';
 import { describeDeregistered, describeSnapshots, describeTolerance } from '../../text/tick.ts';
+import { type Obstacle, obstaclesOf } from '../../views/armed.ts';
+import { isAccepted } from '../../views/briefing/accepted.ts';
 import { describeBriefing, statusBriefingOf } from '../../views/briefing/briefing.ts';
 import { RETIRE } from '../../views/briefing/change-rows.ts';
 import { launchFailureOf } from '../../views/briefing/reasons.ts';
@@ -109,7 +111,7 @@ export const statusLines = (
 
 /** The verdict, what Quorate is doing and what the operator should do: all that a paged operator needs. */
 const firstLines = (
-  info: FleetStatus & { readonly state: State },
+  info: DetailedStatus & { readonly state: State },
   flags: string,
   terminal: Terminal,
   isVerbose: boolean,
@@ -120,10 +122,12 @@ const firstLines = (
   const { problem, step, data, activity, users } = briefing;
   const hasNews =
     [problem, step, data].some((each) => each !== null) || (users.state !== 'unknown' && describeUsers(users) !== null);
+  const obstacles = obstaclesOf(info);
   const isCalm = statusVerdict(info) === 'fine' && activity.kind === 'idle' && !hasNews;
   return [
     `${paint(terminal, 'bold', fleet)}  ${describeFleet(info, terminal)}`,
-    ...(isCalm ? calmLines(activity.text, state) : lines.slice(isStale(info) ? 1 : 0)),
+    ...(isStale(info) ? [] : obstacles.flatMap((each) => labelled('not armed', describeObstacle(each, info.nowMs)))),
+    ...(isCalm ? calmLines(activity.text, state, obstacles) : lines.slice(isStale(info) ? 1 : 0)),
     ...optional('', describeUnserved(state.summary)),
     ...launchFailureOf({ summary: state.summary ?? {} }).flatMap((line) => labelled('launch', line)),
     ...(isCalm && !isVerbose ? [] : reasonLines(state)),
@@ -134,13 +138,22 @@ const CANARY_GAP = 'but stuck members cannot be detected';
 
 const hasCanaryGap = (state: State): boolean => canaryCaveat(activeGroupState(state)) !== null;
 
-const calmLines = (activity: string, state: State): readonly string[] =>
-  hasCanaryGap(state)
-    ? [
-        ...labelled('now', `${activity}, ${CANARY_GAP}`),
-        ...labelled('you', "check that member.cluster in the fleets file is the cluster's name"),
-      ]
-    : labelled('now', `${activity}; nothing for you to do`);
+const describeObstacle = ({ reason, untilMs }: Obstacle, nowMs: number): string =>
+  untilMs === null ? reason : `${reason}, for ${span(untilMs - nowMs)} more`;
+
+const calmLines = (activity: string, state: State, obstacles: readonly Obstacle[]): readonly string[] => {
+  if (hasCanaryGap(state))
+    return [
+      ...labelled('now', `${activity}, ${CANARY_GAP}`),
+      ...labelled('you', "check that member.cluster in the fleets file is the cluster's name"),
+    ];
+  if (obstacles.some(({ cause }) => cause === 'doctor'))
+    return [...labelled('now', activity), ...labelled('you', 'run doctor, and fix what it reports')];
+  return labelled(
+    'now',
+    `${obstacles.length === 0 && activity === 'monitoring' ? 'armed and ' : ''}${activity}; nothing for you to do`,
+  );
+};
 
 /** The cluster's condition, the mode, and the age of a tick that is not current. */
 const describeFleet = (info: FleetStatus & { readonly state: State }, terminal: Terminal): string => {
@@ -275,8 +288,9 @@ const earlyDrainLines = (state: State, nowMs: number): readonly string[] =>
     .filter((each) => each.isEarly === true && ![...state.evictions, ...unfinishedRestarts(state)].some(isSame(each)))
     .flatMap((each) => labelled('drain', describeDeregistered(each, nowMs)));
 
-const endedRestartLines = ({ restarts = [] }: State, nowMs: number, isVerbose: boolean): readonly string[] =>
-  restarts
+const endedRestartLines = (state: State, nowMs: number, isVerbose: boolean): readonly string[] =>
+  (state.restarts ?? [])
+    .filter((each) => isVerbose || each.instanceId in activeGroupState(state).nodes)
     .filter((each) => !isUnfinished(each) && each.servingDueAtMs === undefined)
     .filter(({ phase, cause }) => isVerbose || phase === 'failed' || cause !== 'commanded')
     .flatMap(({ instanceId, phaseSinceMs, detail, remedy }) => {
@@ -313,7 +327,9 @@ const retainedLines = ({ retained, summary }: State, flags: string, nowMs: numbe
   return [
     ...labelled('old group', `${side} is still running, ${span(nowMs - sinceMs)} after the failover`),
     ...retainedSentences(retained).flatMap((each) => labelled('', each)),
-    ...(impactOf(summary, 'unrouted') === undefined ? stepLines('', RETIRE, flags) : []),
+    ...(impactOf(summary, 'unrouted') === undefined && isAccepted(summary, RETIRE.command)
+      ? stepLines('', RETIRE, flags)
+      : []),
   ];
 };
 

@@ -10,6 +10,7 @@ import { loadBackupReading } from '../../controller/backup-reading.ts';
 import { StateUnreadable, StoreUnavailable } from '../../controller/errors.ts';
 import { isLive } from '../../controller/lease.ts';
 import { readRecord } from '../../doctor/record.ts';
+import { obstaclesOf } from '../../views/armed.ts';
 import { statusBriefingOf } from '../../views/briefing/briefing.ts';
 import { pending, readinessOf } from '../../views/readiness.ts';
 import { type FleetStatus, statusOf, withMemoryCaveats } from '../../views/status.ts';
@@ -131,6 +132,7 @@ const withShadowScore = async (info: FleetStatus, store: OpenStore['store']): Pr
 const reportOf = (info: DetailedStatus) => ({
   ...statusReport(info),
   briefing: statusBriefingOf(info),
+  notArmed: obstaclesOf(info),
   ...(typeof info.shadow === 'object' && {
     shadow: { ...info.shadow, watchedMs: info.state?.summary?.shadowWatchedMs ?? null },
   }),

@@ -8,7 +8,7 @@ import type { CommandResult } from '../model/observed/commands.ts';
 import type { State } from '../model/state.ts';
 import { type ActionEntry, type ActionLog, EMPTY_ACTION_LOG, isRequest } from '../model/stored/action-log.ts';
 import { stateOfFence } from '../remediation/operations/fence.ts';
-import { acceptedRequestsOf, originOf, type PlannedTick } from './action-origin.ts';
+import { decidedRequestsOf, originOf, type PlannedTick } from './action-origin.ts';
 
 /** The log's share of the row's 400 KB, before compression. That is about 140 entries. */
 const BYTES_MAX = 37_400;
@@ -67,16 +67,15 @@ export const loggedActions = (
   return count() === known.count ? tick.state.actionLog : bounded({ ...known, entries, count: count() });
 };
 
-/** Logs the commands that the tick has accepted, so that a request stays on record even if no action follows from it. */
+/** Logs the commands that the tick has accepted or refused, so that a request stays on record even if no action follows from it. */
 export const withRequests = (tick: PlannedTick): State => {
   const known = tick.state.actionLog ?? EMPTY_ACTION_LOG;
-  const added = acceptedRequestsOf(tick).map(
+  const added = decidedRequestsOf(tick).map(
     (each, index): ActionEntry => ({
       number: known.count + index + 1,
       atMs: tick.observation.nowMs,
       action: 'request',
       ...each,
-      result: 'accepted',
     }),
   );
   if (added.length === 0) return tick.state;

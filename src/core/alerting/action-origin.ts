@@ -76,21 +76,30 @@ const REQUESTED: Readonly<Record<OperatorCommandRecord['kind'], string>> = {
   release: 'release',
 };
 
-/** The commands that were decided in this tick, and not refused. */
-export const acceptedRequestsOf = ({
+/** The commands that were decided in this tick. */
+export const decidedRequestsOf = ({
   before,
   state,
   observation,
-}: PlannedTick): readonly Pick<ActionEntry, 'target' | 'fence' | 'because' | 'request' | 'isPlanned'>[] =>
+}: PlannedTick): readonly Omit<ActionEntry, 'number' | 'atMs' | 'action'>[] =>
   state.orders
-    .filter(({ id, status }) => status !== 'refused' && before.orders.every((each) => each.id !== id))
-    .map(({ id, kind, instanceId }) => {
+    .filter(({ id }) => before.orders.every((each) => each.id !== id))
+    .map(({ id, kind, instanceId, status, detail }) => {
       const group =
         kind === 'retire' ? oppositeGroup(state.active) : ((before.failover ?? state.failover)?.to ?? state.active);
       const target = instanceId ?? group;
       const isPlanned = restartsInProgress(state).some((each) => each.orderId === id && isPlannedRestart(each));
       const request = requestOf(state, observation.orders, id);
-      return { target, fence: 0, because: `${REQUESTED[kind]} requested`, request, ...(isPlanned && { isPlanned }) };
+      const ending =
+        status === 'refused' ? { result: status, detail: detail.slice(0, BECAUSE_MAX) } : { result: 'accepted' };
+      return {
+        target,
+        fence: 0,
+        because: `${REQUESTED[kind]} requested`,
+        request,
+        ...(isPlanned && { isPlanned }),
+        ...ending,
+      };
     });
 
 const ownsMember = ({ kind, record, instanceId }: Operation, act: Action, target: string): boolean => {

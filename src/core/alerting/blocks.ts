@@ -7,7 +7,7 @@ import { ruleOf } from '../safety/names.ts';
 /**
  * A remedy that has proved futile comes first. Without quorum, a fleet-wide block is next, because the failover matters
  * more than evicting single members. Otherwise a rule that protects data is preferred, because its block does not end by
- * itself.
+ * itself. An operator's own decision precedes the rest, because no command overrides it.
  */
 export const mainBlock = <Block extends Pick<StoredBlock, 'rail' | 'instanceId'>>(
   blocks: readonly Block[],
@@ -19,6 +19,7 @@ export const mainBlock = <Block extends Pick<StoredBlock, 'rail' | 'instanceId'>
     (NO_QUORUM_CONDITIONS.includes(activeGroupState(state).cluster) ? ofFleet : undefined) ??
     blocks.find((each) => ruleOf(each).protectsData) ??
     ofFleet ??
+    blocks.find((each) => ruleOf(each).isForbidden === 'choice') ??
     blocks[0]
   );
 };

@@ -361,8 +361,11 @@ const withMemberOutcome = (tick: IncidentContext, member: Affected): Affected =>
  */
 const withShadowEvictionTimes = (tick: IncidentContext, members: readonly Affected[]): readonly Affected[] => {
   const { policy, learnt, observation } = tick;
-  const isNew = members.some(({ fate, dueAtMs }) => fate === 'sick' && dueAtMs === undefined);
-  if (policy.mode !== 'shadow' || !isNew) return members;
+  // A member that Auto Scaling is taking away is evicted too, if it holds the others up while it drains.
+  const isNew = (member: Affected): boolean =>
+    member.dueAtMs === undefined &&
+    (member.fate === 'sick' || tick.nodes.some((node) => isSame(member)(node) && isEvictable(node, observation.nowMs)));
+  if (policy.mode !== 'shadow' || !members.some(isNew)) return members;
   // The planner picks one victim at a time, so members that are already recorded are left out.
   const isDue = (id: InstanceId): boolean =>
     members.some(({ instanceId, dueAtMs }) => instanceId === id && dueAtMs !== undefined);

@@ -56,6 +56,7 @@ export type Section =
   | 'quarantine'
   | 'unverified-copy'
   | 'blocked-actions'
+  | 'rate-limit-is-spent'
   | 'progress-messages'
   | 'reminders'
   | 'blind';

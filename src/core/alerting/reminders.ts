@@ -1,6 +1,8 @@
 /** The states that can wait for an operator, and are easy to miss. They belong to no incident, and page nobody. */
 
 import { awaitsDecision, quarantinesOf } from '../model/quarantines.ts';
+import type { StoredBlock } from '../model/stored/history.ts';
+import { ruleOf } from '../safety/names.ts';
 import { impactOf } from './impact.ts';
 import type { Problem, Section, Situation } from './problem.ts';
 import { repeatedExitsOf } from './repeated-exits.ts';
@@ -18,6 +20,13 @@ interface Reminder {
   /** For a state that comes and goes: the least time between two messages, even if it has ended in between. */
   readonly apartMs?: number;
 }
+
+/** The interval of a message that is sent once. The state cannot store `Infinity`. */
+export const NO_REPEAT_MS = 365 * 86_400_000;
+
+/** A limit of 0 has no end. It is a choice, and no news. */
+export const spentLimitOf = ({ summary }: Situation): StoredBlock | undefined =>
+  summary.disarmedBy?.find((block) => ruleOf(block).isLimit === true && block.untilMs !== null);
 
 const REMINDERS: readonly Reminder[] = [
   {
@@ -60,6 +69,14 @@ const REMINDERS: readonly Reminder[] = [
     topic: 'deployment',
     applies: ({ state: { following } }) => (following?.doubt ?? null) !== null,
     firstMs: () => ALERT_TIMES.firstReminderMs.deployment,
+  },
+  {
+    // The limit is spent with a kill, whose incident has messages of its own in the first moments.
+    topic: 'limit',
+    section: 'rate-limit-is-spent',
+    applies: (situation) => spentLimitOf(situation) !== undefined,
+    firstMs: () => ALERT_TIMES.firstReminderMs.limit,
+    everyMs: NO_REPEAT_MS,
   },
   {
     topic: 'silences',

@@ -271,7 +271,7 @@ const witnessed = (
   if (facts.process === 'outOfMemory') return finding;
   const { kind } = finding;
   const { failedFor, peers } = facts.probes;
-  const { streaks = {}, owed = {} } = activeGroupState(state).nodes[instanceId] ?? {};
+  const { streaks = {}, owed = {}, view } = activeGroupState(state).nodes[instanceId] ?? {};
   // Lost packets can explain any silence, but no wrong answer, so a recent one of those is a witness too.
   const witnesses = new Set([...failedFor, ...(kind === 'faulty' ? Object.keys({ ...streaks, ...owed }) : [])]);
   // A member that answers every prober wrongly now and then also answers its peers now and then.
@@ -279,7 +279,8 @@ const witnessed = (
   if (witnesses.size > 1) return finding;
   const [onlyBy = ''] = witnesses;
   if (peers !== 'unreached' && !isUnhealthyTarget(instanceIn(observation, instanceId))) return { ...finding, onlyBy };
-  return kind === 'silent' && passesForAnyProber(facts.probes) ? { ...finding, kind: 'cut' } : finding;
+  if (kind !== 'silent' || !passesForAnyProber(facts.probes)) return finding;
+  return view?.length === 1 ? { ...finding, onlyBy } : { ...finding, kind: 'cut' };
 };
 
 /** A member that has failed its own probes, has just started or has just left misses peer checks too. That shows no cut. */

@@ -1,6 +1,5 @@
 /** The part of a tick's diagnosis and plan that is stored, so that messages and `status` need only the state. */
 
-import { acceptedCommands } from '../commands.ts';
 import { departuresOf } from '../data/departures.ts';
 import { announcedStopsOf } from '../derived/announced-stops.ts';
 import { graceOf } from '../facts/grace.ts';
@@ -15,11 +14,15 @@ import { APPLICATION_FAILS, describeDegradation } from '../model/symptoms.ts';
 import { tickOf } from '../plan.ts';
 import { willRestartOne } from '../remediation/application/steps.ts';
 import { endsInRestart } from '../remediation/operations/restart-begin.ts';
+import { blocksNextIncident } from '../safety/limits.ts';
 import { blocksKept } from '../safety/operator-intent.ts';
+import { blocksAnyAction } from '../safety/rules.ts';
 import type { SummaryRecords } from '../summary-records.ts';
+import { acceptedCommandsOf } from './accepted-commands.ts';
 import { degradingOf } from './degrading.ts';
 import { membersLeftDown } from './left-down.ts';
 import { lostHandshakesOf } from './lost-handshakes.ts';
+import { outlookOf } from './outlook.ts';
 import { progressOf } from './progress.ts';
 import { suspectsOf } from './suspects.ts';
 
@@ -36,8 +39,7 @@ export const summaryOf = (
 ): Omit<Summary, keyof SummaryRecords> => {
   const { policy, cluster, nodes, state, observation } = situation;
   const holds = blocksOf(plan);
-  const mayNeedOperator =
-    holds.length > 0 || activeGroupState(state).loss !== null || nodes.some(({ slow }) => slow !== undefined);
+  const isHeldUp = holds.length > 0 || activeGroupState(state).loss !== null;
   const { nowMs, inventory } = observation;
   const instances = inventory.ok ? inventory.value.instances : [];
   const kept = instances.flatMap(({ instanceId }) => blocksKept(inventory, instanceId));
@@ -72,6 +74,12 @@ export const summaryOf = (
     });
   const mayTryRestart = willRestartOne(situation);
   const announcedStops = announcedStopsOf(situation);
+  const unpaused = {
+    ...situation,
+    policy: { ...policy, mode: 'act' as const },
+    observation: { ...observation, pause: null },
+  };
+  const disarmedBy = [...blocksAnyAction(unpaused), ...blocksNextIncident(situation)];
   const would = unheld && progressOf(unheld.state, true);
   return {
     ...membersOf(situation),
@@ -89,7 +97,9 @@ export const summaryOf = (
     }),
     because: cluster.because,
     holds,
-    ...(mayNeedOperator && { accepted: acceptedCommands(tickOf(situation)) }),
+    ...acceptedCommandsOf(tickOf(situation), isHeldUp || departures != null),
+    ...(isHeldUp && { outlook: outlookOf(situation, holds) }),
+    ...(disarmedBy.length > 0 && { disarmedBy }),
     ...(kept.length > 0 && { kept }),
     ...(fills.length > 0 && { fills }),
     suspects: suspectsOf(situation),

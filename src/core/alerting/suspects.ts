@@ -1,11 +1,13 @@
 /** Lists the members that fail within their tolerance, and what the end of that tolerance will bring for each. */
 
 import { isPartlyStalled } from '../facts/probes.ts';
-import type { Assessment, Member } from '../model/actions.ts';
+import { type Assessment, type Member, type SafetyBlock, withoutOverride } from '../model/actions.ts';
 import { toleratedSuspicion } from '../model/diagnosis.ts';
-import { instanceIn } from '../model/observation.ts';
+import { instanceIn, isPaused } from '../model/observation.ts';
 import { activeGroupState } from '../model/state.ts';
 import type { Suspect } from '../model/stored/history.ts';
+import { ruleOf } from '../safety/names.ts';
+import { blocksFor } from '../safety/permit.ts';
 import { failedRemedy, symptomOf } from '../safety/remedy.ts';
 
 export const suspectsOf = (situation: Assessment): readonly Suspect[] =>
@@ -13,7 +15,9 @@ export const suspectsOf = (situation: Assessment): readonly Suspect[] =>
     const suspicion = toleratedSuspicion(node, situation.observation.nowMs);
     if (suspicion === null) return [];
     const { cause, sinceMs, ripeAtMs } = suspicion;
-    const reprieve = reprieveOf(situation, node);
+    const own = reprieveOf(situation, node);
+    const block = own === null ? knownBlockOf(situation, node, ripeAtMs) : undefined;
+    const reprieve = block === undefined ? own : 'blocked';
     const { instanceId } = node;
     const isRehearsal = instanceIn(situation.observation, instanceId)?.isRehearsed;
     return [
@@ -23,6 +27,7 @@ export const suspectsOf = (situation: Assessment): readonly Suspect[] =>
         sinceMs,
         ripeAtMs,
         ...(reprieve !== null && { reprieve }),
+        ...(block && { block: withoutOverride(block) }),
         ...(isRehearsal && { isRehearsal }),
       },
     ];
@@ -36,8 +41,9 @@ export const suspectsOf = (situation: Assessment): readonly Suspect[] =>
  * - `unreached`: no prober reaches its host, so a second source must confirm the failure, and it may be rebooting.
  * - `symptoms`: it is also slow or partly stalled, and each symptom has a tolerance of its own.
  * - `partial`: only some of its partitions are stalled. That tolerance is long, and starts again if the symptom changes.
+ * - `blocked`: a rule is known to block its eviction then.
  */
-export type Reprieve = 'leaving' | 'futile' | 'restart' | 'unreached' | 'symptoms' | 'partial';
+export type Reprieve = 'blocked' | 'leaving' | 'futile' | 'restart' | 'unreached' | 'symptoms' | 'partial';
 
 const reprieveOf = (situation: Assessment, node: Member): Reprieve | null => {
   const { isLeaving, probes } = node.facts;
@@ -52,3 +58,12 @@ const reprieveOf = (situation: Assessment, node: Member): Reprieve | null => {
   if (late !== undefined || hasChanged) return 'symptoms';
   return isPartlyStalled({ streaks }) ? 'partial' : null;
 };
+
+/** The rules that depend on the member's state may yet pass. Shadow mode and a pause are reported by themselves. */
+const knownBlockOf = (situation: Assessment, { instanceId }: Member, ripeAtMs: number): SafetyBlock | undefined =>
+  situation.policy.mode === 'shadow' || isPaused(situation.observation)
+    ? undefined
+    : blocksFor(situation, { kind: 'kill', purpose: 'eviction', instanceId }).find(
+        (block) =>
+          (ruleOf(block).isLimit ?? ruleOf(block).isForbidden) !== undefined && (block.untilMs ?? Infinity) > ripeAtMs,
+      );

@@ -63,6 +63,7 @@ export const ALERT_TIMES = {
     retained: 15 * MINUTE_MS,
     suspended: 60 * MINUTE_MS,
     deployment: 15 * MINUTE_MS,
+    limit: MINUTE_MS / 2,
   },
   // Earlier parts of the core use the remaining times too, so they declare them.
   blockedNotifyMs: SOON_MS,

@@ -31,7 +31,11 @@ export const withSilences = (diagnosed: Diagnosed, before: State): Diagnosed => 
       ({ faultSinceMs, stall }) => faultSinceMs === null && stall === undefined,
     );
     const isBack = hasWorked === true && node.worksSinceMs !== null && node.uuid === uuid;
-    if (failingSinceMs === null || !wasSilent || !isBack) return [];
+    // A member that served its peers meanwhile was only hidden from the probers.
+    const wasHidden =
+      Object.values(streaks).every(({ reached }) => !reached) &&
+      before.summary?.signs?.some(({ instanceIds }) => instanceIds.includes(instanceId)) !== true;
+    if (failingSinceMs === null || !wasSilent || wasHidden || !isBack) return [];
     const lastedMs = Math.round(startedAtMs - failingSinceMs);
     const isConfirmed = Object.values(streaks).filter(({ reached }) => reached).length > 1;
     return [{ instanceId, endedAtMs: nowMs, lastedMs, ...(isConfirmed && { isConfirmed }) }];

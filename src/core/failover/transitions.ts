@@ -4,6 +4,7 @@ import { latestStartOf } from '../diagnosis/host-reports.ts';
 import {
   type Action,
   actionPlan,
+  blockedBy,
   idlePlan,
   type PlanAndState,
   type PlanContext,
@@ -184,18 +185,21 @@ export const isLate = (
 /**
  * Before the traffic switch, `abort` rolls everything back; after the switch, it fails back. Once the switch was
  * requested, the load balancer's state decides which of the two applies.
- *
- * @returns the plan, or the reason why the abort is refused
  */
-export const abort = (tick: PlanContext, failover: Failover, by: string): PlanAndState | string => {
+export const abort = (tick: PlanContext, failover: Failover, by: string): PlanAndState => {
   const why = `aborted by ${by}`;
-  if (failover.phase === 'drain') return beginFailback(tick, failover, why);
+  return failover.phase === 'drain'
+    ? beginFailback(tick, failover, why)
+    : beginUndo(tick, failover, why, { abortedFor: why, isStandbyFit: true });
+};
+
+export const blocksAbort = (failover: Failover | null): readonly SafetyBlock[] => {
+  if (failover === null) return [blockedBy('I1', 'no failover is under way')];
   const isUndone = failover.phase === 'undo' && (!failover.isSwitchAsked || failover.abortedFor !== null);
-  if (failover.phase === 'settle' || isUndone) return 'it is already being rolled back';
-  if (failover.phase === 'retire') {
-    return 'it is too late: the old group is being retired; switch back when that is done';
-  }
-  return beginUndo(tick, failover, why, { abortedFor: why, isStandbyFit: true });
+  if (failover.phase === 'settle' || isUndone) return [blockedBy('I1', 'it is already being rolled back')];
+  return failover.phase === 'retire'
+    ? [blockedBy('I1', 'it is too late: the old group is being retired; switch back when that is done')]
+    : [];
 };
 
 /**

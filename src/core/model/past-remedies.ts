@@ -15,14 +15,14 @@ export interface PastIncident {
 
 /**
  * A member that was already failing at the last kill belongs to the same incident. So do all remedies for one degraded
- * member, and all those for one outage of the application. Failed launches are left out.
+ * member, and all those for one outage of the application. Failed launches and operators' commands are left out.
  */
 export const pastIncidentsOf = ({ kills, triedRemedies = [] }: State): readonly PastIncident[] => {
   const isLastOfMember = (tried: TriedRemedy): boolean =>
     tried === triedRemedies.findLast((each) => isSame(tried)(each) && stallsPeers(each.symptom));
   return [
     ...kills
-      .filter(({ isFailedLaunch }) => isFailedLaunch !== true)
+      .filter(({ isFailedLaunch, isCommanded }) => isFailedLaunch !== true && isCommanded !== true)
       .toSorted((a, b) => a.atMs - b.atMs)
       .filter(({ atMs }, at, all) => (all[at + 1]?.failingSinceMs ?? Infinity) > atMs)
       .map(({ atMs }) => ({ atMs, isKill: true })),

@@ -5,6 +5,7 @@
  * - The limit counts incidents, not kills (model/past-remedies.ts).
  * - Only kills of members that had joined count. Failed launches have an exponential back-off, which ends when any
  * member joins.
+ * - An operator's command is not limited, unless the limit is 0, and uses up nothing.
  * - Remedies for degraded members count together with the kills, but never use up the limit for evicting a hung member.
  */
 
@@ -15,14 +16,14 @@ import type { MemberFacts } from '../model/derived-facts.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
 import { historyMsOf, lastRemedyOn, type PastIncident, pastIncidentsOf, remedyBehind } from '../model/past-remedies.ts';
 import { activeGroupState, hostOf, type State } from '../model/state.ts';
-import { type Eviction, evictionStepOf } from '../model/stored/eviction.ts';
+import { causeOf, type Eviction, evictionStepOf } from '../model/stored/eviction.ts';
 import type { Policy } from '../policy.ts';
 import { seconds } from '../seconds.ts';
 import type { Removal } from './quorum.ts';
 
 const blocksAtLimit = (
   { policy, observation }: Assessment,
-  instanceId: InstanceId,
+  instanceId: InstanceId | null,
   incidents: readonly PastIncident[],
 ): readonly SafetyBlock[] => {
   const { fleetKillsMax: max, fleetBudgetWindowMs: windowMs } = policy;
@@ -30,6 +31,12 @@ const blocksAtLimit = (
   const reason = `the limit for the fleet is reached (${max} in ${seconds(windowMs)})`;
   return endsMs.length < max ? [] : [blockedBy('I9', reason, instanceId, endsMs.toSorted((a, b) => b - a)[max - 1])];
 };
+
+const pastKillsOf = (state: State): readonly PastIncident[] => pastIncidentsOf(state).filter(({ isKill }) => isKill);
+
+/** The block that the next member to fail would meet. */
+export const blocksNextIncident = (situation: Assessment): readonly SafetyBlock[] =>
+  blocksAtLimit(situation, null, pastKillsOf(situation.state));
 
 export const blocksOverRateLimit = (
   situation: Assessment,
@@ -41,7 +48,7 @@ export const blocksOverRateLimit = (
   const mayOrder = situation.policy.fleetKillsMax > 0;
   // The instance of a `Ghost` is already gone, so evicting it kills no process.
   if (member.condition === 'Ghost' || (isOrdered === true && mayOrder)) return [];
-  const kills = pastIncidentsOf(situation.state).filter(({ isKill }) => isKill);
+  const kills = pastKillsOf(situation.state);
   const goesOn = (suspicion?.sinceMs ?? Infinity) <= (kills.at(-1)?.atMs ?? 0);
   const blocks = blocksAtLimit(situation, instanceId, goesOn ? kills.slice(0, -1) : kills);
   return mayOrder
@@ -100,19 +107,23 @@ export const withKill = (policy: Policy, state: State, eviction: Eviction, nowMs
   if (rung === undefined || nowMs - rung.startedAtMs >= historyMsOf(policy)) return state;
   const recorded = [...state.kills, ...(state.triedRemedies ?? [])];
   if (recorded.some((each) => each.instanceId === instanceId && each.atMs >= startedAtMs)) return state;
-  return withKillOf(policy, state, eviction, nowMs);
+  const isCommanded = eviction.orderId !== null && causeOf(eviction) !== 'failure';
+  return withKillOf(policy, state, { ...eviction, isCommanded }, nowMs);
 };
+
+type Victim = Pick<Eviction, 'instanceId' | 'failingSinceMs'> & { readonly isCommanded?: boolean };
 
 /** Adds the kill of a member to the history for the rate limit. */
 export const withKillOf = (
   policy: Policy,
   state: State,
-  { instanceId, failingSinceMs }: Pick<Eviction, 'instanceId' | 'failingSinceMs'>,
+  { instanceId, failingSinceMs, isCommanded }: Victim,
   nowMs: number,
 ): State => {
   const seat = activeGroupState(state).seats.find((each) => each.instanceId === instanceId)?.seat ?? null;
   const kill = { atMs: nowMs, seat, instanceId, failingSinceMs };
   const recent = state.kills.filter(({ atMs }) => nowMs - atMs < historyMsOf(policy));
+  if (isCommanded === true) return { ...state, kills: [...recent, { ...kill, isCommanded }] };
   const memory = activeGroupState(state).nodes[instanceId];
   if (memory === undefined || hasJoined(memory)) return { ...state, kills: [...recent, kill] };
   // A second eviction of the same instance does not count as another failed launch.

@@ -17,6 +17,8 @@ interface Rule {
   readonly isForbidden?: 'choice' | 'tag';
   /** The cluster has too few members for the action, or its backups are not ready. */
   readonly lacks?: 'members' | 'backups';
+  /** The block follows from earlier actions, whatever the state of the member. */
+  readonly isLimit?: true;
   /** Quorate cannot use its state table, so it can take no action at all. */
   readonly isStoreDown?: true;
 }
@@ -28,7 +30,7 @@ const RULES: Readonly<Record<SafetyBlock['rail'], Rule>> = {
   I4: { name: 'backup sync', lacks: 'backups' },
   I5: { name: 'operator control', isForbidden: 'choice' },
   I6: { name: 'state store', isStoreDown: true },
-  I9: { name: 'rate limit' },
+  I9: { name: 'rate limit', isLimit: true },
   I10: { name: 'failover verification', needsOperator: true },
   I11: { name: 'opt-in tag', isForbidden: 'tag' },
   I12: { name: 'target identity' },

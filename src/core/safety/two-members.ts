@@ -19,7 +19,7 @@ export const blocksOneOfTwo = (
 ): readonly SafetyBlock[] => {
   const { instanceId, failingProbers, degradedBy, isCutOff, hangsOutsideCluster } = member;
   const other = cluster.majority.find((id) => id !== instanceId) ?? '';
-  const block = (why: string): SafetyBlock => blockedBy('I3', `fleet of two: ${why}`, instanceId);
+  const block = (why: string): SafetyBlock => blockedBy('I3', `with only two members, ${why}`, instanceId);
   const peer = members.get(other);
   if (peer?.servesReads !== true) return [block(`it is unknown whether ${other} is processing operations (canary)`)];
   // A degraded member still answers its peer, so the checks below would never pass. That the peer does not share its

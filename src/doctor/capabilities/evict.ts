@@ -6,6 +6,7 @@
 import { pausesInForce } from '../../api/pause-list.ts';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import { seconds } from '../../core/seconds.ts';
+import { span } from '../../text/span.ts';
 import { listed } from '../audit/part.ts';
 import { checkHosts } from '../aws/host-check.ts';
 import { attemptAll, type CheckContext, count } from '../context.ts';
@@ -15,7 +16,7 @@ import { classicBalancerWarnings } from '../fleet/classic-balancer.ts';
 import { groupTagProblems, instanceTagProblems, targetGroupTagProblems } from '../fleet/groups.ts';
 import { AGENT_FIX, evaluateHost, type HostResult } from '../fleet/hosts.ts';
 import { checkSafety } from '../fleet/safety.ts';
-import { type Check, failed, notChecked, orPassed } from '../report.ts';
+import { type Check, failed, notChecked, orPassed, PAUSE_CHECK } from '../report.ts';
 
 export const checkEvict = async (context: CheckContext): Promise<readonly Check[]> => [
   ...pauseProblems(context),
@@ -31,10 +32,11 @@ export const checkEvict = async (context: CheckContext): Promise<readonly Check[
 ];
 
 const pauseProblems = (context: CheckContext): readonly Check[] => {
-  const [pause] = pausesInForce(context.row.pause, context.deps.clock.nowMs());
+  const nowMs = context.deps.clock.nowMs();
+  const [pause] = pausesInForce(context.row.pause, nowMs);
   if (pause === undefined) return [];
-  const detail = `the fleet is paused by ${pause.by} (${pause.reason}), so no action runs`;
-  return [failed('pause', detail, { fix: 'resume', commands: [quorate(context, 'resume')] })];
+  const detail = `the fleet is paused by ${pause.by} (${pause.reason}), so no action runs ${pause.untilMs === null ? 'until it is resumed' : `for ${span(pause.untilMs - nowMs)}`}`;
+  return [failed(PAUSE_CHECK, detail, { fix: 'resume', commands: [quorate(context, 'resume')] })];
 };
 
 const checkAllHosts = async (context: CheckContext): Promise<readonly Check[]> => {

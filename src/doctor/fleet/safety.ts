@@ -13,10 +13,11 @@ import { MIN_MEMBERS_FOR_QUORUM } from '../../core/model/diagnosis.ts';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import type { OtherActor } from '../../core/model/observed/inventory.ts';
 import { activeGroupState } from '../../core/model/state.ts';
-import { ruleName, ruleOf } from '../../core/safety/names.ts';
+import { describeBlock, isBrief, ruleName, ruleOf } from '../../core/safety/names.ts';
 import { blocksFor } from '../../core/safety/permit.ts';
 import { seconds } from '../../core/seconds.ts';
 import { groupTag, shell } from '../../core/shell.ts';
+import { span } from '../../text/span.ts';
 import { heapGuardWarningOf } from '../../views/majority-restart.ts';
 import { listed } from '../audit/part.ts';
 import { type CheckContext, count, unread } from '../context.ts';
@@ -92,7 +93,9 @@ export const safetyChecks = (subject: SafetySubject, evaluation: FleetEvaluation
       : describeWait(waiting, nowMs);
   const unguarded = policy.restartMajority === true ? heapGuardWarningOf(decision.state) : null;
   return [
-    ...orPassed(problems, 'safety', detail),
+    ...(problems.length === 0 && waiting !== undefined && !isBrief(waiting, nowMs) && ruleOf(waiting).isLimit
+      ? [warning('safety', `not armed for ${span((waiting.untilMs ?? nowMs) - nowMs)}: ${describeBlock(waiting)}`)]
+      : orPassed(problems, 'safety', detail)),
     ...(unguarded === null ? [] : [warning('majority-heap', `in a majority restart, ${unguarded}`)]),
   ];
 };

@@ -154,6 +154,7 @@ const awaitingHost = ({ state: { witnessedKill } }: Situation): Activity | null 
     : null;
 
 const REPRIEVES: Readonly<Record<string, string>> = {
+  blocked: 'will not evict @',
   leaving: 'waiting for @ to leave the group',
   futile: 'will not evict @, because the fault follows the data: it has moved there from a member that was killed',
   restart: 'waiting for @ to restart, within its startup grace',
@@ -168,7 +169,9 @@ const COUNTDOWN_AFTER_MS = 4_000;
 const tolerating = ({ summary, group, nowMs }: Situation): Activity | null => {
   const [first, ...others] = summary.suspects ?? [];
   if (first === undefined) return null;
-  const { instanceId, reprieve, ripeAtMs } = first;
+  const { instanceId, reprieve, ripeAtMs, block } = first;
+  if (block !== undefined && others.length === 0)
+    return { kind: 'blocked', text: `will not evict ${instanceId} if it stays unhealthy: ${causeOf(block, nowMs)}` };
   if (reprieve !== undefined && others.length === 0)
     return waiting((REPRIEVES[reprieve] ?? 'watching @').replace('@', instanceId));
   const inMs = Math.max(1, Math.ceil((ripeAtMs - nowMs) / 1_000)) * 1_000;

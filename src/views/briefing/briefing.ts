@@ -21,7 +21,9 @@ import {
 } from '../../text/claims.ts';
 import { refreshCommands } from '../../text/operations.ts';
 import { type FleetStatus, isStale, tickAgeOf } from '../status.ts';
+import { acceptedStep } from './accepted.ts';
 import { type Activity, activityOf } from './activity.ts';
+import { describeOutlook } from './outlook.ts';
 import { check, type Step } from './row.ts';
 import { SECTIONS } from './sections.ts';
 import { stepAfterLoss, stepOf } from './steps.ts';
@@ -35,6 +37,8 @@ export interface Briefing {
   readonly activity: Activity;
   /** `null`: nothing to do. */
   readonly step: Step | null;
+  /** What follows if nobody acts, when, and what that costs. Present while a problem waits for a decision. */
+  readonly ifNobodyActs?: string;
   /** How to cancel an instance refresh that runs during the problem, unless `step` says so. */
   readonly refresh?: Step;
 }
@@ -60,7 +64,8 @@ export const briefingOf = (state: State, pause: Pause | null, about?: Problem): 
   const gone = unmeasuredCountOf(situation.summary);
   const because = `${gone} members have left, and backups are not confirmed since`;
   const unchecked = gone > 1 ? ({ state: 'unchecked', because } as const) : null;
-  const step = stepOf(situation, problem, wording, activity) ?? stepAfterLoss(state);
+  const step = acceptedStep(situation.summary, stepOf(situation, problem, wording, activity) ?? stepAfterLoss(state));
+  const outlook = wording?.ifNobodyActs ?? (problem?.level === 'page' ? describeOutlook(situation) : null);
   return {
     problem: problem === undefined ? null : describeProblem(situation, problem),
     users: withOverload(withRepeatedSilences(usersClaimOf(situation.summary), situation), situation),
@@ -72,6 +77,7 @@ export const briefingOf = (state: State, pause: Pause | null, about?: Problem): 
         : currentDataClaimOf(situation),
     activity,
     step,
+    ...(outlook !== null && { ifNobodyActs: outlook }),
     ...(problem && problem.level !== 'advice' && refreshStepOf(situation, step)),
   };
 };

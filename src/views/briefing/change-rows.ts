@@ -14,6 +14,7 @@ import { listMembers } from '../../text/affected-members.ts';
 import { currentDataClaimOf, dataHeadline } from '../../text/claims.ts';
 import { retainedSentences } from '../../text/old-group.ts';
 import { describeProblem, refreshCommands } from '../../text/operations.ts';
+import { isAccepted } from './accepted.ts';
 import { describeProgress } from './activity.ts';
 import { diagnosesOf, launchFailureOf } from './reasons.ts';
 import type { Row, Wording } from './row.ts';
@@ -23,6 +24,12 @@ export const RETIRE: Step = {
   text: 'when you no longer need its data, terminate the old group',
   command: 'retire --reason "..."',
 };
+
+const SWITCH_OVER: Step = {
+  text: 'switch over to the standby group now, or these users will have to log in again',
+  command: 'failover --planned --reason "..."',
+};
+const STOP_GRACEFULLY = check('stop these members gracefully if you can, or their users will have to log in again');
 
 const riskOf = (percent: number): string =>
   `${percent === 100 ? 'all' : `about ${percent} %`} of the sessions go with them, unless they shut down gracefully`;
@@ -83,10 +90,7 @@ export const CHANGES = {
     return leaving(situation, problem, check(text));
   },
   'members-leave-without-a-backup': (situation) =>
-    leaving(situation, 'noBackups', {
-      text: 'if the fleet has a standby group, switch over now. Otherwise these users will have to log in again',
-      command: 'failover --planned --reason "..."',
-    }),
+    leaving(situation, 'noBackups', isAccepted(situation.summary, SWITCH_OVER.command) ? SWITCH_OVER : STOP_GRACEFULLY),
   'terminations-outrun-new-members': (situation) => {
     const { departures, scaling } = situation.summary;
     const { leavers = [], members = 0, percent = 0 } = departures ?? {};

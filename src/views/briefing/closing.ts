@@ -12,6 +12,7 @@ import { dataClaimOf, dataHeadline, describeDataClaim } from '../../text/claims.
 import { AFFECTED_MIN_MS, episodesOf } from '../../text/incident-times.ts';
 import { span } from '../../text/span.ts';
 import type { Subject } from '../../text/subjects.ts';
+import { acceptedStep } from './accepted.ts';
 import { actionLines } from './actions.ts';
 import { type Briefing, briefingOf } from './briefing.ts';
 import { RETIRE } from './change-rows.ts';
@@ -74,7 +75,7 @@ export const closingOf = ({ state, pause, sinceMs, done }: Message): Closing => 
       problem: null,
       users,
       data,
-      step: stepOf(state, isVerified) ?? quarantineStepOf(state) ?? stepAfterLoss(state),
+      step: acceptedStep(state.summary, stepOf(state, isVerified) ?? quarantineStepOf(state) ?? stepAfterLoss(state)),
     },
   };
 };

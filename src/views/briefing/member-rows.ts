@@ -10,6 +10,7 @@ import { idleMembers } from '../../core/diagnosis/no-traffic.ts';
 import { type OptionalRead, UNREAD_MAX_MS } from '../../core/diagnosis/optional-reads.ts';
 import { isSame } from '../../core/model/observed/identity.ts';
 import { isConfirmedOut } from '../../core/model/stored/reversible-changes.ts';
+import { MERGES_WITHIN_MS } from '../../core/remediation/quarantine/ending.ts';
 import { type CrashLoopObstacle, EXITS_MIN } from '../../core/remediation/triggers/crash-loop.ts';
 import { minutes, seconds } from '../../core/seconds.ts';
 import { shell } from '../../core/shell.ts';
@@ -95,12 +96,26 @@ export const MEMBERS = {
     const isOut = victims.every((instanceId) =>
       situation.state.aside.some((each) => each.instanceId === instanceId && isConfirmedOut(each)),
     );
+    // Only the master admits members, so a process that starts while another member fails may only be waiting for it.
+    const failed = (situation.state.incident?.members ?? []).filter(
+      ({ instanceId, fate, fateAtMs }) =>
+        !victims.includes(instanceId) && (fate === 'sick' || situation.nowMs - fateAtMs < MERGES_WITHIN_MS),
+    );
+    const others = [...failed, ...(situation.summary.suspects ?? [])]
+      .map(({ instanceId }) => instanceId)
+      .filter((id) => !victims.includes(id));
+    const mayOnlyWait = others.length > 0;
     return {
-      title: `${listMembers(victims)} did not find the cluster`,
-      why: diagnosesOf(situation, victims),
+      title: `${listMembers(victims)} ${mayOnlyWait ? 'started apart from the cluster' : 'did not find the cluster'}`,
+      why: [
+        ...diagnosesOf(situation, victims),
+        ...(mayOnlyWait ? [`the failure of ${listMembers([...new Set(others)])} may have kept it from joining`] : []),
+      ],
       idle: `${isOut ? 'keeps it out of the load balancer until it joins' : 'has not taken it out of the load balancer'}, and replaces its instance if it is still alone after its startup grace`,
       step: check(
-        "look for discovery errors in the member's log, and check its join settings, IAM role and security groups",
+        mayOnlyWait
+          ? "give it time to merge once the other members are healthy. If it stays alone, read the member's log"
+          : "look for discovery errors in the member's log, and check its join settings, IAM role and security groups",
       ),
       isManual: true,
     };
@@ -211,7 +226,6 @@ export const MEMBERS = {
   'slow-members': (situation, { victims = [] }) => {
     const [only = '', ...others] = victims;
     const replace = { text: 'if its host is the cause', command: shell`replace ${only} --reason "..."` };
-    const mayReplace = others.length === 0 && situation.summary.accepted?.replace.includes(only) === true;
     return {
       title:
         others.length > 0 && victims.length >= situation.group.core.length
@@ -221,7 +235,7 @@ export const MEMBERS = {
       idle: 'acts only on a single member that is too slow for requests',
       step: {
         ...check(others.length === 0 ? 'look for a hot key or a busy host' : 'look for overload or a slow dependency'),
-        ...(mayReplace && { option: replace }),
+        ...(others.length === 0 && { option: replace }),
       },
       isManual: true,
     };

@@ -6,13 +6,13 @@ import { impactOf } from '../../core/alerting/impact.ts';
 import { isFlapping } from '../../core/alerting/outage.ts';
 import type { Situation } from '../../core/alerting/problem.ts';
 import { isCapacityShort, lastingBlocksOf } from '../../core/alerting/problems.ts';
+import { spentLimitOf } from '../../core/alerting/reminders.ts';
 import { failingMembersOf } from '../../core/alerting/reported-members.ts';
 import { isAtOwner, NO_TARGET_HEALTH } from '../../core/alerting/signs.ts';
 import { ALERT_TIMES } from '../../core/alerting/times.ts';
 import { lossWithOnly } from '../../core/data/loss.ts';
 import { degradationOf } from '../../core/diagnosis/degradation.ts';
 import { overrideCommand } from '../../core/model/actions.ts';
-import { applicationRemediesOf } from '../../core/model/application-remedies.ts';
 import { isSame } from '../../core/model/observed/identity.ts';
 import { restartsInProgress } from '../../core/model/restarts.ts';
 import type { Eviction } from '../../core/model/stored/eviction.ts';
@@ -23,6 +23,7 @@ import { listMembers } from '../../text/affected-members.ts';
 import { describeObservation, describeSign, usersClaimOf } from '../../text/claims.ts';
 import { describeBudget } from '../../text/degrading.ts';
 import { describeUnserved } from '../../text/impact.ts';
+import { span } from '../../text/span.ts';
 import { type Subject, subjectFromData } from '../../text/subjects.ts';
 import { describeOutsiders } from '../../text/tick.ts';
 import { APPLICATIONS } from './application-rows.ts';
@@ -34,11 +35,9 @@ const SEE_APPLICATION = check("check the application's log, its dependencies and
 
 const NOTHING_TO_REMEDY = 'takes no action, because every member passes its probes';
 
-/** The member that Quorate has tried comes first, because its recovery lets the others have their restart. */
-const restartOptionOf = ({ state, summary: { symptoms = [], mode }, group }: Situation): Pick<Step, 'option'> => {
-  const tried = applicationRemediesOf(state).filter(({ step }) => step !== 'drain');
-  const instanceId = [...symptoms, ...tried.map((each) => each.instanceId)].findLast((id) => group.core.includes(id));
-  if (instanceId === undefined || mode !== 'act' || group.core.length < 2) return {};
+const restartOptionOf = ({ summary: { accepted } }: Situation): Pick<Step, 'option'> => {
+  const [instanceId] = accepted?.restart ?? [];
+  if (instanceId === undefined) return {};
   const command = shell`restart ${instanceId} --reason "..."`;
   return { option: { text: 'restart one member, to see whether a new process serves', command } };
 };
@@ -143,7 +142,8 @@ const blockStepOf = (situation: Situation): Step => {
   const block = mainBlock(lastingBlocksOf(situation), situation.state);
   const { override, instanceId = null, code } = block ?? {};
   if (code === 'syncing') return { text: 'wait until backups are in sync', command: 'status --wait' };
-  if (code === 'kept')
+  const isKept = lastingBlocksOf(situation).some((each) => each.code === 'kept' && each.instanceId === instanceId);
+  if (isKept)
     return {
       text: 'if nobody needs the instance any more, let Quorate act on it',
       command: shell`keep ${instanceId ?? ''} --end`,
@@ -388,13 +388,25 @@ export const OUTAGES = {
       isManual: level !== 'quiet' || (block?.code !== 'syncing' && (block?.override ?? block?.code) !== undefined),
     };
   },
+  'rate-limit-is-spent': (situation) => {
+    const { reason = '', untilMs } = spentLimitOf(situation) ?? {};
+    return {
+      title: 'the rate limit is spent',
+      why: [
+        `${reason}. For ${span((untilMs ?? 0) - situation.nowMs)}, a member that fails pages you and is not evicted. Your commands are not limited`,
+      ],
+      idle: 'evicts a member only on your command',
+      step: { text: 'find out why members keep failing', command: 'history' },
+      isManual: true,
+    };
+  },
   blind: ({ summary }) => ({
     title: 'Quorate cannot see the cluster',
     why: [summary.because ?? ''],
     idle: 'takes no action until it can see the cluster again',
     step: {
-      text: 'call the application from outside. Then check the probers: their subnets, security groups and logs',
-      command: 'probe',
+      text: "call the application from outside. Then let doctor check the probers' path, and print any missing security group rule",
+      command: 'doctor',
     },
     isManual: true,
   }),

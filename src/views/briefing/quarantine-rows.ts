@@ -55,6 +55,7 @@ const undecided = (records: readonly Quarantine[], first: Quarantine): Wording =
     return {
       title: `the quarantine of ${names} is not confirmed`,
       why: [`${first.instanceId} may hold the only copy of some data, and cannot be suspended: ${cause}`],
+      ifNobodyActs: 'Quorate keeps asking the host, and the cluster stays a member short',
       idle: 'launches no successor until the host has suspended the member',
       step: stepFor(first),
       isManual: true,
@@ -64,8 +65,9 @@ const undecided = (records: readonly Quarantine[], first: Quarantine): Wording =
     title: `${names} ${records.length === 1 ? 'is' : 'are'} in quarantine`,
     why: [
       `${first.instanceId} ${first.because}`,
-      `${records.length > 1 ? 'they' : 'it'} may hold the only copy of ${held}. If nobody acts, that stays out of reach, and you pay for each instance`,
+      `${records.length > 1 ? 'they' : 'it'} may hold the only copy of ${held}`,
     ],
+    ifNobodyActs: `the quarantine has no end. ${records.length > 1 ? 'Their' : 'Its'} data stays out of reach, and you pay for each instance`,
     idle: `keeps ${records.length > 1 ? 'them' : 'it'} suspended until you decide, which holds up an instance refresh`,
     step: stepFor(first, records.length),
     isManual: true,

@@ -25,6 +25,8 @@ export interface Wording {
   readonly risk?: string;
   /** The figure in that text. */
   readonly riskPercent?: number;
+  /** What follows if nobody acts, unless the planner's outlook says that. */
+  readonly ifNobodyActs?: string;
   /** What Quorate does about the problem, unless an operation or a block says more. */
   readonly idle?: string;
   /** It is advised once the problem pages. */

@@ -6,6 +6,7 @@ import { stuckRestartsOf } from '../../core/alerting/planned-restart.ts';
 import type { Problem, Situation } from '../../core/alerting/problem.ts';
 import { repeatedSilencesOf } from '../../core/alerting/repeated-silences.ts';
 import { losesPackets } from '../../core/diagnosis/packet-loss.ts';
+import { overrideCommand } from '../../core/model/actions.ts';
 import type { State } from '../../core/model/state.ts';
 import { quorateCommand } from '../../core/shell.ts';
 import type { Activity } from './activity.ts';
@@ -78,18 +79,12 @@ const neededStepOf = (
     repeatedSilencesOf(situation.state, situation.nowMs).length > 0 ||
     (outage !== undefined && Object.values(situation.group.nodes).some(losesPackets));
   const isUnhandled = kind !== 'acting' && !wasRemedied(situation) && (isLong || (isRepeated && evicts === undefined));
+  const blocked = situation.summary.suspects?.find(({ block }) => block !== undefined);
+  if (kind === 'blocked' && blocked !== undefined && !isPaged)
+    return { text: 'if it does not recover, evict it yourself', command: overrideCommand('evict', blocked.instanceId) };
   if (!isPaged && wording?.isManual !== true && !isUnhandled) return null;
   const step = wording?.step ?? check('find out which members fail, and why');
-  if (situation.summary.mode === 'shadow' && ACTING.test(step.command)) return BY_HAND;
-  return isAccepted(situation, step) ? step : check('find out what blocks each member');
-};
-
-/** A command that the controller would refuse, according to the last tick, is never suggested. */
-const isAccepted = ({ summary: { accepted } }: Situation, { command }: Step): boolean => {
-  const [name, instanceId = ''] = command.split(' ');
-  if (accepted === undefined || command.includes('--dry-run')) return true;
-  if (name === 'evict' || name === 'replace') return accepted[name].includes(instanceId);
-  return name !== 'failover' || accepted.failover;
+  return situation.summary.mode === 'shadow' && ACTING.test(step.command) ? BY_HAND : step;
 };
 
 /** @param flags the CLI flags that select this fleet */

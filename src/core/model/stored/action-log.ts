@@ -27,7 +27,7 @@ export const ActionEntry = v.looseObject({
   isPlanned: OptionalTrue,
   /**
    * `sent` until the host answers, and then `done`, `failed`, `declined` (the host spared the member) or `unknown`. A
-   * request is `accepted`.
+   * request is `accepted` or `refused`.
    */
   result: v.string(),
   detail: v.exactOptional(v.string()),
@@ -37,6 +37,8 @@ export const ActionEntry = v.looseObject({
 export type ActionEntry = DataOf<typeof ActionEntry>;
 
 export const isRequest = ({ action }: ActionEntry): boolean => action === 'request';
+
+export const isAcceptedRequest = (entry: ActionEntry): boolean => isRequest(entry) && entry.result !== 'refused';
 
 export const ActionLog = v.looseObject({
   /** The recent entries, oldest first. The history keeps them for longer. */

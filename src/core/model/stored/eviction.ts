@@ -73,6 +73,8 @@ export const Kill = v.looseObject({
   failingSinceMs: v.exactOptional(Ms),
   /** The victim had never joined the cluster, so the kill counts against no limit. */
   isFailedLaunch: OptionalTrue,
+  /** An operator asked for the kill, so it counts against no limit. */
+  isCommanded: OptionalTrue,
 });
 export type Kill = DataOf<typeof Kill>;
 

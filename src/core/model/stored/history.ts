@@ -178,6 +178,8 @@ const Suspect = v.looseObject({
   ripeAtMs: Ms,
   /** A `Reprieve`: why no eviction is due at `ripeAtMs`. A later version may write other reasons. */
   reprieve: v.exactOptional(v.string()),
+  /** With the reprieve `blocked`, the rule that will block the eviction. */
+  block: v.exactOptional(StoredBlock),
   /** `quorate rehearse` caused the failure. */
   isRehearsal: v.exactOptional(v.literal(true)),
 });
@@ -204,6 +206,17 @@ const Progress = v.looseObject({
   expectedPercent: v.exactOptional(v.number()),
 });
 export type Progress = DataOf<typeof Progress>;
+
+/** What follows from a block or a loss of quorum if nobody acts (alerting/outlook.ts). */
+const Outlook = v.looseObject({
+  /** What Quorate does next, and when. `topic` may also be `quarantine`. Absent: nothing. */
+  next: v.exactOptional(v.looseObject({ atMs: Ms, ...Progress.entries })),
+  /** The unresponsive members that their peers still wait for. */
+  awaited: v.array(InstanceId),
+  /** The share of the sessions that only the failing members hold. */
+  percent: v.number(),
+});
+export type Outlook = DataOf<typeof Outlook>;
 
 /** Most heaps were forecast to run out, and are not lower yet (diagnosis/forecast/full-heaps.ts). Levels are basis points. */
 const FullHeaps = v.looseObject({
@@ -250,14 +263,21 @@ export const Summary = v.looseObject({
   announcedStops: v.exactOptional(v.array(InstanceId)),
   fullHeaps: v.exactOptional(FullHeaps),
   refresh: v.exactOptional(WatchedRefresh),
-  /** The commands that would be accepted now. Present only while something is blocked, slow or without quorum. */
+  /** The commands that would be accepted now. Absent while the fleet is calm. */
   accepted: v.exactOptional(
     v.looseObject({
       evict: v.array(InstanceId),
       replace: v.array(InstanceId),
       failover: v.boolean(),
+      /** The member whose restart would show whether a new process serves. */
+      restart: v.exactOptional(v.array(InstanceId)),
+      /** Those of `move`, `abort` and `retire` that would be accepted. */
+      others: v.exactOptional(v.array(v.string())),
     }),
   ),
+  /** The blocks that any eviction would meet now, apart from shadow mode and a pause. Absent: none. */
+  disarmedBy: v.exactOptional(v.array(StoredBlock)),
+  outlook: v.exactOptional(Outlook),
   /** What currently hurts users or endangers their data. The field is absent if nothing does. */
   impacts: v.exactOptional(v.array(Impact)),
   /** The current outage. The field is absent if users were not affected in the last three minutes. */
