@@ -84,6 +84,7 @@ const timesOf = (): Readonly<Record<Section, Times>> => {
       true,
     ],
     'progress-messages': ['At once', ''],
+    'rate-limit-is-spent': [`Once, after ${reminder('limit')}`, ''],
     reminders: [
       `Pause without an expiry, in act mode: ${reminder('paused')}; old group: ${reminder('retained')}; suspension: ${reminder('suspended')}; deployment: ${reminder('deployment')}`,
       '',

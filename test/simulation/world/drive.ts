@@ -14,6 +14,7 @@ import type { MemoryStore } from '../../support/fakes/memory-store.ts';
 import { inSimulatedTime } from '../../support/fakes/simulated-time.ts';
 import { harmfulConsequences } from './consequences.ts';
 import { describeHarm, type Harm } from './harm.ts';
+import { judgePrintedCommands } from './printed-commands.ts';
 import { recordViewOf } from './record-view.ts';
 import { Died, type Done, Stage } from './stage.ts';
 import { accountsOf, type IncidentAccount, summaryViewOf, withTicksKept } from './summary-view.ts';
@@ -133,6 +134,7 @@ const play = async (script: Script): Promise<Played> => {
   const breaches = [
     ...judgeUserView(view),
     ...(stage.hasRunOtherVersion ? [] : judgeRecord(recordViewOf(stage), view)),
+    ...(stage.hasRunOtherVersion ? [] : judgePrintedCommands(ticks)),
     ...judgeSummaries(summaryViewOf(stage, script, accounts), view),
   ];
   return {

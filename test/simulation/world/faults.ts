@@ -166,6 +166,8 @@ export type Trouble =
   | (OnGroup & { readonly what: 'targetsBlocked' })
   /** A security group keeps the probers from the application's port. */
   | (OnGroup & { readonly what: 'applicationPortBlocked' })
+  /** A security group drops the probers' packets to the member port, on all members or on these. */
+  | (OnGroup & { readonly what: 'memberPortBlocked'; readonly nodes?: readonly number[] })
   /**
    * The application fails while the members are healthy. With `everyone`, its health page fails too, as when its
    * database is down. With `users`, its health page stays green. With `probers`, only Quorate's requests fail.

@@ -52,7 +52,9 @@ export class Probes {
     const sights = nodes.map((node) => {
       const sent = this.#sight(observer, node, asked);
       const received = this.#truth.packetLoss.received(observer, node, sent, asked.deadlineMs);
-      const heard = this.#listeners.read(observer, node, received.health.answer === 'ok');
+      const isBlocked = this.#isMemberPortBlocked(node);
+      const heard = this.#listeners.read(observer, node, !isBlocked && received.health.answer === 'ok');
+      if (isBlocked) return [node.instanceId, { ...w.vanished, application: received.application }];
       return [node.instanceId, { ...this.#filtered(node, this.#byClient(received)), ...heard }];
     });
     return {
@@ -70,7 +72,11 @@ export class Probes {
   #entries(observer: string, nodes: readonly Node[]): { entries?: EntryCounts } {
     const { fleet, groups, nowMs } = this.#truth;
     const counted = nodes.filter(
-      (node) => this.#isReached(observer, node) && isAnswering(node) && isBooted(node, nowMs),
+      (node) =>
+        this.#isReached(observer, node) &&
+        !this.#isMemberPortBlocked(node) &&
+        isAnswering(node) &&
+        isBooted(node, nowMs),
     );
     if (counted[0] === undefined || !fleet.reportsBackups || fleet.hidesEntryCounts) return {};
     const maps = fleet.reportsNoMaps ? [] : [groups[counted[0].side].data.count()];
@@ -108,6 +114,12 @@ export class Probes {
     return isBlocked ? { ...responses, application: w.NO_CONNECTION } : responses;
   }
 
+  #isMemberPortBlocked(node: Node): boolean {
+    return this.#truth
+      .lastingOn(node.side, 'memberPortBlocked')
+      .some(({ nodes }) => nodes?.includes(node.n - 1) ?? true);
+  }
+
   #isReached(observer: string, node: Node): boolean {
     return (
       isHostUp(node, this.#truth.nowMs) && this.#truth.groups[node.side].reaches(ZONE_OF[observer] ?? '', node.zone)
@@ -123,6 +135,7 @@ export class Probes {
     const isAsked =
       from !== undefined &&
       this.#isReached(observer, from) &&
+      !this.#isMemberPortBlocked(from) &&
       isAnswering(from) &&
       delaysOf(from).fastestMs <= deadlineMs &&
       from.process !== 'island';

@@ -55,7 +55,7 @@ const unreportedIn = (script: Script, truth: Truth): readonly Period[] => {
   const unread = periodsOf(script, ['unread', 'inventoryError', 'routingError', 'stale'], REPORTED_MS);
   const faults = [
     ...spellsOf(truth),
-    ...periodsOf(script, ['link', 'cut', 'lossy', 'strain', 'applicationPortBlocked']),
+    ...periodsOf(script, ['link', 'cut', 'lossy', 'strain', 'applicationPortBlocked', 'memberPortBlocked']),
   ];
   const explaining = faults.map(({ fromMs, toMs }) => ({ fromMs, toMs: toMs + EXPLAINED_MS + REPORTED_MS }));
   return [
