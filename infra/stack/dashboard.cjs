@@ -1,5 +1,5 @@
-/** The CloudWatch dashboard, with three rows for each fleet: alarms, graphs and logs. */
-/** @import { StackContext, TemplateResources, TemplateString } from './types.d.ts' */
+/** The CloudWatch dashboard, with each fleet's alarms, graphs and logs. */
+/** @import { Fleet, StackContext, TemplateResources, TemplateString } from './types.d.ts' */
 
 /** The number of columns in CloudWatch's grid. */
 const WIDTH = 24;
@@ -32,11 +32,46 @@ const graph = (title, metrics, more = {}) => ({
   },
 });
 
-/** @type {(name: string, sources: { alarms: readonly string[]; logGroup: string }) => object[]} */
-const widgetsOf = (name, { alarms, logGroup }) => [
+/**
+ * Graphs the Application Load Balancer's own metrics, which go on while Quorate is down. Only `routing` names the load
+ * balancer when the stack is deployed. Without it, the graphs have a line for each one in the region.
+ * @type {(routing: Fleet['routing']) => object[]}
+ */
+const balancerGraphs = (routing) => {
+  if (routing?.kind === 'network' || routing?.kind === 'classic') return [];
+  const arn = routing?.kind === 'application' ? routing.arn : '';
+  const [, balancer] = /:listener(?:-rule)?\/(app\/[^/]+\/[^/]+)/.exec(arn) ?? [];
+  const filter = balancer === undefined ? '' : ` LoadBalancer="${balancer}"`;
+  const scope = balancer === undefined ? 'every Application Load Balancer' : 'the load balancer';
+  /** @type {(name: string, id: string) => unknown[]} */
+  const search = (name, id) => [
+    {
+      expression: `SEARCH('{AWS/ApplicationELB,LoadBalancer} MetricName="${name}"${filter}', 'Sum', 60)`,
+      label: name,
+      id,
+    },
+  ];
+  return [
+    graph(`Requests of ${scope}`, [search('RequestCount', 'requests')], { stat: 'Sum' }),
+    graph(
+      `5xx responses of ${scope}`,
+      [search('HTTPCode_Target_5XX_Count', 'targets'), search('HTTPCode_ELB_5XX_Count', 'balancer')],
+      { stat: 'Sum' },
+    ),
+  ].map((each) => ({ ...each, width: WIDTH / 2 }));
+};
+
+/** @type {(fleet: Fleet, sources: { alarms: readonly string[]; logGroup: string }) => object[]} */
+const widgetsOf = ({ name, routing }, { alarms, logGroup }) => [
   { type: 'text', width: WIDTH, height: 1, properties: { markdown: `## ${name}` } },
   { type: 'alarm', width: WIDTH, height: 2, properties: { title: 'Alarms', alarms } },
-  graph('Nodes', [metric(name, 'WorkingNodes'), metric(name, 'CoreSize'), ...orZero(name, 'SuspectNodes', 'suspects')]),
+  ...balancerGraphs(routing),
+  // The maximum would hide an outage that is shorter than a minute.
+  graph('Members', [
+    metric(name, 'WorkingNodes', { stat: 'Minimum', label: 'healthy, minimum' }),
+    metric(name, 'CoreSize', { stat: 'Minimum', label: 'in the cluster, minimum' }),
+    ...orZero(name, 'SuspectNodes', 'suspects'),
+  ]),
   graph('Conditions', [
     metric(name, 'Heartbeat'),
     ...orZero(name, 'NotQuorate', 'not'),
@@ -79,9 +114,9 @@ const widgetsOf = (name, { alarms, logGroup }) => [
  */
 module.exports = ({ fleets, alarmIdsOf, stack }) => {
   const alarmIds = fleets.flatMap(({ name }) => alarmIdsOf(name));
-  const widgets = fleets.flatMap(({ name }) =>
-    widgetsOf(name, {
-      alarms: alarmIdsOf(name).map((id) => `$${id}`),
+  const widgets = fleets.flatMap((fleet) =>
+    widgetsOf(fleet, {
+      alarms: alarmIdsOf(fleet.name).map((id) => `$${id}`),
       logGroup: `/aws/lambda/${stack}-schedule`,
     }),
   );

@@ -119,7 +119,7 @@ export const deployBlock = block({
   dashboard: v.pipe(
     v.exactOptional(v.boolean(allowed('true or false'))),
     v.description(
-      'Creates a CloudWatch dashboard, for $3 a month. It leaves out fleets in low-cost mode. Default false.',
+      'A CloudWatch dashboard of members, requests and errors, for $3 a month. It omits low-cost fleets. Default false.',
     ),
   ),
   watcherMemory: v.pipe(

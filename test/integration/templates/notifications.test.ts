@@ -181,23 +181,28 @@ describe('the dashboard', () => {
 
   it('shows the alarms, members, actions and logs of each watchful fleet', () => {
     const { widgets } = body();
-    expect(widgets.map(({ type }) => type)).toEqual(['text', 'alarm', ...Array<string>(4).fill('metric'), 'log']);
+    expect(widgets.map(({ type }) => type)).toEqual(['text', 'alarm', ...Array<string>(6).fill('metric'), 'log']);
     expect(widgets[1]?.properties.alarms).toEqual([
       'SilentAlarmApiDash1.Arn',
       'BlindAlarmApiDash1.Arn',
       'QuorumAtRiskAlarmApiDash1.Arn',
       'UsersFailAlarmApiDash1.Arn',
     ]);
-    expect(widgets[6]?.properties.query).toMatch(
+    expect(widgets[8]?.properties.query).toMatch(
       /^SOURCE '\/aws\/lambda\/quorate-test-schedule' .* filter fleet = 'api-1' /,
     );
+  });
+
+  it('plots the minimum of healthy members, so that a short outage shows', () => {
+    const plotted = body().widgets.flatMap(({ properties }) => properties.metrics ?? []);
+    expect(plotted.find(([, name]) => name === 'WorkingNodes')?.at(-1)).toMatchObject({ stat: 'Minimum' });
   });
 
   it('plots metrics that the reporter publishes, and fills missing data with zero', () => {
     const source = readFileSync('src/aws/telemetry/report-metrics.ts', 'utf8');
     const plotted = body().widgets.flatMap(({ properties }) => properties.metrics ?? []);
     const names = plotted.flatMap(([namespace, name]) => (namespace === 'Quorate' ? [String(name)] : []));
-    expect(new Set(names).size).toBe(11);
+    expect(new Set(names).size).toBe(12);
     expect(names.filter((name) => !new RegExp(`\\b${name}\\b[:,]`).test(source))).toEqual([]);
     expect(plotted.filter(([one]) => JSON.stringify(one).includes('FILL('))).toHaveLength(6);
   });
