@@ -18,6 +18,7 @@ import { span } from '../../text/span.ts';
 import { wrapped } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
 import { memberRows } from './history-members.ts';
+import { historySummaryLines } from './history-summary.ts';
 import { BY_WIDTH, formatLocalTime, type HistoryRow, tableLines } from './history-table.ts';
 import { caveatLines } from './report-lines.ts';
 
@@ -57,6 +58,7 @@ export const historyLines = (fleetHistory: FleetHistory, nowMs: number, terminal
         ? `${name}  ${actions.length === 0 ? 'nothing happened' : 'no incident'} ${since}`
         : `${name}  ${count} ${since}, ${describeRequestImpact(feltMs)}`,
     ),
+    ...historySummaryLines(incidents),
     ...tableLines(rows, terminal),
     ...caveatLines([...omitted, ...unknown], terminal),
   ];

@@ -12,6 +12,7 @@ import { withProgress } from '../shared/progress.ts';
 import { printRefusal } from '../shared/refusal.ts';
 import { EXIT, type Exit, type Terminal } from '../shared/terminal.ts';
 import { type FleetHistory, historyLines } from './history-lines.ts';
+import { type HistorySummary, historySummaryOf } from './history-summary.ts';
 import { readActions, readIncidents } from './incidents.ts';
 
 export interface HistoryOptions extends GlobalOptions {
@@ -27,17 +28,19 @@ export const history = async (options: HistoryOptions, terminal: Terminal): Prom
   const sinceMs = parseSince(options.since, nowMs);
   const { store, close } = await openStore(options.store, false);
   try {
-    const read = (await fleetNames(options)).map(async (fleet): Promise<FleetHistory | string> => {
-      const row = await store.load(fleet);
-      const { state } = row;
-      if (state === null) return fleet;
-      const incidents = await readIncidents(store, { fleet, state }, sinceMs, nowMs);
-      const fromMs = Math.min(sinceMs, incidents[0]?.sinceMs ?? sinceMs);
-      const actions = await readActions(store, { fleet, state }, fromMs, nowMs);
-      const { lastTickMs } = activeGroupState(state);
-      const unwatchedSinceMs = isStale(statusOf(fleet, row, nowMs)) ? lastTickMs : null;
-      return { fleet, sinceMs, incidents, ...actions, unwatchedSinceMs };
-    });
+    const read = (await fleetNames(options)).map(
+      async (fleet): Promise<(FleetHistory & { summary: HistorySummary }) | string> => {
+        const row = await store.load(fleet);
+        const { state } = row;
+        if (state === null) return fleet;
+        const incidents = await readIncidents(store, { fleet, state }, sinceMs, nowMs);
+        const fromMs = Math.min(sinceMs, incidents[0]?.sinceMs ?? sinceMs);
+        const actions = await readActions(store, { fleet, state }, fromMs, nowMs);
+        const { lastTickMs } = activeGroupState(state);
+        const unwatchedSinceMs = isStale(statusOf(fleet, row, nowMs)) ? lastTickMs : null;
+        return { fleet, sinceMs, summary: historySummaryOf(incidents), incidents, ...actions, unwatchedSinceMs };
+      },
+    );
     const found = await withProgress(options.store, Promise.all(read), terminal);
     const unknownFleets = found.filter((each) => typeof each === 'string');
     if (unknownFleets.length > 0) {

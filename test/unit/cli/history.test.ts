@@ -74,6 +74,48 @@ describe('quorate history', () => {
     await expect(transcript()).toMatchFileSnapshot('golden/history/incidents.txt');
   });
 
+  it('begins with the causes, the recovery times and the session losses of the period', async () => {
+    const store = await watched();
+    const lasting = (hours: number, forS: number | null, more: Partial<Incident>): Incident => {
+      const sinceMs = NOW_MS - hours * HOUR_MS;
+      const endedMs = forS === null ? null : sinceMs + forS * 1_000;
+      return incident({ sinceMs, endedMs, quietSinceMs: endedMs, data: 'kept', ...more });
+    };
+    const loss = { extent: 'some', percent: 33, detail: 'two members left', atMs: NOW_MS };
+    await noted(
+      store,
+      'api',
+      lasting(5, 200, { cluster: 'QuorumLost', loss }),
+      lasting(4, 30, {}),
+      lasting(3, 50, { data: 'unchecked' }),
+      lasting(2, 70, { members: [], impacts: ['requests'] }),
+      lasting(1, null, {}),
+    );
+
+    const text = (await quorate('history', '--store', store)).out;
+    const json = (await quorate('history', '--json', '--store', store)).out;
+
+    expect(text.split('\n\n')[0]).toMatchInlineSnapshot(`
+      "api  5 incidents since 2026-11-22 12:00:00 UTC, requests affected for 70 s
+      causes     member Zombie (3), cluster QuorumLost (1), requests are failing (1)
+      recovery   median 60 s, longest 200 s, until all members were healthy
+      sessions   lost in 1 incident (largest known loss: about 33 %); loss unknown in
+                 1 incident"
+    `);
+    expect(JSON.parse(json)).toHaveProperty('summary', {
+      causes: [
+        { cause: 'member Zombie', incidents: 3 },
+        { cause: 'cluster QuorumLost', incidents: 1 },
+        { cause: 'requests are failing', incidents: 1 },
+      ],
+      medianRecoveryMs: 60_000,
+      longestRecoveryMs: 200_000,
+      sessionsLostIn: 1,
+      sessionsUnknownIn: 1,
+      largestLossPercent: 33,
+    });
+  });
+
   it('shows what version 0.6 stored, and dates no action that it did not date', async () => {
     const store = await watched();
     const { sinceMs } = member();
@@ -167,14 +209,23 @@ describe('quorate history', () => {
     const api = {
       fleet: 'api',
       sinceMs: NOW_MS - DAY_MS,
+      summary: {
+        causes: [{ cause: 'member Zombie', incidents: 1 }],
+        medianRecoveryMs: 100_000,
+        longestRecoveryMs: 100_000,
+        sessionsLostIn: 0,
+        sessionsUnknownIn: 1,
+        largestLossPercent: null,
+      },
       incidents: [incident()],
       actions: [],
       omittedActions: 0,
       unwatchedSinceMs: null,
     };
+    const none = { causes: [], medianRecoveryMs: null, longestRecoveryMs: null, sessionsUnknownIn: 0 };
     expect(JSON.parse(one.out)).toEqual(api);
     expect(JSON.parse(all.out)).toEqual({
-      fleets: [api, { ...api, fleet: 'web', incidents: [] }],
+      fleets: [api, { ...api, fleet: 'web', incidents: [], summary: { ...api.summary, ...none } }],
     });
   });
 
