@@ -7,9 +7,10 @@ import { EVIDENCE_MARK } from '../../src/incidents/recording/evidence.ts';
 import type { RecordingLine } from '../../src/incidents/recording/format.ts';
 import { createRecorder, type RecorderParts } from '../../src/incidents/recording/recorder.ts';
 import { systemClock } from '../../src/system/clock.ts';
-import { FAULTS } from '../simulation/stories/faults.ts';
+import { command, FAULTS } from '../simulation/stories/faults.ts';
 import { story } from '../simulation/stories/story.ts';
 import { drive, type Played, type Script } from '../simulation/world/drive.ts';
+import { at } from '../simulation/world/faults.ts';
 import { T0 } from './core/observations.ts';
 
 export const METASPACE_OUTPUT = `killed pid 7, fence 1
@@ -60,6 +61,13 @@ export const EVICTION: Partial<Script> = { troubles: [FAULTS.hang(3, 30)] };
 export const FAILOVER: Partial<Script> = { heartbeatMs: 60_000, troubles: [FAULTS.hang(2, 30), FAULTS.hang(3, 30)] };
 /** The eviction scenario with a rate limit of zero, which blocks every eviction. */
 export const BLOCKED: Partial<Script> = { ...EVICTION, policy: { fleetKillsMax: 0 } };
+/** Three hangs, of which a rate limit leaves the last to Hazelcast's timeout, and a command that would break quorum. */
+export const SEVERAL_FAILURES: Partial<Script> = {
+  heartbeatMs: 60_000,
+  policy: { restart: true, fleetKillsMax: 2 },
+  untilMs: at(300),
+  troubles: [FAULTS.hang(2, 30), FAULTS.hang(3, 110), FAULTS.hang(1, 200), command('evict')(220, 2)],
+};
 
 export const linesIn = (bytes: Uint8Array): RecordingLine[] =>
   gunzipSync(bytes)

@@ -6,6 +6,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { HOME } from '../../deploy/home.ts';
 import { readRecording } from '../../incidents/recording/read.ts';
+import { prolongedSentences } from '../../incidents/report/blocks.ts';
 import { failureTimes, failureTitle } from '../../incidents/report/failure-texts.ts';
 import { renderPage } from '../../incidents/report/html/page.ts';
 import { renderMarkdown } from '../../incidents/report/markdown.ts';
@@ -87,8 +88,10 @@ export const save = async (path: string, content: string | Uint8Array): Promise<
 const FAILURES_MAX = 4;
 
 export const summaryLines = (data: IncidentReport, terminal: Terminal): readonly string[] => {
-  const { title, startedAtMs, status, figures, failures, impact, causes, advice, caveats } = printableIn(data.summary);
-  const measured = figures.map(({ label, value }) => `${label.toLowerCase()} ${value}`);
+  const { title, startedAtMs, status, figures, failures, prolongedBy, impact, causes, advice, caveats } = printableIn(
+    data.summary,
+  );
+  const measured = figures.map(({ label, value }) => `${label} ${value}`.toLowerCase());
   return [
     ...wrapped(title).map((line) => paint(terminal, 'bold', line)),
     ...labelled('when', `${dateTime(startedAtMs)}, ${status}; ${measured.join(', ')}`),
@@ -102,6 +105,7 @@ export const summaryLines = (data: IncidentReport, terminal: Terminal): readonly
       ]),
     ...listed('', failures.length > FAILURES_MAX ? [`The report has all ${failures.length} failures.`] : []),
     ...labelled('users', impact.join(' ')),
+    ...listed('delay', prolongedSentences(prolongedBy)),
     ...causes.flatMap((cause) =>
       listed('cause', [
         `${cause.title} (${names(cause.instanceIds)})`,

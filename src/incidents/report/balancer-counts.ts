@@ -56,6 +56,8 @@ export const countSentences = (timeline: Timeline): readonly string[] => {
 export const countFigure = (timeline: Timeline): Figure | null => {
   if (timeline.counts.length === 0) return null;
   const { requests, errors, unknownMinutes } = totalsOf(timeline);
+  // A lower bound of 0 says nothing, but looks like good news.
+  if (errors === 0 && unknownMinutes > 0) return null;
   const note = `of ${count(requests)}${unknownMinutes > 0 ? `; ${unknownMinutes} min unknown` : ''}`;
   return {
     label: '5xx responses',

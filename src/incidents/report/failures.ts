@@ -132,6 +132,7 @@ const isTogether = (a: Failure, b: Failure): boolean =>
   a.condition === b.condition &&
   a.fate === b.fate &&
   a.restart === b.restart &&
+  a.remedy?.kind === b.remedy?.kind &&
   a.isUnconfirmed === b.isUnconfirmed &&
   TIMES.every((time) => Math.abs((a[time] ?? 0) - (b[time] ?? 0)) <= TOGETHER_MS);
 
@@ -190,6 +191,7 @@ const otherFailures = (context: Context, known: readonly Failure[]): readonly Fa
       beganAtMs,
       detectedAtMs: run.fromMs,
       evictedAtMs: null,
+      remedy: null,
       ...requests,
       recoveredAtMs,
     };

@@ -5,25 +5,28 @@ import type { Incident } from '../../core/model/stored/history.ts';
 import { describeReason, isOnMember } from '../../text/actions.ts';
 import { failoverOutcomeOf } from '../../text/failover-outcome.ts';
 import { describeExit, describeFurtherExits } from '../../text/outside-exits.ts';
-import { isRuleBlock } from './events.ts';
-import { memberSentence, timeOf } from './failure-texts.ts';
+import { blockSentences, prolongedSentences } from './blocks.ts';
+import { timeOf } from './failure-texts.ts';
 import { clusterFailureOf, membersOf } from './failures.ts';
-import { TERMINATIONS } from './member-actions.ts';
-import type { Failure, Timeline } from './model.ts';
+import { isAcceptedRequest, TERMINATIONS } from './member-actions.ts';
+import { memberSentence } from './member-sentence.ts';
+import type { Failure, ProlongingRule, Timeline } from './model.ts';
 import { plannedSentences } from './planned-restarts.ts';
+import { refusalSentences } from './refused-commands.ts';
 import { impactsOf } from './title.ts';
 import { sentence } from './units.ts';
 
-export const happenedIn = (timeline: Timeline, incident: Incident, failures: readonly Failure[]): readonly string[] => {
+export const happenedIn = (
+  timeline: Timeline,
+  incident: Incident,
+  failures: readonly Failure[],
+  prolongedBy: readonly ProlongingRule[],
+): readonly string[] => {
   const { events, mode } = timeline;
   const { failover, sinceMs } = incident;
   const during = events.filter(({ atMs }) => atMs >= sinceMs);
   const failure = clusterFailureOf(timeline, incident);
   const ofMembers = failures.filter(({ instanceIds }) => instanceIds.length > 0);
-  // Blocks by safety rules are not mentioned if there was a failover. A failover starts because evictions are blocked,
-  // so the blocks would add nothing.
-  const blocks = failover === undefined ? during.filter(isRuleBlock) : [];
-  const firstOfEachRule = [...Map.groupBy(blocks, ({ name }) => name).values()].flatMap((each) => each.slice(0, 1));
   const clusterSentence =
     during.find(({ type, name }) => type === 'cluster' && name === failure)?.text ??
     sentence(`Cluster is ${incident.cluster}: ${incident.because}`);
@@ -51,7 +54,10 @@ export const happenedIn = (timeline: Timeline, incident: Incident, failures: rea
     ...plannedSentences(timeline),
     ...(failure === undefined ? [] : [clusterSentence]),
     ...failoverSentences(timeline, incident),
-    ...firstOfEachRule.slice(0, 2).map(({ text }) => text),
+    ...prolongedSentences(prolongedBy),
+    // A failover starts because evictions are blocked, so the reasons of the blocks would add nothing.
+    ...(failover === undefined ? blockSentences(during, prolongedBy) : []),
+    ...refusalSentences(during, sinceMs),
     ...(isUnexplained && (impacts !== null || timed.length === 0)
       ? [sentence(`No member was past its tolerance${impacts === null ? '' : `, but ${impacts}`}`)]
       : []),
@@ -63,7 +69,7 @@ export const happenedIn = (timeline: Timeline, incident: Incident, failures: rea
 const requestsIn = ({ actions }: Timeline, { sinceMs }: Incident): readonly ActionEntry[] =>
   actions.filter(
     (entry) =>
-      isRequest(entry) &&
+      isAcceptedRequest(entry) &&
       entry.atMs >= sinceMs &&
       entry.isPlanned !== true &&
       !actions.some((each) => isOnMember(entry) && !isRequest(each) && each.request?.id === entry.request?.id),

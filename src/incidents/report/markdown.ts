@@ -34,7 +34,10 @@ const failureTable = (failures: readonly Failure[]): readonly string[] =>
   failures.slice(0, 1).map((first) =>
     table(
       ['Failure', ...failureTimes(first, failures).map(([label]) => label)],
-      failures.map((each) => [failureTitle(each), ...failureTimes(each).map(([, ...value]) => value.join(', '))]),
+      failures.map((each) => [
+        failureTitle(each),
+        ...failureTimes(each, failures).map(([, ...value]) => value.join(', ')),
+      ]),
     ),
   );
 

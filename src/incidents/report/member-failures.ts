@@ -5,14 +5,14 @@
  */
 
 import { RESTARTING } from '../../core/alerting/incident.ts';
-import { type ActionEntry, isRequest } from '../../core/model/stored/action-log.ts';
+import type { ActionEntry } from '../../core/model/stored/action-log.ts';
 import type { Affected, Incident } from '../../core/model/stored/history.ts';
 import { hasNoFault } from '../../text/affected-members.ts';
 import type { Period } from '../recording/segments.ts';
 import { labelOf } from './events.ts';
 import { toneOf } from './html/tones.ts';
-import { actionsOn, ISOLATIONS, removalAmong, TERMINATIONS } from './member-actions.ts';
-import type { Failure, Timeline, TimelineMember } from './model.ts';
+import { actionsOn, ISOLATIONS, isAcceptedRequest, removalAmong, TERMINATIONS } from './member-actions.ts';
+import type { Failure, Remedy, Timeline, TimelineMember } from './model.ts';
 import { joined, overlaps, runsOf } from './periods.ts';
 
 /** The failure of one member. `recoveredAtMs` is set only if that same instance became healthy again. */
@@ -60,8 +60,8 @@ const withoutBreaks = (failures: readonly MemberFailure[]): readonly MemberFailu
       last.condition === failure.condition &&
       failure.beganAtMs - (last.recoveredAtMs ?? 0) < BREAK_MS;
     if (isBreak) {
-      const { fate, restart, evictedAtMs, recoveredAtMs } = failure;
-      result[result.length - 1] = { ...last, fate, restart, evictedAtMs, recoveredAtMs };
+      const { fate, restart, evictedAtMs, remedy, recoveredAtMs } = failure;
+      result[result.length - 1] = { ...last, fate, restart, evictedAtMs, remedy, recoveredAtMs };
     } else result.push(failure);
   }
   return result;
@@ -119,7 +119,7 @@ const failureIn = (timeline: Timeline, incident: Incident, spell: Spell): readon
   const { instanceId, actions, stored } = spell;
   const isOnlyStored = stored !== undefined && incident.isLogged !== true && actions.length === 0;
   const outcome = isOnlyStored ? storedOutcomeOf(stored, spell) : outcomeOf(timeline, spell);
-  const fault = faultIn(timeline, spell, outcome.evictedAtMs);
+  const fault = faultIn(timeline, spell);
   return fault === null
     ? []
     : [
@@ -127,6 +127,7 @@ const failureIn = (timeline: Timeline, incident: Incident, spell: Spell): readon
           instanceIds: [instanceId],
           ...fault,
           ...outcome,
+          remedy: remedyOf(outcome, actions),
           ...(isOnlyProbed(timeline, spell) && { isUnconfirmed: true }),
         },
       ];
@@ -148,27 +149,28 @@ const isDiagnosed = ({ condition }: Status): boolean => ['bad', 'warn'].includes
 type Fault = Pick<Failure, 'condition' | 'because' | 'beganAtMs' | 'detectedAtMs'>;
 
 /** Returns what was wrong before the first action; `null` if the spell is neither a failure nor an operator's request. */
-const faultIn = (timeline: Timeline, spell: Spell, evictedAtMs: number | null): Fault | null => {
+const faultIn = (timeline: Timeline, spell: Spell): Fault | null => {
   const { instanceId, fromMs, statuses, actions, stored } = spell;
   const [first] = actions;
   const before = statuses.filter((each) => each.fromMs <= (first?.atMs ?? Infinity));
   const confirmed = before.find(({ condition }) => toneOf(condition) === 'bad');
   const diagnosed = before.find(isDiagnosed);
-  const isolatedAtMs = actions.some(({ action }) => ISOLATIONS.includes(action)) ? evictedAtMs : null;
-  // A member may have had a milder condition before the one that the failure is named after.
-  const detectedAs = (condition: string, beganAtMs: number): number | null => {
-    const since = before.filter(({ toMs }) => toMs > beganAtMs);
-    const status = since.find((each) => each.condition === condition) ?? since.find(isDiagnosed);
-    return status === undefined ? isolatedAtMs : Math.max(status.fromMs, beganAtMs);
+  // The stored condition may be a later one. And a silent member may be killed before its tolerance has ended.
+  const detectionAfter = (beganAtMs: number): number | null => {
+    const diagnosis = before.find((each) => each.toMs > beganAtMs && isDiagnosed(each));
+    const atMs = diagnosis?.fromMs ?? actions.find(({ action }) => ISOLATIONS.includes(action))?.atMs;
+    return atMs === undefined ? null : Math.max(atMs, beganAtMs);
   };
   if (stored !== undefined && !hasNoFault(stored)) {
     const { condition, because, sinceMs } = stored;
-    return { condition, because, beganAtMs: sinceMs, detectedAtMs: detectedAs(condition, sinceMs) };
+    return { condition, because, beganAtMs: sinceMs, detectedAtMs: detectionAfter(sinceMs) };
   }
   const isOnMember = first?.target === instanceId;
   const wasRequested =
     stored?.askedBy !== undefined ||
-    timeline.actions.some((each) => isRequest(each) && each.target === instanceId && overlaps(near(each), spell));
+    timeline.actions.some(
+      (each) => isAcceptedRequest(each) && each.target === instanceId && overlaps(near(each), spell),
+    );
   // A member that is failing within its tolerance is still `Healthy`, and its host may kill it then.
   const isRemedy = isOnMember && !first.request && (diagnosed !== undefined || ISOLATIONS.includes(first.action));
   if (confirmed !== undefined || isRemedy || (stored !== undefined && !wasRequested)) {
@@ -177,7 +179,7 @@ const faultIn = (timeline: Timeline, spell: Spell, evictedAtMs: number | null): 
       (each) => each.fromMs < (confirmed?.fromMs ?? Infinity) && hasNoFault(each) && !each.isSuspect,
     );
     const beganAtMs = wasRequested ? Math.min(lastWell?.toMs ?? fromMs, first?.atMs ?? Infinity) : fromMs;
-    return { condition, because, beganAtMs, detectedAtMs: detectedAs(condition, beganAtMs) };
+    return { condition, because, beganAtMs, detectedAtMs: detectionAfter(beganAtMs) };
   }
   // What is left is a missed probe or two, a departure, or a request from which no action has followed.
   if (!(isOnMember && first.request) && stored?.askedBy === undefined) return null;
@@ -216,6 +218,15 @@ const outcomeOf = ({ events }: Timeline, { instanceId, toMs, statuses, actions, 
     statuses.find(({ aws }) => /terminat|shutting-down/i.test(aws))?.fromMs ??
     (stored?.fate === 'taken' ? stored.fateAtMs : null);
   return { fate: leftAtMs === null ? 'sick' : 'taken', restart, evictedAtMs: leftAtMs, recoveredAtMs };
+};
+
+const remedyOf = ({ fate, restart, evictedAtMs }: Outcome, actions: readonly ActionEntry[]): Remedy | null => {
+  const removedAtMs = fate === 'taken' ? null : evictedAtMs;
+  if (removedAtMs !== null && (fate === 'quarantined' || removalAmong(actions)?.action === 'quarantine'))
+    return { kind: 'quarantine', atMs: removedAtMs };
+  const isRestart = restart === 'rejoined' || (restart === null && actions.some(({ action }) => action === 'start'));
+  const atMs = removedAtMs ?? (isRestart ? actions[0]?.atMs : undefined);
+  return atMs === undefined ? null : { kind: isRestart ? 'restart' : 'eviction', atMs };
 };
 
 /** A member that is measured to hold no last copy is evicted after all. Any other stays until a person decides. */

@@ -61,11 +61,20 @@ export interface TimelineMember {
 
 export interface TimelineEvent {
   readonly atMs: number;
-  readonly type: 'incident' | 'cluster' | 'member' | 'action' | 'block' | 'failover' | 'notification' | 'gap';
-  /** The condition, action kind, safety rule or phase. */
+  readonly type:
+    | 'incident'
+    | 'cluster'
+    | 'member'
+    | 'action'
+    | 'block'
+    | 'command'
+    | 'failover'
+    | 'notification'
+    | 'gap';
+  /** The condition, the kind of action or command, the safety rule or the phase. */
   readonly name: string;
   readonly instanceId: string | null;
-  /** For an action: `done`, `failed`, `deferred`, `unknown` or `skipped`. */
+  /** For an action: `done`, `failed`, `deferred`, `unknown` or `skipped`. For a command: `refused`. */
   readonly outcome?: string;
   readonly text: string;
 }
@@ -97,6 +106,12 @@ export interface Timeline extends Period {
   readonly counts: Readonly<Counts['minutes']>;
 }
 
+/** The first step that Quorate took against a failed member. An eviction or a restart may follow a quarantine. */
+export interface Remedy {
+  readonly kind: 'eviction' | 'quarantine' | 'restart';
+  readonly atMs: number;
+}
+
 /** One failure of an incident. A time is `null` if that step did not happen, has not happened yet, or is not recorded. */
 export interface Failure {
   /** The members that failed together; empty if no member caused the failure. */
@@ -110,9 +125,11 @@ export interface Failure {
   readonly restart: string | null;
   /** The first failed probe. */
   readonly beganAtMs: number;
+  /** The first diagnosis, which may be milder than `condition`, or Quorate's first action if that was earlier. */
   readonly detectedAtMs: number | null;
   /** With the fate `taken`, when something else removed the members. With `quarantined`, when that began. */
   readonly evictedAtMs: number | null;
+  readonly remedy: Remedy | null;
   /** When the probes no longer showed failing requests. */
   readonly servedAtMs: number | null;
   /** When the members, or their replacements, were healthy in a cluster with quorum. */
@@ -149,6 +166,13 @@ export interface Advice {
   readonly commands: readonly string[];
 }
 
+/** A safety rule that blocked remediation while requests failed. */
+export interface ProlongingRule {
+  /** The rule's number, such as `I9`. */
+  readonly rule: string;
+  readonly forMs: number;
+}
+
 export interface Figure {
   readonly label: string;
   readonly value: string;
@@ -168,6 +192,8 @@ export interface IncidentSummary {
   readonly figures: readonly Figure[];
   /** In the order in which they began. */
   readonly failures: readonly Failure[];
+  /** The longest block first. */
+  readonly prolongedBy: readonly ProlongingRule[];
   readonly happened: readonly string[];
   readonly impact: readonly string[];
   readonly causes: readonly Cause[];

@@ -13,6 +13,7 @@ import { eventsOf } from './events.ts';
 import type { Moment, Timeline, TimelineEvent, TimelineMember } from './model.ts';
 import { impactIn, observedIn } from './observed.ts';
 import { provenIncident, withPlannedRestarts } from './planned-restarts.ts';
+import { refusalEvents } from './refused-commands.ts';
 
 interface MemberLane extends TimelineMember {
   readonly impairments: string[];
@@ -132,7 +133,7 @@ const addTick = (draft: TimelineDraft, tick: RecordedTick, next: RecordedTick | 
     failoverPhase,
   });
   draft.actions.add(tick, next);
-  draft.events.push(...eventsOf(tick, draft.last?.verdict ?? null));
+  draft.events.push(...eventsOf(tick, draft.last?.verdict ?? null), ...refusalEvents(tick, draft.last));
   // Session replication progress is taken only from ticks during a failover. At other times, the progress in the state
   // table is left over from an earlier failover.
   if (failoverPhase !== null) draft.replication = observed.replication ?? draft.replication;

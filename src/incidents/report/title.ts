@@ -1,14 +1,13 @@
 /** The title of a report: what went wrong, and what was done about it. */
 
 import { isRehearsal, RESTARTING } from '../../core/alerting/incident.ts';
-import { isRequest } from '../../core/model/stored/action-log.ts';
 import type { Incident } from '../../core/model/stored/history.ts';
 import { failoverOutcomeOf } from '../../text/failover-outcome.ts';
 import { describeImpact } from '../../text/impact.ts';
 import { AFFECTED_MIN_MS } from '../../text/incident-times.ts';
 import { isRuleBlock } from './events.ts';
 import { CLUSTER_FAILURES, clusterFailureOf, membersOf } from './failures.ts';
-import { ISOLATIONS, mayHaveHappened, TERMINATIONS } from './member-actions.ts';
+import { ISOLATIONS, isAcceptedRequest, mayHaveHappened, TERMINATIONS } from './member-actions.ts';
 import type { Cause, Failure, Timeline } from './model.ts';
 import { plural, sentence } from './units.ts';
 
@@ -73,7 +72,7 @@ export const impactsOf = ({ impacts = [], feltMs }: Incident): string | null => 
 
 const withoutFailedMembers = ({ actions }: Timeline, incident: Incident): string => {
   const { sinceMs, failover, loss } = incident;
-  const request = actions.find((each) => isRequest(each) && each.atMs >= sinceMs && each.isPlanned !== true);
+  const request = actions.find((each) => isAcceptedRequest(each) && each.atMs >= sinceMs && each.isPlanned !== true);
   if (request !== undefined && request.atMs === sinceMs)
     return `${/^[aeiou]/.test(request.because) ? 'an' : 'a'} ${request.because.replace(/ \w+$/, ' was requested')}`;
   // Earlier versions logged no requests, and failed over a cluster with quorum only on one.
@@ -127,7 +126,8 @@ const responseOf = (
     return length === 1
       ? `Quorate restarted and then replaced ${them}`
       : `Quorate restarted ${restarted} and replaced ${replaced}`;
-  if (areAll(({ restart }) => restart === 'rejoined')) return `Quorate restarted ${them}`;
+  if (areAll(({ restart, remedy }) => restart === 'rejoined' || remedy?.kind === 'restart'))
+    return `Quorate restarted ${them}`;
   if (areAll(({ fate }) => fate === 'evicted'))
     return `Quorate ${isolated === 0 && replaced > 0 ? 'replaced' : 'evicted'} ${them}`;
   const quarantined = membersOf(ofMembers.filter(({ fate }) => fate === 'quarantined')).length;

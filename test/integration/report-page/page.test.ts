@@ -9,7 +9,16 @@ import { renderHtmlReport } from '../../../src/cli/incidents/report.ts';
 import { readRecording } from '../../../src/incidents/recording/read.ts';
 import { reportOf } from '../../../src/incidents/report/summary.ts';
 import { T0 } from '../../support/core/observations.ts';
-import { BLOCKED, EVICTION, FAILOVER, linesIn, packed, record, withHostileText } from '../../support/recorded.ts';
+import {
+  BLOCKED,
+  EVICTION,
+  FAILOVER,
+  linesIn,
+  packed,
+  record,
+  SEVERAL_FAILURES,
+  withHostileText,
+} from '../../support/recorded.ts';
 
 const executablePath = findBrowser();
 const SCREENSHOTS = process.env['SCREENSHOTS'];
@@ -77,6 +86,17 @@ describe.skipIf(executablePath === undefined)('the report page (needs Chromium)'
       expect(requestsAndErrors).toEqual([]);
     },
   );
+
+  it('of several failures shows the chart on the first screen, and fits a phone', async () => {
+    await open('several', (await record(SEVERAL_FAILURES)).bytes);
+    await saveScreenshot('several');
+    const plot = await page.locator('.plot').last().boundingBox();
+    expect(plot!.y + plot!.height).toBeLessThanOrEqual(DESKTOP.viewport.height);
+    await view({ viewport: { width: 390, height: 844 } });
+    await saveScreenshot('several-phone');
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(390);
+    expect(requestsAndErrors).toEqual([]);
+  });
 
   it('selects a time by pointer and by keyboard, and shows the results of each prober', async () => {
     await open('eviction', eviction);

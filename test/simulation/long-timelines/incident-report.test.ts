@@ -87,7 +87,9 @@ describe('the summary', () => {
     expect(atMs('start')).toBe(summary.startedAtMs);
     expect(atMs('Zombie')).toBeGreaterThan(summary.startedAtMs);
     expect(summary.happened[0]).toContain(`became Zombie at ${shown('Zombie')}`);
-    expect(summary.happened[0]).toContain(`evicted it at ${shown('quarantine')}`);
+    expect(summary.happened[0]).toContain(
+      `quarantined it at ${shown('quarantine')}, and then evicted it at ${shown('kill')}`,
+    );
     expect(summary.figures.at(-1)?.value).toBe(offset(atMs('recovered'), atMs('start')).slice(1));
     expect(summary.failures[0]!.recoveredAtMs! - atMs('start')).toBe(summary.durationMs);
   });

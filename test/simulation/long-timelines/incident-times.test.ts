@@ -41,7 +41,7 @@ it.each<[string, Partial<Script>]>([
 
   expect(mails).toHaveLength(1);
   expect(history).toContain(`lasted ${lasted}, requests affected for ${affected}`);
-  expect(report).toMatch(new RegExp(`users affected \\(estimate\\) ${affected},.* duration ${lasted} `));
+  expect(report).toMatch(new RegExp(`users affected \\(estimate\\) ${affected},.* time to recovery ${lasted} `));
 });
 
 it.each([{}, { restart: true } as const])('the time of an eviction, with the policy %o', async (policy) => {
@@ -49,7 +49,7 @@ it.each([{}, { restart: true } as const])('the time of an eviction, with the pol
   // The quarantine takes the member out. Its kill follows when the others have made new backups.
   const [, time] = /(\d\d:\d\d) i-\d [^:]* quarantine Quorate done/.exec(history)!;
 
-  expect(/evicted \d\d:([\d:]+)\W+after/.exec(report)?.[1]).toBe(time);
+  expect(/quarantined \d\d:([\d:]+)\W+after/.exec(report)?.[1]).toBe(time);
 });
 
 it('two hangs with a recovery between them', async () => {
@@ -60,7 +60,7 @@ it('two hangs with a recovery between them', async () => {
   expect(mails).toHaveLength(2);
   for (const mail of mails) {
     expect(history).toContain(`Recovered after ${mail.lasted}`);
-    expect(report).toContain(`: lasted ${mail.lasted}`);
+    expect(report).toMatch(new RegExp(`healthy again: [^.]*\\b${mail.lasted} from `));
   }
-  expect(report).toMatch(new RegExp(`users affected \\(estimate\\) ${affected},.* duration ${lasted} `));
+  expect(report).toMatch(new RegExp(`users affected \\(estimate\\) ${affected},.* time to recovery ${lasted} `));
 });

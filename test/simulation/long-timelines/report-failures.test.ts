@@ -50,7 +50,7 @@ describe('two hangs a minute apart', () => {
   it('are two failures, each with its own times and its own replacement', () => {
     expect(failuresIn(report)).toEqual(['i-2 32 42 43 46 175', 'i-4 90 100 101 104 232']);
     expect(report.summary.happened).toHaveLength(2);
-    expect(report.summary.figures.at(-1)).toMatchObject({ label: 'Duration', value: '211 s' });
+    expect(report.summary.figures.at(-1)).toMatchObject({ label: 'Time to recovery', value: '211 s' });
   });
 
   it('have all their times in every format', async () => {
@@ -61,7 +61,7 @@ describe('two hangs a minute apart', () => {
   });
 
   it('have a share of failing requests that is labelled as an estimate', async () => {
-    expect(report.summary.impact[0]).toMatch(/^Estimate from the probes: up to \d+ % of requests/);
+    expect(report.summary.impact[0]).toMatch(/^Estimate from the probes: .* at the peak about \d+ % of them/);
     expect(textOf(report)).toContain('users affected (estimate)');
     expect(
       (await renderHtmlReport(report))

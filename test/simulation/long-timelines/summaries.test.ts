@@ -59,7 +59,9 @@ describe("an operator's request", () => {
     expect(history).toContain('replacement requested request ana@desk accepted requested by ana@desk: disk is failing');
     expect(summary.happened).toEqual([
       expect.stringMatching(/ana@desk requested the replacement of i-2: disk is failing/),
-      expect.stringMatching(/^i-2 became Zombie .*: does not answer.* Quorate evicted it at [^,]*$/),
+      expect.stringMatching(
+        /^i-2 became Zombie .*: does not answer.* Quorate quarantined it at [^,]*, and then evicted it at [^,]*$/,
+      ),
     ]);
     expect(summary.failures[0]?.beganAtMs).toBeGreaterThanOrEqual(at(10));
   });

@@ -162,13 +162,14 @@ const ROW_NAMES = new Map([
   ['endCarry', 'stop replication'],
   ['switch', 'switch traffic'],
   ['keep', 'session snapshot'],
+  ['command', 'refusal'],
 ]);
 
 const actionRows = ({ events, moments }: IncidentReport, x: TimeToPercent): readonly Markup[] => {
   const phases = moments.flatMap(({ fromMs, toMs, failoverPhase: label }): readonly Span[] =>
     label === null ? [] : [{ fromMs, toMs, label, tone: 'busy' }],
   );
-  const marked = events.filter(({ type }) => type === 'action' || type === 'notification');
+  const marked = events.filter(({ type }) => ['action', 'command', 'notification'].includes(type));
   const byName = Map.groupBy(marked, ({ type, name }) => (type === 'action' ? name : type));
   return [
     ...(phases.length === 0 ? [] : [row('lane', 'failover phase', bars(phases, x))]),

@@ -20,6 +20,8 @@ export const renderPage = (report: IncidentReport, { style, script }: PageAssets
   const { summary, fleet, recordedBy, moments } = report;
   const hash = createHash('sha256').update(script).digest('base64');
   const policy = `default-src 'none'; style-src 'unsafe-inline'; img-src data:; script-src 'sha256-${hash}'; base-uri 'none'; form-action 'none'`;
+  // With several failures the chart comes first, because their text fills more than a screen.
+  const accounts = [summaryCards(summary), failureList(summary), actionList(report)].filter((each) => each !== false);
   return html`<!doctype html>
 <html lang="en">
 <head>
@@ -34,10 +36,7 @@ export const renderPage = (report: IncidentReport, { style, script }: PageAssets
 <body>
 <main>
 ${header(report)}
-${summaryCards(summary)}
-${failureList(summary)}
-${actionList(report)}
-${timeline(report)}
+${summary.failures.length > 1 ? [timeline(report), ...accounts] : [...accounts, timeline(report)]}
 ${eventList(report)}
 ${hostEvidence(report)}
 </main>
@@ -118,7 +117,7 @@ const LEGEND: readonly (readonly [string, string])[] = [
   ['swatch busy', 'in transition'],
   ['swatch neutral', 'unknown or terminating'],
   ['mark action', 'action'],
-  ['mark missed', 'action not done'],
+  ['mark missed', 'not done or refused'],
   ['mark block', 'block'],
 ];
 const MEMORY_LEGEND: typeof LEGEND = [
