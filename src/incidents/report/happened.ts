@@ -1,6 +1,6 @@
 /** The sentences of a report that say what happened in an incident. */
 
-import { type ActionEntry, isRequest } from '../../core/model/stored/action-log.ts';
+import { type ActionEntry, isAcceptedRequest, isRequest } from '../../core/model/stored/action-log.ts';
 import type { Incident } from '../../core/model/stored/history.ts';
 import { describeReason, isOnMember } from '../../text/actions.ts';
 import { failoverOutcomeOf } from '../../text/failover-outcome.ts';
@@ -8,7 +8,7 @@ import { describeExit, describeFurtherExits } from '../../text/outside-exits.ts'
 import { blockSentences, prolongedSentences } from './blocks.ts';
 import { timeOf } from './failure-texts.ts';
 import { clusterFailureOf, membersOf } from './failures.ts';
-import { isAcceptedRequest, TERMINATIONS } from './member-actions.ts';
+import { TERMINATIONS } from './member-actions.ts';
 import { memberSentence } from './member-sentence.ts';
 import type { Failure, ProlongingRule, Timeline } from './model.ts';
 import { plannedSentences } from './planned-restarts.ts';

@@ -6,9 +6,6 @@ import type { Timeline } from './model.ts';
 export const ISOLATIONS: readonly string[] = ['kill', 'killIfSilent', 'quarantine', 'fence'];
 export const TERMINATIONS: readonly string[] = ['replace', 'terminate', 'dismiss'];
 
-/** A refused command is on record, but has caused nothing. */
-export const isAcceptedRequest = (entry: ActionEntry): boolean => isRequest(entry) && entry.result !== 'refused';
-
 /**
  * A host spares most members that it is asked to kill if they stay silent, so such a kill counts only if it says so. It
  * also reports success for the start of a member that was already running.

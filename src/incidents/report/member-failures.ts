@@ -6,12 +6,13 @@
 
 import { RESTARTING } from '../../core/alerting/incident.ts';
 import type { ActionEntry } from '../../core/model/stored/action-log.ts';
+import { isAcceptedRequest } from '../../core/model/stored/action-log.ts';
 import type { Affected, Incident } from '../../core/model/stored/history.ts';
 import { hasNoFault } from '../../text/affected-members.ts';
 import type { Period } from '../recording/segments.ts';
 import { labelOf } from './events.ts';
 import { toneOf } from './html/tones.ts';
-import { actionsOn, ISOLATIONS, isAcceptedRequest, removalAmong, TERMINATIONS } from './member-actions.ts';
+import { actionsOn, ISOLATIONS, removalAmong, TERMINATIONS } from './member-actions.ts';
 import type { Failure, Remedy, Timeline, TimelineMember } from './model.ts';
 import { joined, overlaps, runsOf } from './periods.ts';
 

@@ -1,13 +1,14 @@
 /** The title of a report: what went wrong, and what was done about it. */
 
 import { isRehearsal, RESTARTING } from '../../core/alerting/incident.ts';
+import { isAcceptedRequest } from '../../core/model/stored/action-log.ts';
 import type { Incident } from '../../core/model/stored/history.ts';
 import { failoverOutcomeOf } from '../../text/failover-outcome.ts';
 import { describeImpact } from '../../text/impact.ts';
 import { AFFECTED_MIN_MS } from '../../text/incident-times.ts';
 import { isRuleBlock } from './events.ts';
 import { CLUSTER_FAILURES, clusterFailureOf, membersOf } from './failures.ts';
-import { ISOLATIONS, isAcceptedRequest, mayHaveHappened, TERMINATIONS } from './member-actions.ts';
+import { ISOLATIONS, mayHaveHappened, TERMINATIONS } from './member-actions.ts';
 import type { Cause, Failure, Timeline } from './model.ts';
 import { plural, sentence } from './units.ts';
 
