@@ -71,8 +71,8 @@ const benchSize = async (options: Options, before: readonly Report[]): Promise<n
   return sizeGoals(measured).every(({ isMet }) => isMet) ? 0 : 1;
 };
 
-const isPartial = ({ only, sections, controllers, settings }: Options): boolean =>
-  only.length + sections.length + controllers.length + settings.length > 0;
+const isPartial = ({ only, sections, controllers, settings, profiles }: Options): boolean =>
+  [only, sections, controllers, settings, profiles].some((names) => names.length > 0);
 
 const measureImport = async (): Promise<Startup> => {
   await prepare();

@@ -22,6 +22,7 @@
 #
 # With Cluster, the answer is `config backups=N groups=TYPE`, `config second`, `config lite` or `config unread` (member-config.sh).
 # The first ends in `async` if a map has asynchronous backups, or else in `nostats` if a map has its statistics off.
+# If the member runs, `start=yes` or `start=no` follows, which says whether its owner could start it again.
 
 # SSM agents before 3.3.2746 substitute parameters into the text instead of the environment.
 if [ -z "${SSM_InstanceId+x}" ]; then export SSM_InstanceId="{{InstanceId}}"; fi
@@ -62,7 +63,9 @@ find_member
 record_owner
 if [ "$SSM_Cluster" != - ]; then
   require_cluster
-  finish 0 "$(backup_config $pids)"
+  start=
+  if [ -n "$pids" ]; then start=" start=$(can_restart && echo yes || echo no)"; fi
+  finish 0 "$(backup_config $pids)$start"
 fi
 [ -n "$owner" ] || finish 0 unknown
 state=$(member_state)

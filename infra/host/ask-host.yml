@@ -50,4 +50,5 @@ mainSteps:
         - ${file(infra/host/counters.sh)}
         - ${file(infra/host/client-protocol.sh)}
         - ${file(infra/host/member-config.sh)}
+        - ${file(infra/host/can-restart.sh)}
         - ${file(infra/host/ask-host.sh)}

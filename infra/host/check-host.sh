@@ -89,14 +89,6 @@ check_control() {
   [ "$owner" != container ] || [ -n "$(container_main)" ] || finish 1 "gets no answer from $engine about the member's container"
 }
 
-can_restart() {
-  case $owner in
-    unit) [ "$(unit_property RefuseManualStart)" != yes ] ;;
-    container) [ "$(inspect '[.HostConfig.AutoRemove]' "$container")" = false ] ;;
-    *) return 1 ;;
-  esac
-}
-
 check_fence() {
   case $(can_refuse) in
     yes) ;;

@@ -36,6 +36,7 @@ mainSteps:
         - ${file(infra/host/owner-process.sh)}
         - ${file(infra/host/can-fence.sh)}
         - ${file(infra/host/can-quarantine.sh)}
+        - ${file(infra/host/can-restart.sh)}
         - ${file(infra/host/boot-setting.sh)}
         - ${file(infra/host/watchdogs.sh)}
         - ${file(infra/host/check-host.sh)}

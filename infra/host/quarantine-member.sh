@@ -5,7 +5,7 @@
 #
 #   0 quarantined, or released   14 the process is newer than the command   20 not verified; the record stays, for a retry
 #   22 cannot see which process listens   23 it is process 1   24 neither the member nor its owner was found
-#   25 this host cannot quarantine, and nothing was changed
+#   25 this host cannot quarantine, and nothing was changed   27 spared, with IfSilentAt (witness.sh)
 #   30 something had resumed the process   31 the process has ended   32 a person has ended the quarantine
 
 # SSM agents before 3.3.2746 substitute parameters into the text instead of the environment.
@@ -18,9 +18,11 @@ if [ -z "${SSM_Service+x}" ]; then export SSM_Service="{{Service}}"; fi
 if [ -z "${SSM_Port+x}" ]; then export SSM_Port="{{Port}}"; fi
 if [ -z "${SSM_Reached+x}" ]; then export SSM_Reached="{{Reached}}"; fi
 if [ -z "${SSM_CaptureMs+x}" ]; then export SSM_CaptureMs="{{CaptureMs}}"; fi
+if [ -z "${SSM_IfSilentAt+x}" ]; then export SSM_IfSilentAt="{{IfSilentAt}}"; fi
+if [ -z "${SSM_SentAt+x}" ]; then export SSM_SentAt="{{SentAt}}"; fi
 
 check_parameters() {
-  require_numbers Fence NotAfter StartedBefore Port CaptureMs
+  require_numbers Fence NotAfter StartedBefore Port CaptureMs IfSilentAt SentAt
   require_unit
   case $SSM_Mode in begin | renew | release) ;; *) finish 10 'refused: Mode is not begin, renew or release' ;; esac
 }
@@ -90,8 +92,14 @@ prepare() {
   find_units "$(survivors "$held")"
   guard=quorate-quarantine-$BASHPID.service
   # A suspended JVM writes no thread dump. The kill has the same fencing token, and so reports these files.
-  capture_within
-  refuse_late
+  if [ "$((10#$SSM_IfSilentAt))" -gt 0 ]; then
+    # The witness takes the lock again after its wait. The member has had its whole tolerance by then.
+    exec 9>&-
+    SSM_EvenIfBusy=yes witness
+  else
+    capture_within
+    refuse_late
+  fi
   write_quarantine || finish 15 'refused: cannot record the quarantine: free space in /run'
   remember_process
 }

@@ -52,6 +52,18 @@ parameters:
     default: '0'
     allowedPattern: '^[0-9]{1,4}$'
     interpolationType: ENV_VAR
+  IfSilentAt:
+    type: String
+    description: Milliseconds since the epoch; the host waits until then, and suspends only a member that is silent. 0 suspends it at once.
+    default: '0'
+    allowedPattern: '^(0|[0-9]{13})$'
+    interpolationType: ENV_VAR
+  SentAt:
+    type: String
+    description: With IfSilentAt, the sender's time. A host whose clock is wrong then still does not act early.
+    default: '0'
+    allowedPattern: '^(0|[0-9]{13})$'
+    interpolationType: ENV_VAR
 mainSteps:
   - action: aws:runShellScript
     name: quarantineMember
@@ -71,6 +83,7 @@ mainSteps:
         - ${file(infra/host/counters.sh)}
         - ${file(infra/host/evidence.sh)}
         - ${file(infra/host/capture.sh)}
+        - ${file(infra/host/witness.sh)}
         - ${file(infra/host/watchdogs.sh)}
         - ${file(infra/host/namespaces.sh)}
         - ${file(infra/host/can-quarantine.sh)}

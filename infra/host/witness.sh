@@ -1,4 +1,4 @@
-# For a kill with IfSilentAt: the host waits until that time, and kills only if the member is unresponsive locally, is not being
+# For a kill or a quarantine with IfSilentAt: the host waits until that time, and acts only if the member is unresponsive locally, is not being
 # dumped, and is idle. EvenIfBusy waives the last condition. In doubt the host spares the member. Process state T counts neither way.
 
 # The member is watched for at least this long, also when the command arrives late.

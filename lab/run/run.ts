@@ -82,7 +82,7 @@ export interface Run {
 export const mayRestart = ({ scenario, options }: Run): boolean =>
   options.controller === 'on' && options.restart !== false && scenario.replaces !== true;
 
-/** Whether Quorate runs with `policy.restartMajority`, and can read the backup count that it needs. */
+/** Whether Quorate can count three copies, and so restarts a hung majority and shortens its waits. */
 export const restartsMajority = (run: Run): boolean => {
   const { scenario, options } = run;
   const isSet = options.isRecommended === true && mayRestart(run) && scenario.prefer === undefined;

@@ -120,7 +120,7 @@ export const notFailedOver = ({ stage }: Played): readonly string[] => [
   ...(stage.routing.now() === GROUP ? [] : ['users were sent away from a cluster that worked']),
 ];
 
-/** With `policy.restartMajority` and two backups, each hung member is killed once and started again, and nothing is launched. */
+/** With two backups, each hung member is killed once and started again, and nothing is launched. */
 const RESTARTED_IN_PLACE = {
   restarts: true,
   isOver: isSettled,
@@ -139,8 +139,8 @@ export const majorityHang: Scenario = {
   name: 'majority-hang',
   title: 'Two of three members hang, and there is no standby group',
   story:
-    'Two of three members, including the master, hang. With two backups, the third holds a copy of everything. Quorate kills the ' +
-    'two and starts them again on their hosts. No user may be logged out.',
+    'Two of three members, including the master, hang. With two backups, the third holds a copy of everything. Quorate ends both, ' +
+    'and starts them again on their hosts, one after the other. No user may be logged out.',
   isRecommended: true,
 };
 

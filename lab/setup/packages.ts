@@ -26,8 +26,6 @@ export interface PackageSpec {
   readonly profile: ScenarioResult['profile'];
   /** `false` builds the package without `policy.restart`. */
   readonly restart?: boolean;
-  /** Sets `policy.restartMajority`, unless the fleet has no restarts or prefers its data. */
-  readonly recommended?: boolean;
   readonly line: Line;
   /** The plain API server when absent. */
   readonly app?: AppName;
@@ -86,20 +84,7 @@ const nameOf = (wanted: Omit<PackageSpec, 'controller'>): string => {
   const app = wanted.app === 'plain' ? [] : (wanted.app ?? []);
   const unit = (wanted.host ?? 'unit') === 'unit' ? [] : `${wanted.host}`;
   const replacing = wanted.restart === false ? 'replacing' : [];
-  return [
-    profile,
-    replacing,
-    wanted.recommended ? 'recommended' : [],
-    line,
-    app,
-    unit,
-    ...moved,
-    prefer ?? [],
-    restraint ?? [],
-    pager,
-    stall,
-    own,
-  ]
+  return [profile, replacing, line, app, unit, ...moved, prefer ?? [], restraint ?? [], pager, stall, own]
     .flat()
     .join('-');
 };
@@ -146,7 +131,6 @@ export const packageQuorate = async (wanted: Omit<PackageSpec, 'controller'>): P
 export const fleetsFor = async ({
   profile,
   restart = true,
-  recommended = false,
   line,
   app,
   host = 'unit',
@@ -170,9 +154,7 @@ export const fleetsFor = async ({
   for (const [name, value] of Object.entries({ ...(hasStandby && STANDBY_FIELDS), ...fleetFields })) {
     document.setIn(['fleets', 'api', name], document.createNode(value));
   }
-  document.setIn(['fleets', 'api', 'policy', 'restart'], restart);
-  if (recommended && restart && prefer === undefined)
-    document.setIn(['fleets', 'api', 'policy', 'restartMajority'], true);
+  if (!restart) document.setIn(['fleets', 'api', 'policy', 'restart'], false);
   for (const [path, value] of Object.entries({
     ...appOf(app).fleetFields,
     ...(hasStandby && appOf(app).standbyFields),

@@ -26,7 +26,16 @@ const namesNetworkBalancer = ({ routing }: FleetEntry): boolean => toRouting(rou
 export const remediesOf = (
   entry: FleetEntry,
   tickEveryMs: number,
-): Pick<Policy, 'restart' | 'deregisterAfterMs' | 'witnessedToleranceMs' | 'restartMajority' | 'leavesDegraded'> &
+): Pick<
+  Policy,
+  | 'restart'
+  | 'restartFollowsHosts'
+  | 'deregisterAfterMs'
+  | 'isDeregisterAfterSet'
+  | 'witnessedToleranceMs'
+  | 'restartMajority'
+  | 'leavesDegraded'
+> &
   Partial<Pick<Policy, 'failureBudgetMs'>> => {
   const { profile, policy } = entry;
   const isFast = profile === 'fast';
@@ -38,9 +47,12 @@ export const remediesOf = (
     ...(budgetMs !== null && { failureBudgetMs: budgetMs }),
     ...(policy.failureBudget === 'off' && { leavesDegraded: true }),
     ...(afterMs !== null && { deregisterAfterMs: afterMs }),
-    ...((isFast || policy.restart === true) && { restart: true }),
+    ...(policy.deregisterAfter !== undefined && { isDeregisterAfterSet: true }),
+    // A unit can start its member again, unless its host says otherwise.
+    ...((isFast || (policy.restart ?? entry.member.service !== undefined)) && { restart: true }),
+    ...(!isFast && policy.restart === undefined && { restartFollowsHosts: true }),
     ...(isFast && { witnessedToleranceMs: FAST.witnessedToleranceMs }),
-    ...(policy.restartMajority === true && { restartMajority: true }),
+    ...(policy.restartMajority !== undefined && { restartMajority: policy.restartMajority }),
   };
 };
 
@@ -63,9 +75,9 @@ export const remedyProblems = (
       'found true beside prefer: data, which trusts no counted copy; remove one of the two',
     ],
     [
-      restartMajority && !isFast && restart !== true,
+      restartMajority && restart === false,
       ['restartMajority'],
-      'found true without restart: true, so the members would stay down; add restart: true, or remove this line',
+      'found true beside restart: false, so the members would stay down; remove one of the two',
     ],
     [
       restartMajority && !READABLE_CLUSTER.test(entry.member.cluster),

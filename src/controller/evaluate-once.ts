@@ -6,6 +6,7 @@
  * only every 5 s.
  */
 
+import { policyInForce } from '../core/derived/policy-in-force.ts';
 import type { RequiredFailoverReads } from '../core/diagnosis/extra-probes.ts';
 import type { Observation } from '../core/model/observation.ts';
 import { INITIAL_STATE, type State } from '../core/model/state.ts';
@@ -29,6 +30,7 @@ export interface Watchable {
 
 export interface FleetEvaluation {
   readonly fleet: string;
+  /** The policy in force. */
   readonly policy: Policy;
   readonly row: Row;
   /** The row's state, or the initial state of a fleet that was never watched. */
@@ -52,9 +54,9 @@ export const evaluateOnce = async (fleet: Watchable, needs?: RequiredFailoverRea
   const notes = createMemoryTrendStore(fleet.deps.store, fleet.name);
   const before = row.state === null ? INITIAL_STATE : await notes.recall(row.state);
   const observation = await observeOnce(fleet, row, needs);
-  const { name, policy } = fleet;
+  const policy = policyInForce(fleet.policy, before);
   return {
-    fleet: name,
+    fleet: fleet.name,
     policy,
     row,
     before,

@@ -25,6 +25,7 @@ import { withAcceptedOverrides } from './commands.ts';
 import { withDataAccount } from './data/account.ts';
 import { withMeasurement } from './data/measurement.ts';
 import { assess } from './derived/assess.ts';
+import { policyInForce } from './derived/policy-in-force.ts';
 import { withCountedCopies } from './diagnosis/counted-copies.ts';
 import { diagnose } from './diagnosis/diagnose.ts';
 import { withExits } from './diagnosis/exits.ts';
@@ -78,8 +79,9 @@ export interface StepResult {
   readonly symptoms: readonly InstanceId[];
 }
 
-export const step = (policy: Policy, stored: State, given: Observation): StepResult => {
+export const step = (configured: Policy, stored: State, given: Observation): StepResult => {
   const { state: before, observation } = interpret(stored, given);
+  const policy = policyInForce(configured, before);
   const diagnosed = diagnose(
     withWitnessedTolerance(policy, before, observation),
     withDeadlineExtendedByGap(policy, before, observation),

@@ -1,11 +1,12 @@
 /** Keeps the records that later decisions read from the stored summary. Alerting writes the rest of the summary. */
 
 import { storedAccount } from './data/account.ts';
+import { storedPolicyOf } from './derived/policy-in-force.ts';
 import { fullHeapsAfter } from './diagnosis/forecast/full-heaps.ts';
 import type { Assessment } from './model/actions.ts';
 import { activeGroupState, type State } from './model/state.ts';
 import type { Summary } from './model/stored/history.ts';
-import { type StoredPolicy, storedPolicyOf } from './model/stored-policy.ts';
+import type { StoredPolicy } from './model/stored-policy.ts';
 import { watchedRefreshOf } from './remediation/operations/refresh-hold.ts';
 import { crashLoopsOf } from './remediation/triggers/crash-loop.ts';
 

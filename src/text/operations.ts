@@ -34,7 +34,7 @@ export const describeOperation = ({ kind, record }: DescribableOperation): strin
     case 'restart':
       return `${record.remedy?.kind === 'replacement' ? 'replacing' : 'restarting'} ${record.instanceId}${record.remedy?.kind === 'trial' ? ' as a trial' : ''}: ${RESTART_PHASES[record.phase] ?? record.phase}`;
     case 'witnessedKill':
-      return `the host of ${record.instanceId} was asked to kill it if it stays silent`;
+      return `the host of ${record.instanceId} was asked to ${record.isQuarantine ? 'quarantine' : 'kill'} it if it stays silent`;
     case 'replacement':
       return `replacing ${record.instanceId} gracefully (${record.because}): ${REPLACEMENT_PHASES[record.phase]}`;
     case 'handover':

@@ -1,5 +1,6 @@
-/** Whether members that hang together would be restarted in place, for a fleet with `policy.restartMajority`. */
+/** Whether members that hang together would be restarted in place. */
 
+import { SAFE_COPIES } from '../core/derived/policy-in-force.ts';
 import type { State } from '../core/model/state.ts';
 import { activeGroupState } from '../core/model/state.ts';
 import { heapRoomOf } from '../core/safety/surviving-copy.ts';
@@ -10,17 +11,14 @@ export type MajorityRestart =
   | { readonly isReady: true; readonly copies: number; readonly warning?: string }
   | { readonly isReady: false; readonly why: string };
 
-/** Two members hang together, and a third copy survives. */
-const COPIES_MIN = 3;
-
-/** @returns `null` without `policy.restartMajority` */
+/** @returns `null` if the policy in force has no such restart */
 export const majorityRestartOf = (state: State): MajorityRestart | null => {
   if (state.summary?.restartMajority !== true) return null;
   const counted = copiesOf(state);
   if (!counted.isConfirmed) return { isReady: false, why: `the copies are unconfirmed: ${counted.why}` };
   const { copies } = counted;
   const warning = heapGuardWarningOf(state);
-  return copies >= COPIES_MIN
+  return copies >= SAFE_COPIES
     ? { isReady: true, copies, ...(warning !== null && { warning }) }
     : {
         isReady: false,

@@ -101,6 +101,7 @@ const decide = (evaluation: FleetEvaluation): ManualDecision | null => {
   const {
     deregisterAfterMs: _drain,
     restart: _restart,
+    restartFollowsHosts: _follows,
     witnessedToleranceMs: _witness,
     restartMajority: _majority,
     ...rest

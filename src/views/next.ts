@@ -65,7 +65,7 @@ const describeActionsOn = (plan: Plan, instanceId: InstanceId): string | null =>
   if (plan.kind !== 'act') return null;
   const kinds = plan.acts
     .filter((action) => 'target' in action && action.target.instanceId === instanceId)
-    .map((action) => ('ifSilentAtMs' in action ? 'kill if it stays silent' : action.kind));
+    .map((action) => ('ifSilentAtMs' in action ? `${action.kind} if it stays silent` : action.kind));
   if (kinds.length === 0) return null;
   const unless = plan.lastLook ? ', unless the final check finds it healthy' : '';
   return `at the next tick: ${kinds.join(' and ')}${unless}`;

@@ -16,6 +16,7 @@ import { copiesOf } from './copies.ts';
 import { majorityRestartOf } from './majority-restart.ts';
 import { quarantineViewsOf } from './quarantine.ts';
 import { readinessOf } from './readiness.ts';
+import { remediesOf } from './remedies.ts';
 import { type FleetStatus, isStale } from './status.ts';
 import { type ReportVerdict, verdictOfCluster } from './verdict.ts';
 
@@ -133,6 +134,7 @@ export const statusReport = (status: FleetStatus) => {
     backupCount: state === null ? null : knownBackupCountOf(state, nowMs),
     copies: state === null ? null : copiesOf(state),
     majorityRestart: state === null ? null : majorityRestartOf(state),
+    remedies: state === null ? null : remediesOf(state),
     fences: state?.fences ?? [],
     orders,
     pause,

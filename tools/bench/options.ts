@@ -1,5 +1,6 @@
 /** The command line of the benchmark. */
 import { parseArgs } from 'node:util';
+import { PROFILES } from '../../lab/measure/result.ts';
 import { CONTROLLERS, type Controller } from '../../lab/run/controllers.ts';
 import { findScenario, SCENARIOS } from '../../lab/scenarios/all.ts';
 import { SECTIONS, type Section } from './plan.ts';
@@ -15,6 +16,7 @@ Exit 1 when a goal was not met. To fill the table, or to resume: npm run bench -
   --only SCENARIO   play only that: its row of the table, if it has one (npm run lab -- list)
   --controller WHO  play only that: ${CONTROLLERS.join(', ')}
   --settings NAME   play only that, of the table: ${SETTINGS.join(', ')}
+  --profile NAME    play only that, of the table: ${PROFILES.join(', ')}
   --publish         add to the runs that the page is made of, and write it after each run
   --json FILE       write all that was measured
   --from FILE       take the runs of such a file, newest last; play only what is named
@@ -38,6 +40,7 @@ export interface Options {
   readonly sections: readonly Section[];
   readonly controllers: readonly Controller[];
   readonly settings: readonly Settings[];
+  readonly profiles: readonly (typeof PROFILES)[number][];
   readonly recorder: boolean;
   readonly size: boolean;
   readonly soak: boolean;
@@ -68,6 +71,7 @@ export const readOptions = (argv: readonly string[]): Options => {
       section: { type: 'string', multiple: true, default: [] },
       controller: { type: 'string', multiple: true, default: [] },
       settings: { type: 'string', multiple: true, default: [] },
+      profile: { type: 'string', multiple: true, default: [] },
       since: { type: 'string' },
       missing: { type: 'boolean', default: false },
       recorder: { type: 'boolean', default: false },
@@ -89,7 +93,7 @@ export const readOptions = (argv: readonly string[]): Options => {
     const names = SCENARIOS.map(({ name }) => name).join(', ');
     throw new Error(`--only ${unknown}: there are ${names}`);
   }
-  const { section, controller, settings, since, json, runs, limit, watch: _, ...others } = values;
+  const { section, controller, settings, profile, since, json, runs, limit, watch: _, ...others } = values;
   return {
     ...others,
     json,
@@ -99,6 +103,7 @@ export const readOptions = (argv: readonly string[]): Options => {
     sections: section.map((name) => oneOf(SECTIONS, name, '--section')),
     controllers: controller.map((name) => oneOf(CONTROLLERS, name, '--controller')),
     settings: settings.map((name) => oneOf(SETTINGS, name, '--settings')),
+    profiles: profile.map((name) => oneOf(PROFILES, name, '--profile')),
     missing: values.missing || since !== undefined,
     sinceMs: since === undefined ? 0 : pastTimeOf(since, '--since'),
   };
@@ -124,12 +129,13 @@ const oneOf = <Name extends string>(names: readonly Name[], requested: string, o
 };
 
 /** The command that repeats the benchmark, without machine-specific paths. */
-export const commandOf = ({ runs, only, sections, controllers, settings, watchS }: Options): string =>
+export const commandOf = ({ runs, only, sections, controllers, settings, profiles, watchS }: Options): string =>
   [
     `npm run bench -- --runs ${runs}`,
     ...sections.map((name) => `--section ${name}`),
     ...only.map((name) => `--only ${name}`),
     ...controllers.map((name) => `--controller ${name}`),
     ...settings.map((name) => `--settings ${name}`),
+    ...profiles.map((name) => `--profile ${name}`),
     ...(watchS === WATCH_S ? [] : [`--watch ${watchS}`]),
   ].join(' ');

@@ -141,6 +141,8 @@ export interface RunSelection {
   readonly controllers: readonly Controller[];
   /** The settings of the table's runs. If any is given, no run outside the table is selected. */
   readonly settings?: readonly Settings[];
+  /** The profiles to run with; all if absent or empty. */
+  readonly profiles?: readonly string[];
   /** How long a run of the table is observed, in seconds. Defaults to `WATCH_S`. */
   readonly watchS?: number;
 }
@@ -165,11 +167,12 @@ const testRuns = ({ runs, only, sections, controllers }: RunSelection): readonly
  * section includes it.
  */
 export const planRuns = (selection: RunSelection): readonly PlannedRun[] => {
-  const { only, sections, controllers, settings = [], watchS = WATCH_S } = selection;
+  const { only, sections, controllers, settings = [], profiles = [], watchS = WATCH_S } = selection;
   const hasTable = sections.length === 0 || sections.includes('table');
   const wanted = [...(hasTable ? tableRuns(watchS) : []), ...testRuns(selection)]
     .filter(({ scenario }) => only.length === 0 || only.includes(scenario))
-    .filter(({ controller }) => controllers.length === 0 || controllers.includes(controller));
+    .filter(({ controller }) => controllers.length === 0 || controllers.includes(controller))
+    .filter(({ profile }) => profiles.length === 0 || profiles.includes(profile));
   const named = only
     .flatMap((name) => beside(name, controllers))
     .filter((run) => !wanted.some((each) => each.scenario === run.scenario && each.controller === run.controller));

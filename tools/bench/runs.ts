@@ -90,12 +90,7 @@ const playOne = async (run: PlannedRun, packages: Packages): Promise<PlayedRun> 
   const { scenario, controller, profile } = run;
   const options = labOptionsOf(run);
   try {
-    const build = await packages.for({
-      controller,
-      profile,
-      recommended: options.isRecommended === true,
-      ...packageOf(scenario),
-    });
+    const build = await packages.for({ controller, profile, ...packageOf(scenario) });
     const result = await rehearse(scenario, { ...options, build }, 'file');
     if (run.settings !== undefined && !hasIntendedPause(scenario, result.gcPauseMs))
       throw new Error(`the collection took ${result.gcPauseMs} ms, which is too far from the intended pause`);

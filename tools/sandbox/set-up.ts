@@ -52,7 +52,6 @@ export const init = async (context: SandboxContext): Promise<void> => {
     fleets.setIn(['fleets', sandbox.stage, ...path.split('.')], value);
   // These settings complete the recommended set-up.
   set('profile', 'fast');
-  set('policy.restartMajority', true);
   fleets.setIn(['deploy', 'watcherMemory'], CONTROLLER_MB);
   await writeFile(file, fleets.toString());
 };

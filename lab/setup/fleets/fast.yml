@@ -8,5 +8,3 @@ fleets:
     application: { port: 8080, path: /health }
     memory: { port: 8080 }
     profile: fast
-    policy:
-      restart: true # as `init` writes it

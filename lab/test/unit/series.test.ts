@@ -76,9 +76,8 @@ it.each([
 });
 
 it('the fleets file differs from the recommended one only in its rate limits', async () => {
-  const fleetsOf = async (name: string) =>
-    parse(await fleetsFor({ profile: 'fast', recommended: true, ...packageOf(name) }));
+  const fleetsOf = async (name: string) => parse(await fleetsFor({ profile: 'fast', ...packageOf(name) }));
   const expected = await fleetsOf('hung-member');
-  Object.assign(expected.fleets.api.policy, { fleetKillsMax: 1_000 });
+  expected.fleets.api.policy = { fleetKillsMax: 1_000 };
   expect(await fleetsOf('long-life')).toEqual(expected);
 });

@@ -132,9 +132,7 @@ const commandSpecOf = (fleet: Fleet, act: HostAction): HostCommandSpec => {
           InstanceId: act.target.instanceId,
           StartedBefore: Math.floor(act.startedBeforeMs),
           CaptureMs: Math.floor(fleet.policy.captureMs),
-          // `IfSilentAt` makes the host kill the process only if it is unresponsive at that time.
-          ...(act.ifSilentAtMs !== undefined && { IfSilentAt: Math.ceil(act.ifSilentAtMs) }),
-          ...(act.sentAtMs !== undefined && { SentAt: Math.floor(act.sentAtMs) }),
+          ...conditionOf(act),
           ...(act.evenIfBusy && { EvenIfBusy: 'yes' }),
         },
       };
@@ -190,7 +188,17 @@ const quarantineParameters = (
         Mode: act.isRenewal ? 'renew' : 'begin',
         StartedBefore: Math.floor(act.startedBeforeMs),
         CaptureMs: Math.floor(policy.captureMs),
+        ...conditionOf(act),
       }),
+});
+
+/** `IfSilentAt` makes the host act only if the process is unresponsive at that time. */
+const conditionOf = ({
+  ifSilentAtMs,
+  sentAtMs,
+}: Extract<Action, { kind: 'kill' | 'quarantine' }>): HostCommandSpec['parameters'] => ({
+  ...(ifSilentAtMs !== undefined && { IfSilentAt: Math.ceil(ifSilentAtMs) }),
+  ...(sentAtMs !== undefined && { SentAt: Math.floor(sentAtMs) }),
 });
 
 const WITHOUT_AGENT =

@@ -110,7 +110,13 @@ const stepEvents = (report: TickReport): readonly QuorateEvent[] => {
   return outcome.outcomes.flatMap((one, index): QuorateEvent[] => {
     const act = plan.acts[index];
     // The host may decline a conditional kill (`ifSilentAtMs`), so its event waits for the answer (`confirmedKillEvents`).
-    if (act === undefined || act.kind === 'ask' || 'ifSilentAtMs' in act || one.isPostponed === true) return [];
+    if (
+      act === undefined ||
+      act.kind === 'ask' ||
+      (act.kind === 'kill' && 'ifSilentAtMs' in act) ||
+      one.isPostponed === true
+    )
+      return [];
     const ofFailover = evictions.length === 0 ? failoverActionEvent(report, act, one) : null;
     if (ofFailover !== null) return [ofFailover];
     if (!('target' in act)) return [];

@@ -34,6 +34,7 @@ import { launchFailureOf } from '../../views/briefing/reasons.ts';
 import { canaryCaveat } from '../../views/caveats.ts';
 import type { CommandView } from '../../views/commands.ts';
 import { quarantineViewsOf } from '../../views/quarantine.ts';
+import { describeRemedies } from '../../views/remedies.ts';
 import { type FleetStatus, isStale, tickAgeOf } from '../../views/status.ts';
 import { statusCaveats, statusVerdict } from '../../views/status-report.ts';
 import { labelled } from '../shared/layout.ts';
@@ -99,6 +100,7 @@ export const statusLines = (
     ...suspendedLines(state),
     ...snapshotLines(state, nowMs),
     ...backupLines({ ...info, state }, flags, isVerbose),
+    ...optional('remedies', isOpen && !isVerbose ? null : describeRemedies(state)),
     ...shadowLines(info.shadow, state.summary?.shadowWatchedMs),
     ...(info.doctor === undefined ? [] : lastDoctorLines(info.doctor, nowMs, flags)),
     ...state.fences.flatMap(fenceLines),

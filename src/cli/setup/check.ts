@@ -4,7 +4,8 @@ import type { DeployConfig } from '../../config/deploy-field.ts';
 import { BY_TAG, type Fleet, type FleetRouting } from '../../config/fleet.ts';
 import { readDeployment, readFleetsFile } from '../../config/read-fleets.ts';
 import { ConfigInvalid } from '../../controller/errors.ts';
-import type { Policy } from '../../core/policy.ts';
+import { followsCopies } from '../../core/derived/policy-in-force.ts';
+import { FAST, type Policy } from '../../core/policy.ts';
 import { seconds } from '../../core/seconds.ts';
 import { UNRESERVED_WARNING } from '../../deploy/concurrency.ts';
 import { describeRule, ingressRules } from '../../deploy/ingress.ts';
@@ -62,6 +63,11 @@ const fleetLines = (fleet: Fleet, terminal: Terminal): readonly string[] => {
     `  application  ${application === null ? 'none' : `port ${application.port}, ${application.path}${application.https === true ? ', HTTPS' : ''}`}`,
     `  tolerances   silence ${seconds(policy.silenceToleranceMs)}${policy.witnessedToleranceMs === undefined ? '' : ` (${seconds(policy.witnessedToleranceMs)} with a witness)`}, wrong answers ${seconds(policy.faultToleranceMs)}`,
     `  remedies     ${describeRemediation(policy)}`,
+    ...(followsCopies(policy) && policy.witnessedToleranceMs === undefined
+      ? [
+          `               with three counted copies, a frozen member is killed after ${seconds(FAST.witnessedToleranceMs)}`,
+        ]
+      : []),
     ...(policy.restart === true && member.service === null
       ? ['  warning      without a unit, only a container can be restarted: doctor checks that']
       : []),
@@ -77,13 +83,17 @@ const fleetLines = (fleet: Fleet, terminal: Terminal): readonly string[] => {
   ];
 };
 
-const describeRemediation = ({ deregisterAfterMs, restart, restartMajority }: Policy): string =>
+const describeRemediation = ({ deregisterAfterMs, restart, restartFollowsHosts, restartMajority }: Policy): string =>
   [
     ...(deregisterAfterMs === undefined
       ? []
       : [`deregister after ${deregisterAfterMs === 0 ? 'one failed probe' : seconds(deregisterAfterMs)}`]),
     'kill',
-    restart === true ? 'restart, and replace if that fails' : 'replace',
+    restartFollowsHosts === true
+      ? 'restart if the host can, or else replace'
+      : restart === true
+        ? 'restart, and replace if that fails'
+        : 'replace',
     ...(restartMajority === true ? ['also for a hung majority'] : []),
   ].join(', ');
 

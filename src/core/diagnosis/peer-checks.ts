@@ -50,8 +50,11 @@ export const peerChecksFor = (core: readonly InstanceRef[], to: InstanceRef, pee
  */
 const checksOfSuspects = (state: GroupState, core: readonly InstanceRef[]): PeerChecks => {
   const failing = Object.entries(state.nodes).filter(([, { streaks }]) => Object.keys(streaks).length > 0);
-  const vacant = state.seats.filter(({ instanceId }) => instanceId === null);
-  const isAsked = state.seats.length === 2 || failing.length + vacant.length > 1;
+  const isFailing = new Set(failing.map(([instanceId]) => instanceId));
+  const missing = state.seats.filter(
+    ({ instanceId: id }) => id === null || (state.nodes[id]?.listedSinceMs === null && !isFailing.has(id)),
+  );
+  const isAsked = state.seats.length === 2 || failing.length + missing.length > 1;
   return failing.flatMap(([instanceId, { address, streaks, missingSinceMs, listedSinceMs }]) => {
     const seen = Object.values(streaks);
     // A member that is leaving the group has no slot. Only its peers can tell its failure from a shutdown.

@@ -7,6 +7,7 @@ import { quarantinesOf, withoutQuarantined } from '../model/quarantines.ts';
 import type { State } from '../model/state.ts';
 import { isQuarantinedFirst } from '../model/stored/eviction.ts';
 import type { Quarantine } from '../model/stored/quarantine.ts';
+import { witnessedKillsOf } from '../model/witnessed-kills.ts';
 
 const SUSPENDED_PHASES: readonly Quarantine['phase'][] = ['held', 'release', 'kill'];
 
@@ -16,6 +17,7 @@ const maybeSuspendedIn = (state: State, observation: Observation): readonly Inst
     ...quarantinesOf(state).filter(({ phase, sentAtMs }) =>
       phase === 'asked' ? sentAtMs !== undefined : SUSPENDED_PHASES.includes(phase),
     ),
+    ...witnessedKillsOf(state).filter(({ isQuarantine }) => isQuarantine),
     ...state.evictions.filter((each) => isQuarantinedFirst(each) && killStateOf(each, observation) !== 'done'),
   ].map(({ instanceId }) => instanceId);
 

@@ -1,5 +1,5 @@
 /**
- * The waits that the profile `fast` shortens for one sick member among healthy peers (docs/adr/0035). A wrong diagnosis
+ * The waits that three counted copies, or the profile `fast`, shorten for one sick member among healthy peers (docs/adr/0035). A wrong diagnosis
  * then costs that member, but no data. A fleet in doubt keeps the usual waits.
  */
 
@@ -51,7 +51,7 @@ const KILL_TAKES_MS = 2_000;
 
 /**
  * The tolerance after which a stalled member's kill is sent, so that it lands when `faultToleranceMs` ends. A host cannot
- * see a stall, so the final check is the last witness. It never comes before the profile's short tolerance.
+ * see a stall, so the final check is the last witness. It never comes before the short tolerance.
  */
 export const stallToleranceMs = ({ faultToleranceMs, witnessedToleranceMs = Infinity }: Policy): number =>
   Math.min(faultToleranceMs, Math.max(witnessedToleranceMs, faultToleranceMs - KILL_TAKES_MS));

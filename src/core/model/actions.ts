@@ -43,6 +43,21 @@ interface OwnHostCommand extends HostCommand, Pick<HostQuery, 'port'> {
   readonly side?: GroupColor;
 }
 
+/** A command that takes the member's process out of the cluster. */
+interface EndingCommand extends OwnHostCommand {
+  /** The host refuses to act on a process that started after this time, because it is not the one that failed. */
+  readonly startedBeforeMs: number;
+  /**
+   * Makes the command conditional. The host waits until this time, and acts only if the process is still unresponsive
+   * and no garbage collection or dump is running.
+   */
+  readonly ifSilentAtMs?: number;
+  /** With `ifSilentAtMs`: the controller's time, which keeps a host with a wrong clock from acting early. */
+  readonly sentAtMs?: number;
+  /** With `ifSilentAtMs`: the member has had its whole tolerance by then, so only a dump spares it. A quarantine always has this. */
+  readonly evenIfBusy?: true;
+}
+
 interface PeerCommand extends HostCommand {
   readonly hosts: readonly InstanceId[];
   /** The number of expected members. A host refuses to fence more than a minority of them. */
@@ -55,20 +70,7 @@ export type MemberAction =
   /** Reverts `deregister` when the member has recovered. `side` names its group if that is not the active one. */
   | { readonly kind: 'register'; readonly target: InstanceRef; readonly side?: GroupColor }
   /** Asks the victim's host to kill the member's process. */
-  | (OwnHostCommand & {
-      readonly kind: 'kill';
-      /** The host refuses to kill a process that started after this time, because it is not the one that failed. */
-      readonly startedBeforeMs: number;
-      /**
-       * Makes the kill conditional. The host waits until this time, and kills the process only if it is still
-       * unresponsive and no garbage collection or dump is running.
-       */
-      readonly ifSilentAtMs?: number;
-      /** With `ifSilentAtMs`: the controller's time, which keeps a host with a wrong clock from killing early. */
-      readonly sentAtMs?: number;
-      /** With `ifSilentAtMs`: the member has had its whole tolerance by then, so only a dump spares it. */
-      readonly evenIfBusy?: true;
-    })
+  | (EndingCommand & { readonly kind: 'kill' })
   /**
    * Asks the host to start the member's service. The service must have failed, or have been taken down by the kill or
    * stop that had the same fencing token.
@@ -78,7 +80,7 @@ export type MemberAction =
    * Asks the host to suspend the member's process and to reset its connections, so that the peers drop it while it keeps
    * its data. With `isRenewal`, the host only checks and restores a quarantine that it has begun.
    */
-  | (OwnHostCommand & { readonly kind: 'quarantine'; readonly startedBeforeMs: number; readonly isRenewal?: true })
+  | (EndingCommand & { readonly kind: 'quarantine'; readonly isRenewal?: true })
   /** Reverts `quarantine`, so that Hazelcast merges the member. */
   | (OwnHostCommand & { readonly kind: 'release' })
   /** Asks the peers' hosts to block the victim's address until `untilMs`, or until the fence is lifted. */

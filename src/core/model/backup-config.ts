@@ -79,8 +79,10 @@ export const withConfigAnswers = (state: State, results: readonly CommandResult[
     const host = hostOf(state, result.instanceId);
     if (result.status !== 'succeeded' || host?.commandId !== result.commandId) return next;
     if (!result.detail.startsWith(ANSWER_PREFIX)) return next;
-    const answer = result.detail.slice(ANSWER_PREFIX.length).slice(0, ANSWER_MAX);
+    const [words = '', start] = result.detail.slice(ANSWER_PREFIX.length).split(' start=');
+    const answer = words.slice(0, ANSWER_MAX);
     return withNode(next, result.instanceId, {
+      ...(start !== undefined && { canStart: start === 'yes' }),
       backupConfig: { askedAtMs: host.askedAtMs, readAtMs: host.askedAtMs, answer },
     });
   }, state);

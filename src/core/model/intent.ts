@@ -19,6 +19,8 @@ export interface KillIntent {
   /** The start of the member's second long pause. */
   readonly pauseSinceMs?: number;
   readonly isOfMajority?: true;
+  /** The one of `members` that is quarantined instead. */
+  readonly kept?: Member;
 }
 
 /** Drain and stop a member that still answers, and then restart it or replace its instance. */

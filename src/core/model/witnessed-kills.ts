@@ -32,10 +32,10 @@ export const confirmedKillsOf = (
   after: State,
   results: readonly CommandResult[],
 ): readonly ConfirmedKill[] =>
-  witnessedKillsOf(before).flatMap(({ fence, instanceId, address, commandId }) => {
+  witnessedKillsOf(before).flatMap(({ fence, instanceId, address, commandId, isQuarantine }) => {
     const result = results.find((each) => each.commandId === commandId);
     const isOpen = witnessedKillsOf(after).some((each) => each.commandId === commandId);
-    return result?.status !== 'succeeded' || isOpen || before.evictions.some(isSame({ instanceId }))
+    return result?.status !== 'succeeded' || isQuarantine || isOpen || before.evictions.some(isSame({ instanceId }))
       ? []
       : [{ fence, instanceId, address, detail: result.detail }];
   });

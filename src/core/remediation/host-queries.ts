@@ -89,11 +89,11 @@ const isRecordNeeded = ({ state, nodes }: Assessment, host: HostRecord): boolean
  */
 const withKill = (host: HostRecord, { plan }: PlanAndState): HostRecord => {
   const kill = (plan.kind === 'act' ? plan.acts : [])
-    .filter((act) => act.kind === 'kill')
-    .find(({ target }) => isSame(host)(target));
-  return host.outage === undefined || kill === undefined
-    ? host
-    : { ...host, killDeadlineMs: kill.notAfterMs, outage: { ...host.outage, wasKilled: true } };
+    .filter((act) => act.kind === 'kill' || act.kind === 'quarantine')
+    .find((act) => isSame(host)(act.target) && (act.kind === 'kill' || act.ifSilentAtMs !== undefined));
+  if (host.outage === undefined || kill === undefined) return host;
+  const outage = kill.kind === 'kill' ? { ...host.outage, wasKilled: true } : host.outage;
+  return { ...host, killDeadlineMs: kill.notAfterMs, outage };
 };
 
 const isDue = (tick: Assessment, node: Member): boolean => {

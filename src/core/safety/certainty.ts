@@ -35,7 +35,7 @@ const OBSERVATION_DEADLINES_MAX = 3;
 
 /** Without a healthy majority, Quorate cannot tell which member is the unhealthy one. */
 export const blocksUnjudgedCluster = (
-  { facts: { cluster } }: Assessment,
+  { facts: { cluster, members } }: Assessment,
   { instanceId, holdsUpSplit, droppedBy, isOneOfTwo, isFailedLaunch, isEmptyIsland }: MemberFacts,
 ): readonly SafetyBlock[] => {
   if (!UNJUDGED.includes(cluster.condition) || holdsUpSplit || droppedBy.length > 0) return [];
@@ -43,9 +43,13 @@ export const blocksUnjudgedCluster = (
   // A failed launch may be replaced in a group that has no members at all, because there is no cluster that a wrong
   // diagnosis could harm.
   if (isFailedLaunch && cluster.expected.length === 0 && cluster.majority.length === 0) return [];
-  // A cluster of two members is diagnosed as `Forming` while a third instance boots. That must not block the eviction
-  // of one of the two.
-  if (cluster.condition === 'Forming' && isOneOfTwo) return [];
+  // A cluster of two members is diagnosed as `Forming` while a third instance boots, and as `Unknown` while a third
+  // member restarts in its slot. Neither holds data, so that must not block the eviction of one of the two.
+  const isThirdStarting = cluster.expected.some(
+    (id) => id !== instanceId && ['Starting', 'Dead'].includes(members.get(id ?? '')?.condition ?? ''),
+  );
+  if (isOneOfTwo && (cluster.condition === 'Forming' || (cluster.condition === 'Unknown' && isThirdStarting)))
+    return [];
   return [blockedBy('I2', `the cluster is ${cluster.condition}: ${cluster.because}`, instanceId)];
 };
 

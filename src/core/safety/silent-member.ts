@@ -1,4 +1,5 @@
 /** The rules for an unresponsive member that may hold the last copy of some data. It cannot hand that data over, but it may come back. */
+import { lostPartitionsOf } from '../data/lost-partitions.ts';
 import { copiedLeaversOf } from '../data/measurement.ts';
 import { areBackupsInSync, isResyncAssumed } from '../diagnosis/backups.ts';
 import { killStateOf } from '../facts/operation.ts';
@@ -110,9 +111,12 @@ export const lastCopyWaitEndOf = ({ policy, state, facts }: Assessment, { suspic
 /** The longest wait for new backups. If they stay out of sync, they have a page of their own before it ends. */
 export const BACKUPS_AWAITED_MS = 300_000;
 
-/** Whether the cluster was measured to have kept a copy of everything that the member holds. */
-const isMeasuredHarmless = ({ state }: Assessment, instanceId: InstanceId): boolean =>
-  copiedLeaversOf(state).includes(instanceId);
+/** Whether the cluster has kept a copy of everything that the member holds: as measured, or else as counted before a majority hung. */
+const isHarmless = ({ state, cluster }: Assessment, instanceId: InstanceId): boolean =>
+  copiedLeaversOf(state).includes(instanceId) ||
+  (quarantineOf(state, instanceId)?.isOfMajority === true &&
+    cluster.core.length > 0 &&
+    lostPartitionsOf(state.summary?.measurement).lost === 0);
 
 /** Whether AWS is taking every healthy member away, and their copies with them. */
 const areAllDeparting = ({ cluster, facts }: Assessment): boolean =>
@@ -121,10 +125,11 @@ const areAllDeparting = ({ cluster, facts }: Assessment): boolean =>
 /** Nothing was lost with the quarantined member, but some entries have a single copy until the others have made backups. */
 export const awaitsBackupsWithout = (situation: Assessment, instanceId: InstanceId): boolean => {
   const { state, cluster, observation } = situation;
-  const { startedAtMs = -Infinity } = quarantineOf(state, instanceId) ?? {};
+  const { startedAtMs = -Infinity, isOfMajority = false } = quarantineOf(state, instanceId) ?? {};
   return (
-    isMeasuredHarmless(situation, instanceId) &&
-    cluster.core.length > 1 &&
+    isHarmless(situation, instanceId) &&
+    // A member that is left alone makes no backups, unless its peer is being restarted.
+    cluster.core.length > (isOfMajority ? 0 : 1) &&
     !areBackupsInSync(activeGroupState(state)) &&
     observation.nowMs - startedAtMs < BACKUPS_AWAITED_MS
   );
@@ -139,7 +144,7 @@ export const blocksSilentLastCopy = (situation: Assessment, member: MemberFacts)
   const reason = lastCopyReasonOf(situation, member);
   const isDispensable =
     reason === null &&
-    isMeasuredHarmless(situation, instanceId) &&
+    isHarmless(situation, instanceId) &&
     !awaitsBackupsWithout(situation, instanceId) &&
     !areAllDeparting(situation);
   const isHeld = member.mayBeRunning && !isDispensable;

@@ -41,6 +41,9 @@ export interface RecoverySettings {
     | 'captureMs'
     | 'deregisterAfterMs'
     | 'restart'
+    | 'prefer'
+    | 'needsHostWitness'
+    | 'isDeregisterAfterSet'
   >;
   readonly isDeployed: boolean;
   /** Whether the fleet runs with `mode: act`, rather than in shadow mode. */

@@ -3,7 +3,7 @@
  * recommended only once what it relies on has been read and is in place. Steps are choices, so they change no verdict.
  */
 
-import { areGroupsKnown } from '../../core/model/backup-config.ts';
+import { withSafeCopies } from '../../core/derived/policy-in-force.ts';
 import { DEFAULT_BACKUPS } from '../../core/model/backup-count.ts';
 import { MIN_MEMBERS_FOR_QUORUM } from '../../core/model/diagnosis.ts';
 import { FAST } from '../../core/policy.ts';
@@ -193,7 +193,7 @@ export const STEPS: readonly Step[] = [
         {
           effect: `requests wait for ${seconds(fleet.fleet.policy.silenceToleranceMs)} of tolerance instead of ${seconds(FAST.witnessedToleranceMs)}`,
           gain: `requests wait for only ${seconds(FAST.witnessedToleranceMs)} of tolerance`,
-          when: 'a member hangs',
+          when: 'a host vanishes',
         },
       ],
       remedy: 'set profile: fast and deploy. It needs a unit or container that can restart the member',
@@ -201,41 +201,6 @@ export const STEPS: readonly Step[] = [
     price: {
       money: 'about $4 a month for three members; quorate check --cost has your figure',
       risk: 'a network outage of over 3 s on one host restarts its member, and a pause of 2 s takes a member out of the load balancer for 12 s',
-    },
-  },
-  {
-    name: 'restart majority',
-    action: 'Restart a hung majority in place',
-    right: () => ({}),
-    goal: 'policy.restartMajority: true',
-    isDone: ({ fleet }) => fleet.policy.restartMajority === true,
-    needs: (fleet) => [
-      [fleet.fleet.policy.prefer !== 'data', 'prefer: mitigation'],
-      restarts(fleet),
-      hasThree(fleet),
-      hasBackups(fleet),
-      [
-        fleet.hosts.ok &&
-          fleet.hosts.value.every(
-            ({ settings }) => settings['lite'] === undefined && areGroupsKnown(settings['zones'] ?? 'no'),
-          ),
-        'no lite members, and partition groups by member, host or zone',
-      ],
-      outlasts(fleet, fleet.fleet.policy.silenceToleranceMs),
-    ],
-    advice: () => ({
-      read: 'policy.restartMajority is off, and every map has two backups',
-      costs: [
-        {
-          effect: 'requests fail until a failover or the heartbeat timeout',
-          gain: 'Quorate restarts both',
-          when: 'two members hang together',
-        },
-      ],
-      remedy: 'set policy.restartMajority: true and deploy',
-    }),
-    price: {
-      risk: 'if the survivor fails in the seconds after the kills, all data is lost, although the hung members might have recovered. Queues and CP data are not checked',
     },
   },
   {
@@ -249,7 +214,11 @@ export const STEPS: readonly Step[] = [
     needs: (fleet) => [
       [fleet.recovery.heartbeatS < HEARTBEAT_S, 'the remedy for the long heartbeat timeout'],
       acts(fleet),
-      [fleet.fleet.policy.restartMajority === true, 'policy.restartMajority'],
+      hasBackups(fleet),
+      [
+        withSafeCopies(fleet.fleet.policy).restartMajority === true,
+        'a policy that allows the restart of a hung majority',
+      ],
     ],
     advice: ({ descriptions }) => ({
       read: descriptions.heartbeatS ?? '',

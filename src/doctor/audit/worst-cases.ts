@@ -6,7 +6,9 @@
  */
 
 import type { TargetHealthCheck } from '../../aws/inventory/target-group-settings.ts';
+import { SAFE_COPIES, withSafeCopies } from '../../core/derived/policy-in-force.ts';
 import { ASSUMED_SETTINGS, type RecoverySettings } from './recovery-settings.ts';
+import { effectiveBackups } from './zones.ts';
 
 export const FAULTS = {
   hangs: 'a member hangs',
@@ -101,16 +103,24 @@ const untilFailedProbe = ({ policy }: RecoverySettings, fault: Fault): RecoveryS
 const waitOf = ({ policy }: RecoverySettings, what: string, ms: number): RecoveryStages =>
   ms === 0 ? [] : [stage(what, ms / 1000), stage("Quorate's next tick", policy.suspectTickEveryMs / 1000)];
 
+/** With two backups, Quorate counts three copies, and shortens its waits by itself. */
+const policyInForceOf = (recovery: RecoverySettings): RecoverySettings['policy'] =>
+  recovery.isRestartable && recovery.hasPeerChecks && effectiveBackups(recovery) >= SAFE_COPIES - 1
+    ? withSafeCopies(recovery.policy)
+    : recovery.policy;
+
 /** How long Quorate tolerates the fault. A witness or the host's report of an OutOfMemoryError shortens that. */
 const toleranceOf = (recovery: RecoverySettings, fault: Fault): RecoveryStages => {
-  const { policy, hasAgents, showsProcess, hasPeerChecks } = recovery;
+  const { hasAgents, showsProcess, hasPeerChecks } = recovery;
+  const policy = policyInForceOf(recovery);
   const { faultToleranceMs, silenceToleranceMs, witnessedToleranceMs = silenceToleranceMs } = policy;
   if (hasExited(fault) || fault === 'stuck') return waitOf(recovery, 'the fault tolerance', faultToleranceMs);
   const isSeenByHost = hasAgents && showsProcess;
   if (fault === 'metaspace' && isSeenByHost && silenceToleranceMs > HOST_REPORT_S * 1000) {
     return waitOf(recovery, "the host's report", HOST_REPORT_S * 1000);
   }
-  const isWitnessed = (fault === 'hangs' && isSeenByHost) || (fault === 'vanishes' && hasPeerChecks);
+  const isWitnessed =
+    (fault === 'hangs' && isSeenByHost) || (fault === 'vanishes' && hasPeerChecks && policy.needsHostWitness !== true);
   return waitOf(recovery, 'the silence tolerance', isWitnessed ? witnessedToleranceMs : silenceToleranceMs);
 };
 
@@ -132,7 +142,7 @@ const untilDecision = (recovery: RecoverySettings, fault: Fault): RecoveryStages
 
 /** The stages until the member gets no more requests: after the early drain, or else after the decision to evict. */
 const untilDeregistered = (recovery: RecoverySettings, fault: Fault): RecoveryStages | null => {
-  const { deregisterAfterMs } = recovery.policy;
+  const { deregisterAfterMs } = policyInForceOf(recovery);
   const mayDrain = recovery.allowsEarlyDrain && fault !== 'stuck' && !needsBalancerToConfirm(recovery, fault);
   const earlyDrain =
     mayDrain && deregisterAfterMs !== undefined

@@ -24,7 +24,7 @@ const need = (service: string, actions: string, resources: readonly string[]): N
 
 export const evictionNeeds = (context: CheckContext): readonly Need[] => {
   const { settings, group, fleet } = context;
-  const start = fleet.policy.restart === true ? ['start-member'] : [];
+  const start = (fleet.policy.restart ?? fleet.policy.restartFollowsHosts) === true ? ['start-member'] : [];
   const documents = ['kill-member', 'fence-peer', 'stop-member', ...start, 'quarantine-member', 'ask-host'].map(
     (name) => arnOf(context, 'ssm', `document/${settings.documents}-${name}`),
   );

@@ -77,14 +77,14 @@ const scriptProblem = ({ output, status }: HostReply, failure: string | null): C
 };
 
 /**
- * With `policy.restart` on, checks that the host can start the member again. If the host found no member, or found it
+ * If the fleets file turns `policy.restart` on, checks that the host can start the member again. If the host found no member, or found it
  * in another unit than `member.service`, another check has already failed, and this one is reported as not checked.
  */
 const restartProblems = (
   { policy }: Fleet,
   { owner = '', unit = 'ok', restart }: Readonly<Record<string, string>>,
 ): readonly Check[] => {
-  if (policy.restart !== true || restart === 'yes') return [];
+  if (policy.restart !== true || policy.restartFollowsHosts === true || restart === 'yes') return [];
   if (owner === '' || unit !== 'ok' || restart === undefined)
     return [notChecked('restart', 'could not tell whether the member can be started again')];
   const restartFix =

@@ -104,7 +104,7 @@ const inferredIn = (
     return {
       number: 0,
       atMs: startedAtMs,
-      action: act.ifSilentAtMs === undefined ? kind : 'killIfSilent',
+      action: kind !== 'kill' || act.ifSilentAtMs === undefined ? kind : 'killIfSilent',
       target,
       ...(act.desired !== undefined && { desired: act.desired }),
       ...originIn(tick, target, owner, known),

@@ -151,8 +151,12 @@ const outcomeEvents = ({ atMs, plan, outcome }: RecordedTick): readonly Timeline
 };
 
 const Renewal = v.object({ isRenewal: v.literal(true) });
-const ConditionalKill = v.object({ ifSilentAtMs: v.number() });
-const WitnessedKillRequest = v.object({ instanceId: v.string(), commandId: v.string() });
+const ConditionalKill = v.object({ kind: v.literal('kill'), ifSilentAtMs: v.number() });
+const WitnessedKillRequest = v.object({
+  instanceId: v.string(),
+  commandId: v.string(),
+  isQuarantine: v.optional(v.undefined()),
+});
 const WitnessedKillResult = v.object({
   commandId: v.string(),
   status: v.picklist(['succeeded', 'failed']),

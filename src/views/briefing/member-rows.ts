@@ -97,19 +97,19 @@ export const MEMBERS = {
       situation.state.aside.some((each) => each.instanceId === instanceId && isConfirmedOut(each)),
     );
     // Only the master admits members, so a process that starts while another member fails may only be waiting for it.
-    const failed = (situation.state.incident?.members ?? []).filter(
-      ({ instanceId, fate, fateAtMs }) =>
-        !victims.includes(instanceId) && (fate === 'sick' || situation.nowMs - fateAtMs < MERGES_WITHIN_MS),
-    );
-    const others = [...failed, ...(situation.summary.suspects ?? [])]
-      .map(({ instanceId }) => instanceId)
+    const recent = (situation.state.incident?.members ?? [])
+      .filter(({ fateAtMs }) => situation.nowMs - fateAtMs < MERGES_WITHIN_MS)
+      .map(({ instanceId }) => instanceId);
+    const others = Object.entries(situation.group.nodes)
+      .filter(([id, { failingSinceMs, hasWorked }]) => hasWorked && (failingSinceMs !== null || recent.includes(id)))
+      .map(([id]) => id)
       .filter((id) => !victims.includes(id));
     const mayOnlyWait = others.length > 0;
     return {
       title: `${listMembers(victims)} ${mayOnlyWait ? 'started apart from the cluster' : 'did not find the cluster'}`,
       why: [
         ...diagnosesOf(situation, victims),
-        ...(mayOnlyWait ? [`the failure of ${listMembers([...new Set(others)])} may have kept it from joining`] : []),
+        ...(mayOnlyWait ? [`the failure of ${listMembers(others)} may have kept it from joining`] : []),
       ],
       idle: `${isOut ? 'keeps it out of the load balancer until it joins' : 'has not taken it out of the load balancer'}, and replaces its instance if it is still alone after its startup grace`,
       step: check(

@@ -79,7 +79,7 @@ it('a rollback does not wait for the broken member', async () => {
 });
 
 it('shadow mode pages before the warm-up ends', async () => {
-  const [page] = (await play(6, 300, [broken()], { policy: { ...SET_UP.policy, mode: 'shadow' } })).messages;
+  const [page] = (await play(6, 300, [broken()], { policy: { mode: 'shadow' } })).messages;
   expect(page?.subject).toBe('api needs you: new members of the instance refresh do not serve (shadow mode)');
   expect(page?.atMs).toBeLessThan(at(300));
 });

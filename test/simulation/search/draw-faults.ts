@@ -139,6 +139,7 @@ const rareFault: fc.Arbitrary<Trouble> = fc.oneof(
         'membersUnreadable',
         'targetsBlocked',
         'applicationPortBlocked',
+        'memberPortBlocked',
         'routingError',
       ),
       lastsMs: awhile,

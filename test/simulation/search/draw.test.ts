@@ -30,6 +30,7 @@ describe('the search draws', () => {
       ...(['refresh', 'refreshRollback', 'badRelease', 'listener', 'discovery', 'noCapacity', 'scaleOut'] as const),
       ...(['groupUntagged', 'groupDeleted', 'groupUnreadable', 'membersUnreadable', 'targetsBlocked'] as const),
       ...(['applicationPortBlocked', 'application', 'severed', 'untagged', 'kept', 'agentDown', 'outsider'] as const),
+      'memberPortBlocked',
       ...(['link', 'command', 'cut', 'rolling', 'torn', 'lossy', 'blind', 'inventoryError', 'routingError'] as const),
       ...(['stale', 'leftOut', 'symptoms', 'answer', 'die', 'slow', 'pause', 'slowBackupAnswer'] as const),
       ...(['instanceStop', 'scalingSuspended', 'targetGroupDetached', 'deregistered', 'badLaunch'] as const),

@@ -94,6 +94,8 @@ export interface Fleet extends Size {
   readonly startAtMs: number;
   /** The hosts have no firewall tool. */
   readonly cannotQuarantine?: boolean;
+  /** Neither a unit nor a container engine runs the members. */
+  readonly cannotStart?: true;
   /** The members report whether their backups are in sync. Hazelcast 2.x does not. */
   readonly reportsBackups: boolean;
   /** The members' REST API is off, so the probers read them over the client protocol. */
@@ -164,7 +166,6 @@ export const SET_UP = {
   restartsAlways: true,
   healthCheck: FASTEST_CHECK,
   profile: 'fast',
-  policy: { restartMajority: true },
 } as const satisfies Partial<Fleet>;
 
 /** For tests of how several silent members are evicted, which would otherwise begin a minute later. */

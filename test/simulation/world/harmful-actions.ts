@@ -88,12 +88,21 @@ const mayDrain = (truth: Truth, node: Node): boolean =>
           truth.nowMs - truth.degradation.servedAtMs(peer) < UNSEEN_MS,
       ));
 
-/** Until its first reply, a member whose reads all outlast two rounds looks stalled, and the profile `fast` drains it. */
-const looksStalled = ({ policy }: Truth, { strains }: Node): boolean =>
-  policy.witnessedToleranceMs !== undefined &&
+/** The profile `fast` has the short waits. So has a fleet that restarts its members and has two backups (docs/rules.md). */
+const hasShortWaits = ({ policy, fleet }: Truth): boolean =>
+  policy.witnessedToleranceMs !== undefined ||
+  ((policy.restart ?? policy.restartFollowsHosts) === true &&
+    !fleet.cannotStart &&
+    (fleet.backupCount ?? 1) >= 2 &&
+    policy.prefer !== 'data' &&
+    policy.silenceToleranceMs <= POLICY.silenceToleranceMs);
+
+/** Until its first reply, a member whose reads all outlast two rounds looks stalled, and the short waits drain it. */
+const looksStalled = (truth: Truth, { strains }: Node): boolean =>
+  hasShortWaits(truth) &&
   strains.some(
     ({ on, isPartial, delayMs }) =>
-      on !== 'all' && !isPartial && delayMs > policy.suspectTickEveryMs + policy.probeDeadlineMs,
+      on !== 'all' && !isPartial && delayMs > truth.policy.suspectTickEveryMs + truth.policy.probeDeadlineMs,
   );
 
 const harmToMember = (truth: Truth, act: Action, target: Node, record: State | null): Violation | null => {
@@ -230,14 +239,16 @@ const EAGER_PARTIAL_STALL_MS = 15_000;
 const PARTIAL_STALL_MS = 30_000;
 const TOO_SLOW_FOR_MS = 60_000;
 const KILL_LEAD_MS = 2_000;
+const SHORT_TOLERANCE_MS = 3_000;
 
-const toleranceFor = (strain: Strain, { policy, fleet }: Truth): number => {
+const toleranceFor = (strain: Strain, truth: Truth): number => {
+  const { policy, fleet } = truth;
   // A member that misses the probe deadline counts as unresponsive, so the silence tolerance applies.
   if ((strain.replyMs ?? 0) > policy.probeDeadlineMs) return policy.silenceToleranceMs;
   if (!isStall(strain)) return TOO_SLOW_FOR_MS;
-  // The profile `fast` sends the kill ahead.
-  if (!strain.isPartial && policy.witnessedToleranceMs !== undefined)
-    return Math.max(policy.witnessedToleranceMs, policy.faultToleranceMs - KILL_LEAD_MS);
+  // The short waits send the kill ahead.
+  if (!strain.isPartial && hasShortWaits(truth))
+    return Math.max(SHORT_TOLERANCE_MS, policy.faultToleranceMs - KILL_LEAD_MS);
   const partialMs = fleet.profile === 'eager' ? EAGER_PARTIAL_STALL_MS : PARTIAL_STALL_MS;
   return Math.max(strain.isPartial ? partialMs : 0, policy.faultToleranceMs);
 };

@@ -72,8 +72,7 @@ const SPARED = 27;
 
 /** The host spares a process that has answered since the command arrived. Without `evenIfBusy` it also spares a pause, which models a garbage collection. */
 const isSpared = ({ node, act, arrivesAtMs, dueAtMs }: Command): boolean =>
-  act.kind === 'kill' &&
-  act.ifSilentAtMs !== undefined &&
+  'ifSilentAtMs' in act &&
   (node.process !== 'hung' ||
     node.pauseUntilMs <= dueAtMs ||
     node.spells.some(([, endMs]) => endMs > arrivesAtMs) ||
@@ -81,7 +80,12 @@ const isSpared = ({ node, act, arrivesAtMs, dueAtMs }: Command): boolean =>
 
 /** As in witness.sh, the host deducts SSM's delivery only as far as the member's present silence shows it. */
 const decisionTimeOf = ({ node, act, arrivesAtMs, dueAtMs }: Command): number => {
-  if (act.kind !== 'kill' || act.ifSilentAtMs === undefined || act.sentAtMs === undefined || node.process !== 'hung')
+  if (
+    !('ifSilentAtMs' in act) ||
+    act.ifSilentAtMs === undefined ||
+    act.sentAtMs === undefined ||
+    node.process !== 'hung'
+  )
     return dueAtMs;
 
   const byUnreadMs = (node.badSinceMs ?? arrivesAtMs) + act.ifSilentAtMs - act.startedBeforeMs;
@@ -118,7 +122,7 @@ export class Hosts {
       this.#refusedFences.set(commandId, new Set(this.#refusedFences.get(commandId)).add(act.fence));
     const [minMs, maxMs] = groups[node.side].size.ssmMs ?? SSM_MS;
     const arrivesAtMs = nowMs + minMs + this.#draw(maxMs - minMs + 1);
-    const dueAtMs = Math.max(arrivesAtMs, (act.kind === 'kill' && act.ifSilentAtMs) || 0);
+    const dueAtMs = Math.max(arrivesAtMs, ('ifSilentAtMs' in act && act.ifSilentAtMs) || 0);
     this.#waiting = [...this.#waiting, { commandId, node, act, sentAtMs: nowMs, arrivesAtMs, dueAtMs, isUseless }];
   }
 
@@ -183,7 +187,10 @@ export class Hosts {
       group.kill(node, nowMs);
       return succeeded('killed pid 7');
     }
-    if (act.kind === 'ask' && act.about === 'backups') return succeeded(configOf(node, group.size, this.#truth.fleet));
+    if (act.kind === 'ask' && act.about === 'backups')
+      return succeeded(
+        `${configOf(node, group.size, this.#truth.fleet)} start=${this.#truth.fleet.cannotStart ? 'no' : 'yes'}`,
+      );
     if (act.kind === 'ask') return succeeded(serviceOf(node, group.size, nowMs));
     if (nowMs > act.notAfterMs) return { status: 'failed', detail: 'refused: late', exitCode: LATE };
     if (act.kind === 'fence' || act.kind === 'lift') {
@@ -201,6 +208,7 @@ export class Hosts {
       const detail = `refused: pid 7 started ${node.spawnedAtMs - act.startedBeforeMs} ms after the member misbehaved, it is another process`;
       return { status: 'failed', detail, exitCode: NEWER_PROCESS };
     }
+    if (isSpared(command)) return { status: 'failed', detail: 'spared: it answers, or is busy', exitCode: SPARED };
     if (act.kind === 'quarantine') {
       if (!isRunning) return ENDED;
       if (this.#truth.fleet.cannotQuarantine)
@@ -211,11 +219,11 @@ export class Hosts {
     }
     if (act.kind === 'start') {
       if (isRunning || nowMs >= node.returnsFromMs) return succeeded('already running');
+      if (this.#truth.fleet.cannotStart) return { status: 'failed', detail: 'refused: it has no owner', exitCode: 25 };
       if (isStopped(node, nowMs)) return { status: 'failed', detail: 'refused: it was stopped', exitCode: 26 };
       group.start(node, nowMs);
       return succeeded('started');
     }
-    if (isSpared(command)) return { status: 'failed', detail: 'spared: it answers, or is busy', exitCode: SPARED };
     if (act.kind === 'stop' && isRunning && advanceShutdown(this.#truth, node, nowMs) === 'running') return 'stopping';
     if (isRunning && (group.size.dyingMs ?? 0) > 0) {
       group.beginToDie(node, nowMs);

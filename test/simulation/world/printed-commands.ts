@@ -7,6 +7,7 @@ import { explainLines } from '../../../src/cli/inspect/explain-lines.ts';
 import { statusLines } from '../../../src/cli/inspect/status-lines.ts';
 import { processTerminal } from '../../../src/cli/shared/terminal.ts';
 import type { TickRecord } from '../../../src/controller/ports.ts';
+import { policyInForce } from '../../../src/core/derived/policy-in-force.ts';
 import type { OperatorCommand } from '../../../src/core/model/observed/commands.ts';
 import { step } from '../../../src/core/step.ts';
 import { explain } from '../../../src/views/explain.ts';
@@ -30,7 +31,8 @@ const commandsIn = (text: string): readonly Printed[] =>
       instanceId: /i-\w+/.exec(rest!)?.[0] ?? null,
     }));
 
-const textsOf = ({ policy, before, observation, decision, report }: TickRecord): Record<string, string> => {
+const textsOf = ({ before, observation, decision, report, ...tick }: TickRecord): Record<string, string> => {
+  const policy = policyInForce(tick.policy, before);
   const { pause, nowMs } = observation;
   const row = { version: 1, state: decision.state, pause, orders: [], lease: null, watcher: null };
   const evaluation = { fleet: 'api', policy, row, before, observation, decision: step(policy, before, observation) };

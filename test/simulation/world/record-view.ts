@@ -23,7 +23,7 @@ export const recordViewOf = (stage: Stage): ActionRecord => {
     received: acts
       .map(({ atMs, act }) => ({
         atMs,
-        action: 'ifSilentAtMs' in act ? 'killIfSilent' : act.kind,
+        action: act.kind === 'kill' && 'ifSilentAtMs' in act ? 'killIfSilent' : act.kind,
         target: 'target' in act ? act.target.instanceId : 'node' in act ? act.node.instanceId : act.side,
         isAccepted: accepted.has(act),
       }))

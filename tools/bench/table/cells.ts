@@ -55,7 +55,10 @@ const failedIn = ({ isTimedLate }: Row, { calls, impact }: ScenarioResult): numb
 export const cellOf = (runs: readonly PlayedRun[], row: Row, column: Column): Cell | undefined => {
   const results = runs
     .filter((run) => run.scenario === row.scenario)
-    .filter((run) => run.controller === column.controller && run.settings === column.settings)
+    .filter(
+      (run) =>
+        run.controller === column.controller && run.settings === column.settings && run.profile === column.profile,
+    )
     .flatMap(({ result }) => result ?? []);
   if (results.every(({ impact }) => impact === undefined)) return undefined;
   const kills = results.map(({ killed }) => killed.healthy + (row.isTransient ? killed.faulty : 0));

@@ -245,6 +245,20 @@ export const SET_UP: Column = {
 };
 export const COLUMNS: readonly Column[] = [DEFAULTS, TUNED, SET_UP];
 
+/** The recommended set-up with the default profile. */
+export const BALANCED: Column = { ...SET_UP, head: 'Default profile', profile: 'balanced' };
+export const BALANCED_ROWS: readonly Row[] = ALL_ROWS.filter(({ scenario }) =>
+  [
+    'hung-member',
+    'stuck-member',
+    'host-vanishes',
+    'quorum-loss',
+    'all-links-blip',
+    'repeated-pauses',
+    'database-stalls-restart',
+  ].includes(scenario),
+);
+
 /** Where a team starts: it has deployed Quorate, and has not changed any other setting yet. */
 export const STARTER: Column = { ...DEFAULTS, head: 'Defaults with Quorate', controller: 'on' };
 export const STARTER_ROWS: readonly Row[] = ROWS.filter(({ scenario }) =>
@@ -274,6 +288,8 @@ const runsOf = (rows: readonly Row[], columns: readonly Column[], seed: number):
   );
 
 const runCountOf = (row: Row, column: Column): number => {
+  if (column === BALANCED) return BALANCED_ROWS.includes(row) ? REPEATED_RUNS : 0;
+  if (column === STARTER) return row.scenario === 'hung-member' ? REPEATED_RUNS : 0;
   if (column === WATCHDOG) return WATCHDOG_ROWS.includes(row) ? REPEATED_RUNS : 0;
   if (column !== SET_UP && SHARED_ROWS.includes(row)) return 0;
   return (column === SET_UP ? row.setUpRuns : undefined) ?? (row.isRepeated ? REPEATED_RUNS : 1);
@@ -298,10 +314,11 @@ const repetitionsOf = (columns: readonly Column[]): readonly TableRun[] =>
  */
 export const TABLE_RUNS: readonly TableRun[] = [
   ...runsOf(ROWS, COLUMNS, 1),
+  ...runsOf(BALANCED_ROWS, [BALANCED], 1),
   ...runsOf(STARTER_ROWS, [STARTER], 1),
   ...runsOf(LAGGING_ROWS, [LAGGING], 1),
   ...runsOf(SHARED_ROWS, [SET_UP], 1),
   ...runsOf(WATCHDOG_ROWS, [WATCHDOG], 1),
-  ...repetitionsOf([TUNED, SET_UP, WATCHDOG]),
+  ...repetitionsOf([TUNED, SET_UP, BALANCED, STARTER, WATCHDOG]),
   ...repetitionsOf([DEFAULTS]),
 ];

@@ -7,6 +7,8 @@ import { type PlayedRun, type Report, runsOf, type Session } from '../report.ts'
 import { type Cell, cellOf, describeRange, type Range, stillFailingSuffix } from './cells.ts';
 import { comparisonOf, describeComparison, VERDICT_RULE, verdictOf } from './comparison.ts';
 import {
+  BALANCED,
+  BALANCED_ROWS,
   COLUMNS,
   type Column,
   DEFAULTS,
@@ -20,6 +22,7 @@ import {
   STARTER_ROWS,
   TABLE_RUNS,
 } from './layout.ts';
+import { bestRivalOf } from './summary.ts';
 import { watchdogSection } from './watchdog.ts';
 
 type Runs = readonly PlayedRun[];
@@ -101,6 +104,28 @@ const comparison = (runs: Runs, rows: readonly Row[]): readonly string[] => [
   ),
 ];
 
+const balanced = (runs: Runs): readonly string[] => {
+  const lines = BALANCED_ROWS.flatMap((row) => {
+    const [own, fast] = [BALANCED, SET_UP].map((column) => cellOf(runs, row, column));
+    const best = bestRivalOf(runs, row);
+    if (own === undefined || fast === undefined || best === undefined) return [];
+    const rival = `${costOf(best.cell)} (${best.name})`;
+    return [[row.fault, rival, costOf(own), costOf(fast), verdictOf(row, own, best.cell), recoveryOf(own)]];
+  });
+  if (lines.length === 0) return [];
+  return [
+    '',
+    '### The default profile',
+    '',
+    'Failed requests with the recommended set-up, but with the profile `balanced`. It [shortens its waits](rules.md#short-waits) because it counts three copies. The verdict and the seconds are those of the default profile.',
+    '',
+    ...table(
+      ['Fault', 'Best without Quorate', BALANCED.head, 'Profile `fast`', 'Verdict', 'Seconds until all serve'],
+      lines,
+    ),
+  ];
+};
+
 const starter = (runs: Runs): readonly string[] => {
   const rows = measured(runs, STARTER_ROWS, [STARTER]);
   if (rows.length === 0) return [];
@@ -175,10 +200,10 @@ export const tableSection = (report: Report): readonly string[] => {
     ...comparison(runs, measured(runs, ROWS, COLUMNS)),
     '',
     ...watchdogSection(runs),
+    ...balanced(runs),
     ...starter(runs),
     ...lagging(runs),
     '',
     provenanceOf(report, runs),
-    ...(runs.length < planned.size ? [`The tables rest on ${runs.length} of the ${planned.size} planned runs.`] : []),
   ];
 };

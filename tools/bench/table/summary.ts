@@ -3,46 +3,63 @@ import { table, thousands } from '../figures.ts';
 import type { PlayedRun } from '../report.ts';
 import { type Cell, cellOf, stillFailingSuffix } from './cells.ts';
 import { verdictOf } from './comparison.ts';
-import { DEFAULTS, type Row, rowOf, SET_UP, TUNED, WATCHDOG } from './layout.ts';
+import { BALANCED, type Column, DEFAULTS, type Row, rowOf, STARTER, TUNED, WATCHDOG } from './layout.ts';
 
-/** The faults by scenario. Keep a tie among them, and a fault that all members share. */
-const FAULTS = {
-  'hung-member': 'One JVM hangs',
-  'stuck-member': "One member's threads are stuck",
-  'host-vanishes': 'One host vanishes',
-  'quorum-loss': 'Two of three JVMs hang',
-  'all-links-blip': 'All members lose contact for 6 s',
-  'database-stalls-restart': 'A database stalls all members for 60 s',
-};
+type Line = readonly [scenario: string, fault: string, own?: Column];
 
-const costOf = (cell: Cell): string => {
-  const loggedOut = cell.loggedOut.most === 0 ? '' : `, and ${Math.round(cell.loggedOut.mean)} users logged out`;
-  return thousands(Math.round(cell.failed.mean)) + loggedOut + stillFailingSuffix(cell);
-};
+/** Keep a tie among the faults, and one that all members share. */
+const LINES: readonly Line[] = [
+  ['hung-member', 'One JVM hangs'],
+  ['hung-member', 'One JVM hangs, with a single backup', STARTER],
+  ['stuck-member', "One member's threads are stuck"],
+  ['host-vanishes', 'One host vanishes'],
+  ['quorum-loss', 'Two of three JVMs hang'],
+  ['all-links-blip', 'All members lose contact for 6 s'],
+  ['database-stalls-restart', 'A database stalls all members for 60 s'],
+];
+
+const failedOf = (cell: Cell): string => thousands(Math.round(cell.failed.mean)) + stillFailingSuffix(cell);
+const loggedOutOf = (cell: Cell | undefined): string => (cell ? `${Math.round(cell.loggedOut.mean)}` : '-');
 
 /** As in the verdict, lost data decides first. */
 const byCost = (one: Cell, other: Cell): number =>
   one.losses.mean - other.losses.mean || one.failed.mean - other.failed.mean;
 
-/** @returns no line unless the fault has been measured both with Quorate and without */
-const linesOf = (runs: readonly PlayedRun[], row: Row, fault: string): readonly (readonly string[])[] => {
-  const [defaults, own] = [DEFAULTS, SET_UP].map((column) => cellOf(runs, row, column));
-  const [best] = [DEFAULTS, TUNED, WATCHDOG]
+/** The best of the set-ups without Quorate that were measured for this fault. */
+export const bestRivalOf = (runs: readonly PlayedRun[], row: Row): { cell: Cell; name: string } | undefined =>
+  [DEFAULTS, TUNED, WATCHDOG]
     .flatMap((column) => {
       const cell = cellOf(runs, row, column);
       return cell ? [{ cell, name: column.settings }] : [];
     })
-    .toSorted((one, other) => byCost(one.cell, other.cell));
-  if (own === undefined || best === undefined) return [];
-  const bestCost = `${costOf(best.cell)} (${best.name})`;
-  return [[fault, defaults ? costOf(defaults) : 'not measured', bestCost, costOf(own), verdictOf(row, own, best.cell)]];
+    .toSorted((one, other) => byCost(one.cell, other.cell))[0];
+
+/** @returns no line unless the fault has been measured both with Quorate and without */
+const linesOf = (
+  runs: readonly PlayedRun[],
+  [scenario, fault, column = BALANCED]: Line,
+): readonly (readonly string[])[] => {
+  const row = rowOf(scenario);
+  const [own, best] = [row && cellOf(runs, row, column), row && bestRivalOf(runs, row)];
+  if (row === undefined || own === undefined || best === undefined) return [];
+  const defaults = cellOf(runs, row, DEFAULTS);
+  const failed = [
+    defaults ? failedOf(defaults) : 'not measured',
+    `${failedOf(best.cell)} (${best.name})`,
+    failedOf(own),
+  ];
+  return [[fault, ...failed, [defaults, best.cell, own].map(loggedOutOf).join(' / '), verdictOf(row, own, best.cell)]];
 };
 
 export const summaryOf = (runs: readonly PlayedRun[]): readonly string[] =>
   table(
-    ['Failed requests when', "Hazelcast's defaults", 'Best measured without Quorate', 'With Quorate', 'Verdict'],
-    Object.entries(FAULTS).flatMap(([scenario, fault]) => {
-      const row = rowOf(scenario);
-      return row ? linesOf(runs, row, fault) : [];
-    }),
+    [
+      'Failed requests when',
+      "Hazelcast's defaults",
+      'Best measured without Quorate',
+      'With Quorate',
+      'Users logged out, in that order',
+      'Verdict',
+    ],
+    LINES.flatMap((line) => linesOf(runs, line)),
   );

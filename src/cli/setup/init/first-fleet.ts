@@ -15,7 +15,6 @@ export const firstFleet = (example: string, answers: Answers, managesSecurityGro
     if (value === null) document.deleteIn([...FLEET, name]);
     else document.setIn([...FLEET, name], inline(document, value));
   }
-  document.setIn([...FLEET, 'policy', 'restart'], answers.canRestart);
   const createsGroup = managesSecurityGroups && answers.securityGroup === NEW;
   const added: readonly Field[] = [
     ['memory', memory, 'JVM memory metrics.'],

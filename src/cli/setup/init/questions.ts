@@ -27,8 +27,6 @@ export interface Answers extends DeployAnswers {
   readonly mode: 'shadow' | 'act';
   readonly networks: readonly string[];
   readonly member: MemberAnswers;
-  /** A unit or a container engine can start the member again. */
-  readonly canRestart: boolean;
   readonly application: Application | null;
   readonly memory: Metrics | null;
   readonly side: StandbyAnswers | null;
@@ -156,7 +154,6 @@ const askAnswers = async (dialogue: Dialogue, found: Discovered, host: Discovere
     mode: options.staging === true ? 'act' : 'shadow',
     networks: splitIds(networks),
     member,
-    canRestart: canRestart(member, host, notes),
     application,
     memory,
     side,
@@ -164,18 +161,6 @@ const askAnswers = async (dialogue: Dialogue, found: Discovered, host: Discovere
     ...(await askDeploySettings(dialogue, found, { member, side })),
     prefer: options.prefer ?? null,
   };
-};
-
-const canRestart = (
-  { service }: MemberAnswers,
-  { isContainer }: DiscoveredMemberSettings,
-  notes: string[],
-): boolean => {
-  if (service !== undefined || isContainer === true) return true;
-  notes.push(
-    'policy.restart is off, because no unit or container is known that could start the member again: set it to true if a container engine runs the member',
-  );
-  return false;
 };
 
 /**

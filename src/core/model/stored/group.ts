@@ -311,6 +311,8 @@ const MemberState = v.looseObject({
    */
   filling: v.exactOptional(MemoryTrend),
   backupConfig: v.exactOptional(BackupConfig),
+  /** Whether the host has said that a unit or a container engine can start the member again. */
+  canStart: v.exactOptional(v.boolean()),
   /** The period in which the cluster listed a second member at this address. */
   neighbour: v.exactOptional(v.nullable(v.looseObject({ sinceMs: Ms, untilMs: Ms }))),
   /** The uuid with which the member was in the majority partition; `null`: it never was. */

@@ -35,6 +35,8 @@ export const Quarantine = v.looseObject({
   orderId: v.nullable(v.string()),
   /** Why the host has refused the last command, or has failed. */
   failure: v.exactOptional(v.string()),
+  /** The member hung together with others, and a counted copy of its data remained. It is kept only until they have backups. */
+  isOfMajority: OptionalTrue,
   /** No measurement will permit the eviction, so a person decides. */
   needsDecision: OptionalTrue,
   /** The incident that has paged for it is closed. */

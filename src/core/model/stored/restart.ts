@@ -67,6 +67,8 @@ export const WitnessedKill = v.looseObject({
   isTimed: OptionalTrue,
   /** With `isTimed`: the host decides after the short tolerance, because the member has had a long pause before. */
   isSecondPause: OptionalTrue,
+  /** The host quarantines the member instead of killing it. */
+  isQuarantine: OptionalTrue,
 });
 export type WitnessedKill = DataOf<typeof WitnessedKill>;
 

@@ -24,6 +24,7 @@ import { withKillOf } from '../../safety/limits.ts';
 import { hasSurvivingCopy } from '../../safety/surviving-copy.ts';
 import { withTriedRemedy } from '../../safety/tried-remedies.ts';
 import { commandResult } from '../host-commands.ts';
+import { withConfirmedQuarantine } from '../quarantine/upkeep.ts';
 import { beginEvictionAfterKill } from './eviction.ts';
 import { newRestart } from './restart-begin.ts';
 
@@ -38,7 +39,7 @@ const EXPIRY_MS = 3_000;
  */
 const LEAD_MS = 3_500;
 
-/** The other profiles wait for the probers' last round, and their hosts then decide at once. */
+/** Without the short tolerance, Quorate waits for the probers' last round, and the hosts then decide at once. */
 export const timedKillLeadMs = ({ witnessedToleranceMs }: Policy): number =>
   witnessedToleranceMs === undefined ? 0 : LEAD_MS;
 
@@ -47,7 +48,7 @@ export const hasHadTimedKill = ({ state }: PlanContext, { instanceId, suspicion 
   (hostOf(state, instanceId)?.killDeadlineMs ?? 0) >= (suspicion?.ripeAtMs ?? 0) + EXPIRY_MS;
 
 export const beginWitnessedKills = (tick: PlanContext, intent: KillIntent): PlanAndState => {
-  const { members, atMs, isTimed, pauseSinceMs, isOfMajority } = intent;
+  const { members, atMs, isTimed, pauseSinceMs, isOfMajority, kept } = intent;
   const { nowMs } = tick.observation;
   // A timed kill that is sent late still needs its time to reach the host.
   const order = {
@@ -57,12 +58,19 @@ export const beginWitnessedKills = (tick: PlanContext, intent: KillIntent): Plan
   const kind = { ...(isTimed && { isTimed }), ...(pauseSinceMs !== undefined && { isSecondPause: true as const }) };
   const records = members.map((node): WitnessedKill => {
     const failingSinceMs = pauseSinceMs ?? node.suspicion?.sinceMs ?? nowMs;
-    return { ...targetOf(node), ...order, failingSinceMs, commandId: null, ...kind };
+    return {
+      ...targetOf(node),
+      ...order,
+      failingSinceMs,
+      commandId: null,
+      ...kind,
+      ...(node === kept && { isQuarantine: true }),
+    };
   });
   const condition = { ifSilentAtMs: atMs, sentAtMs: nowMs, ...(isTimed && { evenIfBusy: true as const }) };
   const acts = records.map(
     (each): Action => ({
-      kind: 'kill',
+      kind: each.isQuarantine ? 'quarantine' : 'kill',
       target: targetOf(each),
       ...order,
       startedBeforeMs: each.failingSinceMs,
@@ -81,7 +89,7 @@ export const beginWitnessedKills = (tick: PlanContext, intent: KillIntent): Plan
     tick,
     { ...state, majorityKills },
     acts,
-    'the others hold all data, so the host is to kill it if it stays silent',
+    'the others hold all data, so the hosts are to end the members that stay silent',
   );
 };
 
@@ -129,6 +137,7 @@ const afterAnswer = (given: PlanContext, known: WitnessedKill): State => {
   const node = nodes.find(isSame(known));
   if (result?.status !== 'succeeded' || node === undefined || state.evictions.some(isSame(known))) return state;
   const tick = { ...given, state };
+  if (known.isQuarantine === true) return withConfirmedQuarantine(tick, node);
   const isOfMajority =
     known !== given.state.witnessedKill || (!tick.facts.cluster.canServe && hasSurvivingCopy(tick, node.facts));
   const about = { fence: known.fence, cause: 'killed', phase: 'start', orderId: null };
@@ -141,7 +150,7 @@ const afterAnswer = (given: PlanContext, known: WitnessedKill): State => {
 };
 
 export const withWitnessedOutcome = (state: State, outcome: ActionOutcome): State =>
-  outcome.kind === 'kill'
+  outcome.kind === 'kill' || outcome.kind === 'quarantine'
     ? withWitnessedKills(state, (each) => [
         each.fence === outcome.fence && isSame(each)(outcome) ? { ...each, commandId: outcome.commandId } : each,
       ])

@@ -22,7 +22,7 @@ import type {
 import { withoutEviction } from '../../model/evictions.ts';
 import { instanceIn, inventoryOf } from '../../model/observation.ts';
 import { isSame, targetOf } from '../../model/observed/identity.ts';
-import { quarantinesOf, withQuarantine, withQuarantines } from '../../model/quarantines.ts';
+import { quarantineOf, quarantinesOf, withQuarantine, withQuarantines } from '../../model/quarantines.ts';
 import { activeGroupState, type State, withCommandResult } from '../../model/state.ts';
 import type { Quarantine } from '../../model/stored/quarantine.ts';
 import { withKillOf } from '../../safety/limits.ts';
@@ -92,6 +92,14 @@ const begin = (tick: PlanContext, node: Member): State => {
   const aside = state.aside.some(isSame(node)) ? state.aside : [...state.aside, out];
   const recorded = withQuarantine({ ...state, aside, fence: Math.max(state.fence, record.fence) }, record);
   return eviction?.confirmedAtMs == null ? withKillOf(policy, recorded, { ...node, failingSinceMs }, nowMs) : recorded;
+};
+
+/** Records the quarantine that a host has carried out for a hung majority (../triggers/hung-majority.ts). */
+export const withConfirmedQuarantine = (tick: PlanContext, node: Member): State => {
+  const state = quarantineOf(tick.state, node.instanceId) === undefined ? begin(tick, node) : tick.state;
+  const record = quarantineOf(state, node.instanceId);
+  const confirmed = { phase: 'held', isOfMajority: true, sentAtMs: tick.observation.nowMs } as const;
+  return record === undefined ? state : withQuarantine(state, { ...record, ...confirmed });
 };
 
 const advance = (tick: PlanContext, stored: Quarantine): Progress => {

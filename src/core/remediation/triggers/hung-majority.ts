@@ -1,16 +1,18 @@
 /**
- * With `policy.restartMajority`, members that hang together are killed and started again on their hosts. That keeps
- * every map, which a failover does not. It applies where no eviction would begin for minutes: the others have no quorum,
- * or have dropped the hung members. safety/surviving-copy.ts has the conditions.
+ * Members that hang together are restarted on their hosts if a counted copy remains. That keeps every map, which a
+ * failover does not. It applies where no eviction would begin for minutes: the others have no quorum, or have dropped the
+ * hung members. safety/surviving-copy.ts has the conditions.
  *
- * Each host gets a timed kill (witnessed-kill.ts), so it kills only a member that it finds silent too. Either all hosts
- * are asked or none, because the survivors wait for as long as one member hangs.
+ * One of them is only quarantined, and is restarted when the others have made backups. So the failure of a survivor
+ * destroys nothing. Each host gets a timed command (witnessed-kill.ts), so it acts only on a member that it finds silent
+ * too. Either all hosts are asked or none, because the survivors wait for as long as one member hangs.
  */
 
 import { blockedBy, type Member, type PlanContext, type SafetyBlock } from '../../model/actions.ts';
 import { quorumOf } from '../../model/diagnosis.ts';
 import type { KillIntent } from '../../model/intent.ts';
 import { isSame } from '../../model/observed/identity.ts';
+import { quarantineOf, quarantinesOf } from '../../model/quarantines.ts';
 import { isRestarting } from '../../model/restarts.ts';
 import { activeGroupState } from '../../model/state.ts';
 import { witnessedKillsOf } from '../../model/witnessed-kills.ts';
@@ -27,9 +29,18 @@ export const hungMajority = (tick: PlanContext): KillIntent | null => {
   const members = hung.filter((node) => isUnasked(tick, node));
   const isComplete = hung.every((node) => members.includes(node) || awaitsTimedKill(tick, node));
   const isDue = members.length > 0 && isComplete && atMs - observation.nowMs <= timedKillLeadMs(policy);
-  return isDue && blocksOfVictims(tick, hung).length === 0
-    ? { members, atMs, isTimed: true, isOfMajority: true }
-    : null;
+  if (!isDue || blocksOfVictims(tick, hung).length > 0) return null;
+  const kept = memberToKeep(tick, hung);
+  return { members, atMs, isTimed: true, isOfMajority: true, ...(kept && { kept }) };
+};
+
+/** A command that is sent again keeps the same member. */
+const memberToKeep = ({ state }: PlanContext, hung: readonly Member[]): Member | undefined => {
+  const [asked] = [
+    ...witnessedKillsOf(state).filter(({ isQuarantine }) => isQuarantine),
+    ...quarantinesOf(state).filter(({ isOfMajority }) => isOfMajority),
+  ];
+  return asked === undefined ? hung.at(-1) : hung.find(isSame(asked));
 };
 
 /** Why members that have hung together for their whole tolerance are not restarted. */
@@ -59,12 +70,15 @@ const isUnasked = (tick: PlanContext, node: Member): boolean => {
 
 /**
  * The failing members whose processes may still run, if one of them is silent and several members have failed. Members
- * that have crashed or were killed need no kill, but count as failed.
+ * that have crashed, or were killed or quarantined, need no command, but count as failed.
  */
 const hungTogether = ({ policy, state, nodes, facts: { cluster } }: PlanContext): readonly Member[] => {
   if (policy.restartMajority !== true || cluster.majority.length === 0) return [];
   const failed = nodes.filter(({ suspicion, facts }) => suspicion !== null && facts.slot !== null);
-  const hung = failed.filter(({ instanceId, facts }) => facts.mayBeRunning && !isRestarting(state, instanceId));
+  const hung = failed.filter(
+    ({ instanceId, facts }) =>
+      facts.mayBeRunning && !isRestarting(state, instanceId) && quarantineOf(state, instanceId) === undefined,
+  );
   const missing = activeGroupState(state).seats.length - cluster.majority.length;
   const hasQuorum = cluster.majority.length >= quorumOf(activeGroupState(state).seats.length);
   const isBeyondEviction = !hasQuorum || hung.every(({ facts }) => !facts.isListed);

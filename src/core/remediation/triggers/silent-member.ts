@@ -1,5 +1,5 @@
 /**
- * With the profile `fast`, a sole silent member is killed by its host (operations/witnessed-kill.ts) while backups are in sync:
+ * With three counted copies or the profile `fast`, a sole silent member is killed by its host (operations/witnessed-kill.ts) while backups are in sync:
  *
  *   after 3 s        Sent at the first failed round. The host spares a process that is busy, as in a garbage collection.
  *   after 10 s       The timed kill. If the host has declined, it is asked again just before the whole tolerance ends.
@@ -7,7 +7,7 @@
  *
  * In a member's second long pause within a minute (second-pause.ts), the kill after 3 s spares no busy process either.
  *
- * For a host that no prober can connect to, the peers are the witness, and the usual eviction begins after 3 s.
+ * With `fast`, the peers are the witness for a host that no prober can connect to, and the usual eviction begins after 3 s.
  * That of a stalled member begins early too (diagnosis/short-waits.ts).
  */
 
@@ -43,6 +43,7 @@ export const withWitnessedTolerance = (policy: Policy, state: State, observation
   const [instanceId, { streaks }] = suspect;
   if (isFullyStalled({ streaks }) && mayShortenWaits({ policy, state, observation }, instanceId))
     return { ...policy, faultToleranceMs: stallToleranceMs(policy) };
+  if (policy.needsHostWitness === true) return policy;
   const unreached = Object.values(streaks).filter(({ reached, quietSinceMs }) => !reached && quietSinceMs === null);
   const peers = side.cuts.filter(({ to }) => to === instanceId);
   return unreached.length >= 2 && peers.length >= Math.min(2, members.length - 1)
