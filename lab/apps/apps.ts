@@ -27,6 +27,8 @@ export interface App {
   readonly maxPerSecond?: number;
   /** The limit on concurrent logins, because a server that has just started cannot answer more within the timeout. */
   readonly loginsAtOnce?: number;
+  /** It has none of the switches with which the lab injects faults into a JVM. */
+  readonly lacksSwitches?: true;
   /** The scenarios that it supports; all when absent. */
   readonly scenarios?: readonly string[];
   /** Read by hosts/bin/api-server. */
@@ -92,7 +94,8 @@ const cas: App = {
   maxUsers: 20,
   maxPerSecond: 4,
   loginsAtOnce: 2,
-  // CAS has none of the switches with which other scenarios inject faults into a JVM.
+  lacksSwitches: true,
+  // Other scenarios need the switches.
   scenarios: ['hung-member', 'planned-move'],
   environment: {
     MAIN_CLASS: 'quorate.lab.CasServer',

@@ -37,7 +37,8 @@ const metadataOf = async ({ instances, scaling, clients }: Region, address: stri
 
 /** @throws when a part does not start */
 export const openNewAccount = async (served: Served, relay: BalancerRelay): Promise<void> => {
-  const { logs, requiresBoundary, conditions = QUICK } = served;
+  const { logs, requiresBoundary } = served;
+  const { conditions = QUICK } = served.fleet;
   const jdk = findJdk();
   if (jdk === null) throw new Error('no suitable JDK: see the missing tools');
   const network = await createNetwork();

@@ -151,6 +151,32 @@ export const conditionsOf = (options: ConditionOptions): { readonly conditions?:
 
 const LONGEST_CAP_S = OFF_CAP_S['aws-only'];
 
+/** The options that only a scenario's run reads. In `cloud`, your own fleets file configures Quorate. */
+const OF_RUNS = ['controller', 'profile', 'restart', 'sessions', 'watchdog', 'runs', 'watch', 'settle', 'cap', 'json'];
+/** The options of the lab's own fleet, which `cloud --empty` does not have. */
+const OF_FLEETS = [
+  'app',
+  'sessionFormat',
+  'host',
+  'heartbeat',
+  'ssmDelay',
+  'elb',
+  'restOff',
+  'tuned',
+  'recommended',
+  'icmp',
+  'seed',
+];
+
+const refuseIgnored = (program: Command, ignored: readonly string[]): void => {
+  const flags = program.options
+    .filter(
+      (each) => ignored.includes(each.attributeName()) && program.getOptionValueSource(each.attributeName()) === 'cli',
+    )
+    .map(({ long }) => long);
+  if (flags.length > 0) program.error(`error: this cloud cannot use ${flags.join(', ')}`);
+};
+
 /** On `--help` or a usage error, prints the message and exits with 0 or 2. */
 export const readLabOptions = (argv: readonly string[]): LabOptions => {
   const program = new Command('npm run lab --')
@@ -217,6 +243,7 @@ export const readLabOptions = (argv: readonly string[]): LabOptions => {
   const options = program.opts<Omit<LabOptions, 'scenario'>>();
   if (options.settle !== undefined && options.watch === undefined)
     program.error('error: --settle needs --watch, which limits a run that does not recover');
+  if (scenario === 'cloud') refuseIgnored(program, options.empty ? [...OF_RUNS, ...OF_FLEETS] : OF_RUNS);
   return { scenario, ...options, hasProfile: program.getOptionValueSource('profile') === 'cli' };
 };
 

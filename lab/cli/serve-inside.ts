@@ -6,6 +6,9 @@
 import { UpdateAutoScalingGroupCommand } from '@aws-sdk/client-auto-scaling';
 import { PERSON_KEY } from '../aws/gateway/clients.ts';
 import { GROUP } from '../aws/world/world.ts';
+import { drillLoadOf, startDrill } from '../drill/drill.ts';
+import { serveDrill } from '../drill/socket.ts';
+import { countUsers } from '../drill/users.ts';
 import { startRelay } from '../namespaces/relay.ts';
 import { PLAN } from '../run/interfaces.ts';
 import { openStage, type Stage, untilFormed } from '../run/stage/stage.ts';
@@ -17,7 +20,8 @@ const SIZE = 3;
 
 // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- written by serve.ts, the same program
 const served = JSON.parse(process.argv[2] ?? '{}') as Served;
-const { logs, socket, endpoint, isUntuned, isUnprepared, requiresBoundary, host, conditions } = served;
+const { logs, socket, drillSocket, endpoint, isUntuned, isUnprepared, requiresBoundary, fleet } = served;
+const { app, host = 'unit' } = fleet;
 
 /**
  * Settings for `--untuned`: the JVM has default options, and Auto Scaling acts on a load balancer health check that
@@ -41,29 +45,28 @@ const letShrink = async ({ region }: Stage): Promise<void> => {
 const openFleet = async (): Promise<readonly [string, string]> => {
   const onBooted = await takeLock('boot');
   console.log(`${SIZE} API servers boot ...`);
+  const users = countUsers();
   const stage = await openStage({
+    ...fleet,
     size: SIZE,
     line: undefined,
-    controller: 'on',
-    heartbeatS: 300,
-    ssmDelayMs: 1_500,
-    seed: 1,
-    host,
     requiresBoundary,
     logs,
-    onCalls: () => {},
-    ...(conditions && { conditions }),
+    load: drillLoadOf(app),
+    onCalls: users.add,
     ...(isUnprepared && UNPREPARED),
     ...(isUntuned && UNTUNED),
   });
   await untilFormed(stage, SIZE);
   onBooted();
   if (isUntuned) await letShrink(stage);
+  await serveDrill(drillSocket, startDrill(stage, users, app));
   const { subnets, securityGroups } = stage.world;
   const network = `subnetA=${subnets.a} subnetB=${subnets.b} securityGroup=${securityGroups.observers}`;
   return [
     `Its Auto Scaling group is ${GROUP}, the members' cluster lab, ${host === 'unit' ? 'their service api-server.service' : `each run by a ${host}`}.`,
     `Then follow docs/getting-started.md, "Rehearse an eviction", in a folder in which Quorate is installed.
+For traffic, faults and the inbox, run in this checkout: npm run drill -- --help
 ${isUnprepared ? '' : `\nFor a fleets file of your own: ${network}\n`}`,
   ];
 };

@@ -2,17 +2,15 @@
  * `npm run lab -- cloud`: serves the emulated region, with a running fleet, to any program on this machine until it is
  * interrupted.
  */
-import { mkdir, mkdtemp, rm } from 'node:fs/promises';
+import { mkdir, mkdtemp, rm, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { HostKind } from '../hosts/kinds.ts';
 import { enter } from '../namespaces/enter.ts';
 import { startRelay } from '../namespaces/relay.ts';
-import type { Conditions } from '../run/conditions.ts';
-import { canRehearse } from '../run/launch.ts';
+import { canRehearse, type RunOptions } from '../run/launch.ts';
 import { PATHS } from '../setup/paths.ts';
-import { prepare } from '../setup/prepare.ts';
-import { conditionsOf, type LabOptions } from './options.ts';
+import { prepareFleet } from '../setup/prepare.ts';
+import { type LabOptions, runOptionsOf } from './options.ts';
 
 /** The argument of `serve-inside.ts`. */
 export interface Served {
@@ -22,6 +20,8 @@ export interface Served {
    * must be short.
    */
   readonly socket: string;
+  /** The socket for `npm run drill`, in the same folder. */
+  readonly drillSocket: string;
   /** The endpoint's URL for programs outside the lab. */
   readonly endpoint: string;
   /** A fleet with unreviewed default settings. */
@@ -29,8 +29,8 @@ export interface Served {
   /** A fleet without tags, whose security groups do not admit the probers. */
   readonly isUnprepared: boolean;
   readonly requiresBoundary: boolean;
-  readonly host: HostKind;
-  readonly conditions?: Conditions;
+  /** The application and its settings, as a scenario would get them. */
+  readonly fleet: Omit<RunOptions, 'build'>;
   /** Present for an account without a fleet, whose load balancer programs outside the lab must reach. */
   readonly balancer?: BalancerRelay;
 }
@@ -55,29 +55,36 @@ const relayBalancer = async (socket: string): Promise<BalancerRelay> => ({
 export const serve = async (options: LabOptions): Promise<number> => {
   const { port, untuned: isUntuned = false, unprepared: isUnprepared = false } = options;
   if (!canRehearse()) return 2;
-  await prepare();
+  await prepareFleet(options.app);
   await mkdir(PATHS.logs, { recursive: true });
   const logs = await mkdtemp(join(PATHS.logs, 'cloud-'));
   const folder = await mkdtemp(join(tmpdir(), 'quorate-lab-'));
   const socket = join(folder, 'aws');
   // On SIGINT the inner processes exit by themselves. This process then removes the folder and exits.
   process.once('SIGINT', () => {});
+  const drillSocket = join(folder, 'drill');
+  let link: string | undefined;
   try {
-    const bound = await startRelay({ host: HOST, port }, { path: socket });
+    const bound = (await startRelay({ host: HOST, port }, { path: socket })) ?? port;
+    link = PATHS.drill(bound);
+    // A lab that was killed leaves its link behind.
+    await rm(link, { force: true });
+    await symlink(drillSocket, link);
     const endpoint = `http://${HOST}:${bound}`;
     const told: Served = {
       logs,
       socket,
+      drillSocket,
       endpoint,
       isUntuned,
       isUnprepared,
       requiresBoundary: options.boundary === true,
-      host: options.host ?? 'unit',
-      ...conditionsOf(options),
+      fleet: runOptionsOf('cloud', options, 0),
       ...(options.empty && { balancer: await relayBalancer(join(folder, 'balancer')) }),
     };
     return await enter(join(PATHS.lab, 'cli/serve-inside.ts'), [JSON.stringify(told)]);
   } finally {
+    if (link !== undefined) await rm(link, { force: true });
     await rm(folder, { recursive: true, force: true });
   }
 };

@@ -151,7 +151,7 @@ type ProcessFaults = Pick<
 const processFaults = (hypervisor: LabHypervisor): ProcessFaults => {
   // The script looks up the pid and fails without one. `systemctl kill` would succeed when no member runs, and so hide
   // that the fault was not injected.
-  const pid = 'pid=$(member-pid) && ((pid > 0)) || exit 1';
+  const pid = 'pid=$(member-pid) && ((pid > 0)) || { echo no member runs >&2; exit 1; }';
   const send = async (instanceId: string, script: string, lastsMs = 0): Promise<void> => {
     await onHost(hypervisor, instanceId, `${pid}; ${script}`, lastsMs);
   };

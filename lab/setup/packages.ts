@@ -16,10 +16,9 @@ import type { Controller } from '../run/controllers.ts';
 import { PLAN } from '../run/interfaces.ts';
 import { withLock } from './lock.ts';
 import { fleetsFileOf, PATHS, TEMPLATE } from './paths.ts';
-import { CAS_PROJECT, prepare, prepareProject, SPRING_PROJECT } from './prepare.ts';
+import { prepareFleet } from './prepare.ts';
 
 const BUILD_DEADLINE_MS = 180_000;
-const PROJECTS = { spring: SPRING_PROJECT, cas: CAS_PROJECT };
 
 export interface PackageSpec {
   readonly controller: Controller;
@@ -58,9 +57,8 @@ export const createPackages = (): Packages => {
   const made = new Map<string, Promise<string | null>>();
   return {
     for: async (wanted) => {
-      await prepare([wanted.line]);
-      const { controller, app = 'plain' } = wanted;
-      if (app !== 'plain') await prepareProject(PROJECTS[app]);
+      await prepareFleet(wanted.app, wanted.line);
+      const { controller } = wanted;
       const key = controller === 'on' ? nameOf(wanted) : controller;
       const folder = made.get(key) ?? make(wanted);
       made.set(key, folder);

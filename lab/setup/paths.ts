@@ -25,6 +25,8 @@ export const PATHS = {
   /** What the runs deploy, in a folder for each process. */
   packages: join(WORK, 'packages'),
   logs: join(WORK, 'logs'),
+  /** A link to the socket on which the `cloud` of this port takes the commands of `npm run drill`. */
+  drill: (port: number): string => join(WORK, `drill-${port}`),
 } as const;
 
 /** The name that osls gives the template in a package. */

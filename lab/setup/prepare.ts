@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto';
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { AppName } from '../apps/apps.ts';
 import { LINES, type Line, NEWEST } from '../apps/release-lines.ts';
 import { mustRun, run } from '../namespaces/command.ts';
 import { withLock } from './lock.ts';
@@ -81,6 +82,14 @@ export const CAS_PROJECT: MavenProject = {
   folder: PATHS.cas,
   title: 'Apereo CAS',
   shared: [join(MEMBER_SOURCE, 'src/main'), join(MEMBER_SOURCE, `src/line-${NEWEST}`)],
+};
+
+const PROJECTS = { spring: SPRING_PROJECT, cas: CAS_PROJECT };
+
+/** Builds all that a fleet with this application needs. @throws Error with the failing tool's output */
+export const prepareFleet = async (app: AppName = 'plain', line: Line = NEWEST): Promise<void> => {
+  await prepare([line]);
+  if (app !== 'plain') await prepareProject(PROJECTS[app]);
 };
 
 const exclusively = async (work: () => Promise<void>): Promise<void> => await withLock('prepare', work);

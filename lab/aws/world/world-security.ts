@@ -63,9 +63,11 @@ export const tcp = (GroupId: string, ...ports: readonly number[]): IpPermission[
     UserIdGroupPairs: [{ GroupId }],
   }));
 
-/** The rule for the seven ports that a member takes if its own is in use. */
+/** The number of ports after its own that a member tries if that one is in use. */
+export const SPARE_MEMBER_PORTS = 7;
+
 const spareMemberPorts = (GroupId: string, port: number): IpPermission[] => [
-  { IpProtocol: 'tcp', FromPort: port + 1, ToPort: port + 7, UserIdGroupPairs: [{ GroupId }] },
+  { IpProtocol: 'tcp', FromPort: port + 1, ToPort: port + SPARE_MEMBER_PORTS, UserIdGroupPairs: [{ GroupId }] },
 ];
 
 /** A rule for traffic to an AWS service's own addresses. */
