@@ -9,6 +9,7 @@ import type { Fix } from './report.ts';
 type FixTarget = Pick<Doctor, 'own' | 'fleet'>;
 
 export const REDEPLOY = 'then run npx --no-install quorate deploy';
+export const SEE_EXPLAIN = 'see npx --no-install quorate explain';
 
 export const aws = ({ own }: Pick<Doctor, 'own'>, command: string): string =>
   awsCommand(command, shell`--region ${own.region}`);
@@ -77,12 +78,22 @@ export const missingRules = (
     : { fix: `open port ${port} from the probers' security group to the ${target}`, commands };
 };
 
-export const openMemberPort = async (context: CheckContext, port: number): Promise<Fix> => {
+/** @param mayBeDown the member may be hung, or its host down, which looks the same as a blocked port */
+export const openMemberPort = async (
+  context: Pick<CheckContext, 'own' | 'network'>,
+  port: number,
+  mayBeDown: boolean,
+): Promise<Fix> => {
   const network = await context.network();
-  if (network === null) return { fix: `allow TCP port ${port} from the probers' security group to the nodes'` };
-  return (
-    missingRules(context, network, 'nodes', port) ?? {
-      fix: `the security groups allow port ${port}: open it in the network ACLs of both subnets and in the host's firewall, and check the routes`,
-    }
-  );
+  const missing = network && missingRules(context, network, 'nodes', port);
+  if (missing !== null) return missing;
+  const open =
+    network === null
+      ? `allow TCP port ${port} from the probers' security group to the nodes'`
+      : `open port ${port} in the network ACLs of both subnets and in the host's firewall, and check the routes; the security groups allow it`;
+  return {
+    fix: mayBeDown
+      ? `the JVM may hang, or its host be down: ${SEE_EXPLAIN}. Only if the member serves users: ${open}`
+      : open,
+  };
 };

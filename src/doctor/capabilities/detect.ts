@@ -3,9 +3,8 @@
  * port, application and metrics, and can connect as a Hazelcast client (the canary).
  */
 
-import type { Fleet } from '../../config/fleet.ts';
 import { observeOnce } from '../../controller/evaluate-once.ts';
-import type { Probe, ProbeResult, Round } from '../../core/model/observed/probes.ts';
+import type { Round } from '../../core/model/observed/probes.ts';
 import { UNRESERVED_WARNING } from '../../deploy/concurrency.ts';
 import { networksOf } from '../../prober/networks.ts';
 import { listed } from '../audit/part.ts';
@@ -14,6 +13,7 @@ import { attemptAll, type CheckContext, count } from '../context.ts';
 import { openMemberPort, REDEPLOY } from '../fixes.ts';
 import { instanceProblems, outsiderWarnings } from '../fleet/accounting.ts';
 import { checkRange } from '../fleet/group-range.ts';
+import { type ProbeProblem, problemsIn } from '../fleet/probe-problems.ts';
 import { checkSelfTest } from '../fleet/self-test.ts';
 import { checkTargets } from '../fleet/targets.ts';
 import { isPastGrace } from '../launch/grace.ts';
@@ -51,17 +51,6 @@ const checkZones = async (context: CheckContext): Promise<readonly Check[]> => {
   return [failed('zones', `no prober runs outside of zone ${zones[0] ?? 'unknown'}`, fix)];
 };
 
-/** One problem of one member, as one prober sees it. */
-export interface ProbeProblem {
-  readonly id: string;
-  readonly what: string;
-  /**
-   * How to fix the problem: an instruction, or the number of a port that has to be opened. `null` if the member is
-   * still starting, so that it is too early to tell whether anything is wrong.
-   */
-  readonly fix: string | number | null;
-}
-
 interface ObservedProblem extends ProbeProblem {
   readonly prober: string;
   readonly instanceId: string | null;
@@ -76,7 +65,7 @@ const checkProbes = async (context: CheckContext): Promise<readonly Check[]> => 
     return [failed('networks', detail, `add the subnets to networks, ${REDEPLOY}`)];
   }
   const { lasting, rounds } = await probeMembers(context);
-  const groups = Map.groupBy(lasting, ({ id }) => id);
+  const groups = Map.groupBy(lasting, ({ id, fix }) => `${id} ${fix}`);
   const checks = await Promise.all([...groups.values()].map(async (same) => await checkOf(context, same)));
   const probes = [
     'member port',
@@ -136,65 +125,12 @@ const observedProblemsIn = (context: CheckContext, round: Round): readonly Obser
     const finding = round.findings[instanceId];
     if (finding === undefined) return broken(round.missed ?? `it gave no result for ${instanceId}`);
     const isBooting = !isPastGrace(context, member) && member.target !== 'healthy';
-    return problemsIn(active, finding, isBooting).map((each) => ({ ...each, prober, instanceId }));
+    return problemsIn(active, finding, Object.values(round.findings), isBooting).map((each) => ({
+      ...each,
+      prober,
+      instanceId,
+    }));
   });
-};
-
-/** @param isBooting the instance is new, and does not pass the load balancer's health check yet */
-export const problemsIn = (fleet: Fleet, finding: ProbeResult, isBooting: boolean): readonly ProbeProblem[] => {
-  const { judgement } = finding;
-  if (isBooting && judgement.says === 'fails') return [{ id: 'starting', what: 'is still starting', fix: null }];
-  const problems = [
-    ...memberProblems(fleet, finding),
-    ...endpointProblems('application', fleet.application, finding.application),
-    ...endpointProblems('memory', fleet.memory, finding.memory),
-  ];
-  // Report each blocked port only once, because the application and its metrics often share a port.
-  return problems.filter(
-    ({ fix }, index) => typeof fix !== 'number' || problems.findIndex((each) => each.fix === fix) === index,
-  );
-};
-
-const memberProblems = ({ member }: Fleet, finding: ProbeResult): readonly ProbeProblem[] => {
-  const { judgement, noList, work, isPortSilent } = finding;
-  const id = 'member-port';
-  // Also check `isPortSilent`. While the application answers, `judgement` is the same for a blocked member port as for
-  // a hung member.
-  if (judgement.says === 'unreached' || isPortSilent === true)
-    return [{ id, what: `gives no connection on member port ${member.port}`, fix: member.port }];
-  if (judgement.says === 'unreadable' || judgement.says === 'fails') {
-    const { cause, remedy } = judgement;
-    const fix =
-      remedy?.replace(/^[,\s]*(and )?/, '') ??
-      `if the member is healthy, set member.port to its port, ${REDEPLOY}; otherwise see npx --no-install quorate explain`;
-    return [{ id: 'member', what: `${cause} (port ${member.port})`, fix }];
-  }
-  const canary = {
-    id: 'canary',
-    what: `does not admit the canary with cluster name ${member.cluster}`,
-    fix: `set member.cluster and member.version to those of the members (canary: off if clients need credentials or TLS), ${REDEPLOY}`,
-  };
-  return [
-    ...(noList === undefined ? [] : [{ id: 'member-list', what: 'does not return its member list', fix: noList }]),
-    ...(work === 'barred' ? [canary] : []),
-  ];
-};
-
-const endpointProblems = (
-  id: 'application' | 'memory',
-  endpoint: { readonly port: number; readonly path: string } | null,
-  probe: Probe<unknown> | null,
-): readonly ProbeProblem[] => {
-  if (endpoint === null || probe === null || probe.answer === 'ok') return [];
-  const { port, path } = endpoint;
-  if (probe.cause === 'connectTimeout')
-    return [{ id: `${id}-port`, what: `gives no connection on ${id} port ${port}`, fix: port }];
-  const answer = probe.answer === 'silent' ? 'no response in time' : probe.detail || probe.cause;
-  const fix =
-    probe.cause === 'refused'
-      ? `set ${id}.port to the port that is listened on, ${REDEPLOY}`
-      : `set ${id}.path to a page that answers at once with 2xx and without a login, check ${id === 'memory' ? 'memory.format' : 'application.https'}, ${REDEPLOY}`;
-  return [{ id, what: `fails GET ${path} on port ${port} (${answer})`, fix }];
 };
 
 const checkOf = async (context: CheckContext, same: readonly ObservedProblem[]): Promise<readonly Check[]> => {
@@ -209,5 +145,6 @@ const checkOf = async (context: CheckContext, same: readonly ObservedProblem[]):
       ? `${probers.join(', ')}: ${what}`
       : `${listed(ids)}: ${what}${isSeenByAll ? '' : `, for ${probers.join(', ')} only`}`;
   if (fix === null) return [notChecked(id, detail)];
-  return [failed(id, detail, typeof fix === 'number' ? await openMemberPort(context, fix) : fix)];
+  const mayBeDown = same.every((each) => each.mayBeDown === true);
+  return [failed(id, detail, typeof fix === 'number' ? await openMemberPort(context, fix, mayBeDown) : fix)];
 };

@@ -12,16 +12,17 @@ import type { Assessment, SafetyBlock } from '../../core/model/actions.ts';
 import { MIN_MEMBERS_FOR_QUORUM } from '../../core/model/diagnosis.ts';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import type { OtherActor } from '../../core/model/observed/inventory.ts';
-import { activeGroupState } from '../../core/model/state.ts';
+import { activeGroupState, type State } from '../../core/model/state.ts';
 import { describeBlock, isBrief, ruleName, ruleOf } from '../../core/safety/names.ts';
 import { blocksFor } from '../../core/safety/permit.ts';
+import { heapRoomOf } from '../../core/safety/surviving-copy.ts';
 import { seconds } from '../../core/seconds.ts';
 import { groupTag, shell } from '../../core/shell.ts';
 import { span } from '../../text/span.ts';
 import { heapGuardWarningOf } from '../../views/majority-restart.ts';
 import { listed } from '../audit/part.ts';
 import { type CheckContext, count, unread } from '../context.ts';
-import { aws, REDEPLOY } from '../fixes.ts';
+import { aws, REDEPLOY, SEE_EXPLAIN } from '../fixes.ts';
 import { type Check, type Fix, failed, notChecked, orPassed, warning } from '../report.ts';
 
 type SafetySubject = Pick<CheckContext, 'fleet' | 'own' | 'members'> & {
@@ -91,13 +92,23 @@ export const safetyChecks = (subject: SafetySubject, evaluation: FleetEvaluation
     waiting === undefined
       ? `the safety rules allow the eviction of each of ${count(subject.members.length, 'member')}`
       : describeWait(waiting, nowMs);
-  const unguarded = policy.restartMajority === true ? heapGuardWarningOf(decision.state) : null;
+  const unguarded = policy.restartMajority === true ? describeHeapGuard(subject.fleet, decision.state) : null;
   return [
     ...(problems.length === 0 && waiting !== undefined && !isBrief(waiting, nowMs) && ruleOf(waiting).isLimit
       ? [warning('safety', `not armed for ${span((waiting.untilMs ?? nowMs) - nowMs)}: ${describeBlock(waiting)}`)]
       : orPassed(problems, 'safety', detail)),
     ...(unguarded === null ? [] : [warning('majority-heap', `in a majority restart, ${unguarded}`)]),
   ];
+};
+
+/** Says why a majority restart cannot check some heaps; `null`: it can check all. */
+const describeHeapGuard = ({ memory }: Fleet, state: State): string | null => {
+  if (memory === null) return heapGuardWarningOf(state);
+  const { core, nodes } = activeGroupState(state);
+  const unknown = core.filter((id) => heapRoomOf(nodes[id] ?? {}) === 'unknown');
+  return unknown.length === 0
+    ? null
+    : `the heap guard is off for ${listed(unknown)}, so a survivor may be too full to take over. It turns on once ${memory.path} reports the heap after a collection of the old generation`;
 };
 
 /**
@@ -163,7 +174,7 @@ const describeBlocks = (blocks: readonly SafetyBlock[]): string => {
 const BACKUPS_FIX = `the members have not confirmed their backups for over ${seconds(SETTLING_MS)}: look for a stuck migration in their logs, and let the fleet have at least two members`;
 
 const FIXES: Readonly<Partial<Record<SafetyBlock['rail'], string>>> = {
-  I2: 'fix what detect reports, or see npx --no-install quorate explain',
+  I2: `fix what detect reports, or ${SEE_EXPLAIN}`,
   I3: `run at least ${MIN_MEMBERS_FOR_QUORUM} members that join one cluster; a fleet of two needs member.canary`,
   I4: BACKUPS_FIX,
   I9: `set policy.fleetKillsMax to 1 or more, ${REDEPLOY}`,

@@ -6,7 +6,7 @@ import { activeGroupState, INITIAL_STATE } from '../../core/model/state.ts';
 import { shell } from '../../core/shell.ts';
 import { listed } from '../audit/part.ts';
 import { type CheckContext, count, unread } from '../context.ts';
-import { attachTargetGroup, aws } from '../fixes.ts';
+import { attachTargetGroup, aws, SEE_EXPLAIN } from '../fixes.ts';
 import { isPastGrace } from '../launch/grace.ts';
 import { type Check, failed, notChecked, notConfigured, passed, warning } from '../report.ts';
 
@@ -30,7 +30,7 @@ const withoutTargetGroup = (context: CheckContext): Check => {
     : failed('target-group', `group ${name} no longer has a target group`, `attach it: ${attachTargetGroup(name)}`);
 };
 
-type Standing = 'healthy' | 'unread' | 'takenOut' | 'starting' | 'undecided' | 'unhealthy';
+type Standing = 'healthy' | 'unread' | 'takenOut' | 'memberFails' | 'starting' | 'undecided' | 'unhealthy';
 
 /**
  * Every new instance is an unhealthy target at first. Two facts speak against a normal boot: the load balancer has had
@@ -42,6 +42,7 @@ const standingOf = (context: CheckContext, member: Instance): Standing => {
   if (target === 'healthy') return 'healthy';
   if (target === 'unread' || target === 'unavailable') return 'unread';
   if (isTakenOut(context, member)) return 'takenOut';
+  if (target === 'unhealthy' && hasFailed(context, member)) return 'memberFails';
   const isInitial = target === 'initial';
   if (isPastGrace(context, member)) return isInitial ? 'undecided' : 'unhealthy';
   const isOverdue = !isInitial && hasHadTime(context, member);
@@ -54,6 +55,12 @@ const isTakenOut = ({ row }: CheckContext, { instanceId }: Instance): boolean =>
   return [...state.aside, ...restartsInProgress(state), ...state.evictions].some(
     (each) => each.instanceId === instanceId,
   );
+};
+
+/** The member was healthy, and now fails Quorate's probes too, so the health check's settings are not the cause. */
+const hasFailed = (context: CheckContext, { instanceId }: Instance): boolean => {
+  const { hasWorked = false, failingSinceMs = null } = storedGroupOf(context).nodes[instanceId] ?? {};
+  return hasWorked && failingSinceMs !== null;
 };
 
 /** Whether the member has been healthy for as long as the slowest health check needs to pass. */
@@ -75,6 +82,7 @@ const CHECKS: Readonly<Record<Standing, (context: CheckContext, members: readonl
   healthy: (_, members) => passed('targets', count(members.length, 'healthy target')),
   unread: (_, members) => unread(ID, `${idsOf(members)}: the target health could not be read`),
   takenOut: (_, members) => warning(ID, `${idsOf(members)}: taken out of service by Quorate. See quorate status`),
+  memberFails: (_, members) => failed(ID, `${describe(members)}, and the member fails its probes`, SEE_EXPLAIN),
   starting: (_, members) => warning(ID, `${describe(members)}. That is normal while an instance starts`),
   undecided: (_, members) => notChecked(ID, `${describe(members)}. It may still be starting: run doctor again`),
   unhealthy: (context, members) =>

@@ -1,5 +1,7 @@
 /** Tests which blocking safety rules doctor reports, using state produced by the real decision code. */
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
+import type { Fleet } from '../../../src/config/fleet.ts';
+import type { Pool } from '../../../src/core/model/observed/probes.ts';
 import type { Policy } from '../../../src/core/policy.ts';
 import { safetyChecks } from '../../../src/doctor/fleet/safety.ts';
 import { FLEET } from '../../support/aws/wire-fleet.ts';
@@ -22,6 +24,7 @@ const unsynced: typeof works = (...lists) => ({
 interface Setup {
   readonly policy?: Partial<Policy>;
   readonly canary?: null;
+  readonly memory?: Fleet['memory'];
   /** Member 2 hangs for this long, until a second before the checks. */
   readonly pauseMs?: number;
 }
@@ -38,7 +41,7 @@ const checksAfter = (seconds: number, scene: Scene, setup: Setup = {}): readonly
     play([{ fromMs: T0, scene }, ...(setup.pauseMs ? pause : [])], nowMs - 1_000, { policy }).at(-1)?.state ?? null;
   const member = { ...FLEET.member, canary: setup.canary === null ? null : 'canary' };
   const subject = {
-    fleet: { ...FLEET, member },
+    fleet: { ...FLEET, member, memory: setup.memory ?? null },
     own: { region: 'eu-central-1' } as never,
     members: Object.keys(scene.sights).map((n) => instance(Number(n))),
     group: { name: 'api' },
@@ -79,4 +82,29 @@ it.each([2, 3])('fails a correct fleet of %i at no time after its first deploy',
 it('warns that a majority restart cannot check the heaps, and says how to change that', () => {
   const checks = checksAfter(30, sceneOf(3, inSync), { policy: { restart: true, restartMajority: true } });
   expect(checks.at(-1)).toMatch(/majority-heap: .*the heap guard is off.*set `memory` in the fleets file/);
+});
+
+describe('a majority restart with `memory` set', () => {
+  const setup: Setup = {
+    policy: { restart: true, restartMajority: true },
+    memory: { port: 8081, path: '/actuator/prometheus', format: 'prometheus' },
+  };
+  const reporting = (heapAfterGc: Pool | null): Scene =>
+    sceneOf(3, (...lists) => ({
+      ...inSync(...lists),
+      memory: { answer: 'ok', value: { metaspace: null, heapAfterGc }, tookMs: 1 },
+    }));
+
+  it('says what the heap guard waits for, and does not ask for the setting', () => {
+    const warning = checksAfter(30, reporting(null), setup).at(-1);
+
+    expect(warning).toMatch(/majority-heap: .*off for i-1.*once \/actuator\/prometheus reports the heap/);
+    expect(warning).not.toContain('set `memory`');
+  });
+
+  it('does not warn once every heap has been read', () => {
+    expect(checksAfter(30, reporting({ usedBytes: 10, maxBytes: 100 }), setup)).toEqual([
+      expect.stringMatching(/^ok safety/),
+    ]);
+  });
 });

@@ -5,7 +5,7 @@ import type { Policy } from '../../../src/core/policy.ts';
 import type { CheckContext } from '../../../src/doctor/context.ts';
 import { checkTargets } from '../../../src/doctor/fleet/targets.ts';
 import { FLEET } from '../../support/aws/wire-fleet.ts';
-import { instance, quorate, T0 } from '../../support/core/observations.ts';
+import { hung, instance, play, quorate, T0, works } from '../../support/core/observations.ts';
 
 /** Its members have been healthy for the 20 s before `T0`, and were targets. */
 const WATCHED = quorate();
@@ -73,6 +73,15 @@ it.each<[string, object, string]>([
   const when = { ...PAST_GRACE, more: { row: { state: { ...WATCHED, ...records } } } };
 
   expect(found(['healthy', 'unknown'], when)[1]).toMatch(new RegExp(`^${result} i-2: `));
+});
+
+it('blames the member, and not the health check, for the target of a hung JVM', () => {
+  const scene = { sights: { 1: works(1, 2, 3), 2: hung, 3: works(1, 2, 3) } };
+  const { state } = play([{ fromMs: T0 + 1_000, scene }], T0 + 3_000, { state: WATCHED }).at(-1)!;
+
+  expect(found(['healthy', 'unhealthy'], { ...PAST_GRACE, more: { row: { state } } })[1]).toMatch(
+    /^failed i-2: .*the member fails its probes$/,
+  );
 });
 
 it('fails a group that has lost its target group, but not one that never had one', () => {
