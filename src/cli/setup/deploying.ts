@@ -9,7 +9,6 @@ import { createTableClients, findCredentialsProblem } from '../../aws/sdk/connec
 import { operatorContext } from '../../aws/sdk/operator.ts';
 import { deleteTable } from '../../aws/store/state-table.ts';
 import type { DeployConfig } from '../../config/deploy-field.ts';
-import type { Fleet } from '../../config/fleet.ts';
 import { readDeployment, readFleetsFile } from '../../config/read-fleets.ts';
 import { QuorateError } from '../../controller/errors.ts';
 import { shell } from '../../core/shell.ts';
@@ -34,7 +33,7 @@ import { printRefusal } from '../shared/refusal.ts';
 import { targetSuffix } from '../shared/target.ts';
 import { EXIT, type Exit, paint, type Session } from '../shared/terminal.ts';
 import { dryRunLines } from './dry-run-lines.ts';
-import { leftovers, objectionToRemoval, reasonToWait } from './removal.ts';
+import { leftovers, nameOf, objectionToRemoval, type RemovedFleet, reasonToKeep, reasonToWait } from './removal.ts';
 
 interface PackageOptions extends GlobalOptions {
   readonly out: string;
@@ -163,17 +162,22 @@ export const deploy = async (options: DeployOptions, terminal: Session): Promise
     printProse({ ok: true, dryRun: true, stage, fleets, ...changes }, terminal, (shown) => dryRunLines(shown, stage));
     return EXIT.fine;
   }
-  const objection = await objectionToRemoval(removedFleetsOf(changes), options, terminal);
+  const removed = removedFleetsOf(changes);
+  const statuses = await readStatuses(removed, options, terminal);
+  const [keepReason] = statuses.flatMap((status) => reasonToKeep(status, options) ?? []);
+  const objection = keepReason ?? (await objectionToRemoval(removed, options, terminal));
   if (objection !== null) return printRefusal(refusal('refused', `nothing was deployed: ${objection}`), terminal, '');
   const output = await deployStack(options, terminal);
+  const left = await readLeftovers(removed, statuses, options, terminal);
   const readStackInfo = async (): Promise<string> =>
     await runFramework(['info', '--verbose', ...argumentsOf(options)], await signedOptions(options, terminal));
   const topic = (TOPIC.exec(output) ?? TOPIC.exec(await readStackInfo()))?.[1] ?? null;
   const isStarted = await startControllers(stage, fleets, terminal.nowMs());
   // The deploy has succeeded whatever the checks find, so they do not change the exit code.
   const doctor = await examineFleets(options, fleets, 'deploy', terminal);
-  printProse({ ok: true, stage, fleets, topic, doctor }, terminal, (shown) => [
+  printProse({ ok: true, stage, fleets, topic, doctor, left }, terminal, (shown) => [
     `${paint(terminal, 'green', 'deployed')}  stage ${stage}, ${fleets.join(', ')}`,
+    ...shown.left.flatMap((line) => labelled('left', line, LABEL_WIDTH)),
     ...subscriberLines(watched.deploy, topic),
     ...options.param.flatMap((pair) =>
       labelled(
@@ -219,8 +223,9 @@ const subscriberLines = ({ email = [] }: DeployConfig, topic: string | null): re
 export const remove = async (options: RemoveOptions, terminal: Session): Promise<Exit> => {
   const name = `quorate-${options.stage}`;
   assertSameRegion(options, readDeployment(options.fleets));
-  const before = await readStatuses(options, terminal.nowMs());
-  const [waitReason] = before.flatMap(({ status }) => reasonToWait(status, options) ?? []);
+  const fleets = readFleetsFile(options.fleets);
+  const before = await readStatuses(fleets.map(nameOf), options, terminal);
+  const [waitReason] = before.flatMap((status) => reasonToWait(status, options) ?? []);
   if (waitReason !== undefined) return printRefusal(refusal('refused', waitReason), terminal);
   const consequence = `leaves its fleets unmonitored${options.state === true ? ', and deletes the state table and the recordings' : ''}`;
   const where = targetSuffix(options.target);
@@ -239,8 +244,7 @@ export const remove = async (options: RemoveOptions, terminal: Session): Promise
     if (!isGone || options.state !== true) throw error;
   }
   const table = `${name}-state`;
-  const after = await readingOf(readStatuses(options, terminal.nowMs()));
-  const left = (after.ok ? after.value : before).flatMap(({ fleet, status }) => leftovers(fleet, status.state));
+  const left = await readLeftovers(fleets, before, options, terminal);
   if (options.state === true) await deleteState(table);
   const kept = options.state === true ? null : table;
   printProse({ ok: true, stage: options.stage, kept, left }, terminal, (shown) => [
@@ -273,18 +277,28 @@ const deleteState = async (table: string): Promise<void> => {
   }
 };
 
+/** @param before the fleets' statuses before their removal, which are used if the table cannot be read again */
+const readLeftovers = async (
+  fleets: readonly RemovedFleet[],
+  before: readonly FleetStatus[],
+  options: GlobalOptions,
+  terminal: Session,
+): Promise<readonly string[]> => {
+  const after = await readingOf(readStatuses(fleets.map(nameOf), options, terminal));
+  const statuses = after.ok ? after.value : before;
+  return fleets.flatMap((fleet, index) => leftovers(fleet, statuses[index]?.state ?? null));
+};
+
 /** Returns an empty list if the table no longer exists. */
 const readStatuses = async (
-  options: RemoveOptions,
-  nowMs: number,
-): Promise<readonly { readonly fleet: Fleet; readonly status: FleetStatus }[]> => {
+  names: readonly string[],
+  options: GlobalOptions,
+  terminal: Session,
+): Promise<readonly FleetStatus[]> => {
+  if (names.length === 0) return [];
   const { store, close } = await openStore(options.store, false);
   try {
-    const statuses = readFleetsFile(options.fleets).map(async (fleet) => ({
-      fleet,
-      status: statusOf(fleet.name, await store.load(fleet.name), nowMs),
-    }));
-    return await Promise.all(statuses);
+    return await Promise.all(names.map(async (name) => statusOf(name, await store.load(name), terminal.nowMs())));
   } catch (error) {
     if (isAbsent(error)) return [];
     throw error;

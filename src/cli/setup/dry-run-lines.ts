@@ -18,14 +18,15 @@ const tally = (changes: readonly { readonly action: keyof typeof SIGNS }[]): str
     .join(', ') || 'no change';
 
 export const dryRunLines = (changes: DryRun, stage: string): readonly string[] => {
-  const { isNew, modes, permissions, resources } = changes;
+  const { isNew, modes, settings, permissions, resources } = changes;
   const removed = removedFleetsOf(changes);
   return [
     `dry run  deploy would ${isNew ? 'create' : 'update'} the stack quorate-${stage}; nothing was changed`,
     ...(removed.length === 0
       ? []
-      : [`warning  it would stop watching ${removed.join(', ')}, and ask for a confirmation`]),
+      : [`warning  it would stop watching ${removed.join(', ')}, which needs a confirmation or --remove`]),
     `summary  modes: ${modes.map(settingLine).join(', ') || 'no change'}`,
+    `         other settings: ${settings === null ? 'unknown' : settings.length === 0 ? 'no change' : `${settings.length} changed`}`,
     `         permissions: ${tally(permissions)}`,
     `         resources: ${tally(resources)}`,
     '',

@@ -5,7 +5,8 @@ import { beforeAll, describe, expect, it, vi } from 'vitest';
 import { handleCommand } from '../../../src/api/command.ts';
 import { answerQuery } from '../../../src/api/query.ts';
 import { mapStoreOn } from '../../../src/cli/operate/map-store.ts';
-import { leftovers } from '../../../src/cli/setup/removal.ts';
+import { leftovers, reasonToKeep } from '../../../src/cli/setup/removal.ts';
+import type { GlobalOptions } from '../../../src/cli/shared/options.ts';
 import type { Watchable } from '../../../src/controller/evaluate-once.ts';
 import { quarantinesOf, withQuarantines } from '../../../src/core/model/quarantines.ts';
 import type { State } from '../../../src/core/model/state.ts';
@@ -246,6 +247,14 @@ describe('giving the entries up', () => {
 describe('afterwards', () => {
   it('remove lists the quarantines that it leaves behind', () => {
     expect(leftovers(FLEET, held.state)).toContainEqual(expect.stringContaining(`${id} is in quarantine`));
+  });
+
+  it('deploy removes no fleet with a quarantine, unless nothing would end that anyway', () => {
+    const options = { stage: 'prod', given: {}, fleets: 'fleets.yml' } as GlobalOptions;
+    const status = { fleet: 'api', nowMs: held.truth.nowMs, state: held.state, pause: null, lease: null, orders: [] };
+
+    expect(reasonToKeep(status, options)).toMatch(new RegExp(`^put fleet api back .* the quarantine of .*${id}`));
+    expect(reasonToKeep({ ...status, nowMs: status.nowMs + 3_600_000 }, options)).toBeNull();
   });
 
   it('history lists the quarantines and the release', async () => {

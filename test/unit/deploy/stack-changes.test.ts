@@ -41,9 +41,10 @@ it('shows a joined ARN as one value', () => {
 it('leads with a summary, and with the fleet that would go', () => {
   const deployed = stackOf('AWS::Scheduler::Schedule', { Description: 'Quorate watches fleet web (act)' });
 
-  expect(linesOf(deployed, { resources: {}, tags: {} }).slice(1, 5)).toEqual([
-    'warning  it would stop watching web, and ask for a confirmation',
+  expect(linesOf(deployed, { resources: {}, tags: {} }).slice(1, 6)).toEqual([
+    'warning  it would stop watching web, which needs a confirmation or --remove',
     'summary  modes: web.mode: act -> (none)',
+    '         other settings: no change',
     '         permissions: no change',
     '         resources: 1 removed',
   ]);
