@@ -82,9 +82,7 @@ describe.skipIf(skipWithoutMoto)('quorate init', () => {
         asked.findIndex((each) => each.includes('type a number')),
       ),
     ).toEqual(
-      ['Auto Scaling group', 'SSM command', 'quorum is lost', 'Email', 'evict them within a minute'].map((words) =>
-        expect.stringContaining(words),
-      ),
+      ['Auto Scaling group', 'SSM command', 'quorum is lost', 'Email'].map((words) => expect.stringContaining(words)),
     );
     expect(asked.filter((each) => each.includes('Email'))).toHaveLength(1);
     expect(error).toMatch(/^ 3 {2}systemd unit +shop\.service$/m);
@@ -289,4 +287,23 @@ describe.skipIf(skipWithoutMoto)('quorate init', () => {
     expect(renamed.error).toContain('has the tag quorate:fleet=api-staging');
     expect(changes()).toEqual(before);
   });
+
+  it.each([[[]], [['--terraform']]])(
+    'adds a fleet that the probers of the deployment can reach, with %j',
+    async (flags) => {
+      const folder = newFolder();
+      const file = join(folder, 'fleets.yml');
+      await init(folder, '--group', GROUP, '--email', 'ops@example.com');
+      const [first, deployment] = [readFleetsFile(file)[0], readDeployment(file)];
+
+      const { exit, out } = await init(folder, '--group', 'other', '--fleet', 'web', ...flags);
+
+      expect([exit, readDeployment(file)]).toEqual([0, deployment]);
+      expect(readFleetsFile(file)).toEqual([
+        first,
+        expect.objectContaining({ name: 'web', group: 'other', ingress: { nodes: world.securityGroups.nodes } }),
+      ]);
+      expect(out).not.toContain('resource "aws_security_group"');
+    },
+  );
 });

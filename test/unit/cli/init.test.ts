@@ -184,6 +184,7 @@ describe('quorate init', () => {
     [{}, ['--stage', 'test'], 'leave out --stage'],
     [{}, ['--staging'], 'leave out --staging'],
     [{}, ['--region', 'us-east-1'], 'leave out --region'],
+    [{}, ['--no-reserve-concurrency'], 'leave out --no-reserve-concurrency'],
   ])('adds no fleet for %j %j', async (answers, flags, problem) => {
     const folder = newFolder();
     await init(folder);

@@ -32,9 +32,11 @@ const OF_DEPLOYMENT = {
 /** @throws ConfigInvalid, WrongUsage, AccountUnconfirmed */
 export const openExisting = async (file: string, given: InitOptions, isInteractive: boolean): Promise<ExistingFile> => {
   const [fleets, deploy] = [readFleetsFile(file), readDeployment(file)];
-  const [, flag] =
-    Object.entries(OF_DEPLOYMENT).find(([name]) => name in given) ??
-    (given.region === undefined || given.region === (deploy.region ?? given.region) ? [] : ['region', '--region']);
+  const [flag] = [
+    ...Object.entries(OF_DEPLOYMENT).flatMap(([name, each]) => (name in given ? [each] : [])),
+    ...(given.region === undefined || given.region === (deploy.region ?? given.region) ? [] : ['--region']),
+    ...(given.reserveConcurrency === false ? ['--no-reserve-concurrency'] : []),
+  ];
   if (flag !== undefined)
     throw new WrongUsage(
       `${file} has its deployment already: leave out ${flag} to add a fleet, or name another folder`,
@@ -71,10 +73,16 @@ export const withAddedFleet = (file: string, own: string): string => {
 };
 
 /** What the new fleet needs of the deployment, which `init` leaves as it is. */
-export const deploymentNotes = ({ deploy }: ExistingFile, { fleet, size, vpc }: Answers): readonly string[] => {
+export const deploymentNotes = (
+  { deploy }: ExistingFile,
+  { fleet, size, vpc, securityGroup }: Answers,
+): readonly string[] => {
   const memory = memoryToRaise(size, { ...DEFAULT_MEMORY, ...deploy });
   return [
     ...(memory.length === 0 ? [] : [`${size} instances need ${describeMemory(memory)}: set that under deploy`]),
+    ...(securityGroup === NEW
+      ? []
+      : [`the security group of ${fleet} must admit the probers: doctor prints the missing rules`]),
     ...(vpc === '' || vpc === (deploy.vpc ?? vpc)
       ? []
       : [`${fleet} is in ${vpc}, but the probers are in ${deploy.vpc}: connect the two, or use a stage of its own`]),

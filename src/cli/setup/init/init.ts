@@ -59,7 +59,9 @@ export const init = async (folder: string, given: InitOptions, terminal: Session
     const answers = await askRest(dialogue, found);
     const example = readFileSync(join(HOME, 'fleets.example.yml'), 'utf8');
     mkdirSync(folder, { recursive: true });
-    const own = firstFleet(example, answers, options.terraform !== true);
+    // An existing deployment has settled whether the stack or Terraform owns the probers' security group.
+    const hasTerraformGroup = options.terraform === true && existing === null;
+    const own = firstFleet(example, answers, !hasTerraformGroup);
     writeFileSync(file, existing === null ? own : withAddedFleet(file, own));
     const { written } = dialogue;
     written.push(...new Set([file, ...writeRepository(folder, dialogue.notes)]));
@@ -77,7 +79,7 @@ export const init = async (folder: string, given: InitOptions, terminal: Session
       dialogue.notes.push(startupGraceNote(found.around.group), ...sizeNotes(answers.size, existing === null));
     if (existing !== null) dialogue.notes.push(...deploymentNotes(existing, answers));
     const tagging = await tag(answers, found, dialogue);
-    const todo = options.terraform === true ? [securityGroupTerraform(file, answers)] : [];
+    const todo = hasTerraformGroup ? [securityGroupTerraform(file, answers)] : [];
     return printOutcome({ written, tagging, todo, next: nextSteps(folder, options) }, dialogue);
   } finally {
     clients?.destroy();
