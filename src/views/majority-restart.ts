@@ -34,5 +34,5 @@ export const heapGuardWarningOf = (state: State): string | null => {
     unread.length === core.length ? "no member's heap has been read" : `no heap reading for ${unread.join(', ')}`;
   return unread.length === 0
     ? null
-    : `the heap guard is off, so a survivor may be too full to take over (${whose}). To turn it on, set \`memory\` in the fleets file`;
+    : `the heap guard is off, so a survivor may be too full to take over (${whose}). It needs a reading from after a collection, which \`memory\` in the fleets file supplies`;
 };

@@ -42,7 +42,7 @@ it('an unread heap does not forbid a majority restart, and status says that its 
   const played = await play(2, RECOMMENDED, [hang(2, 40), hang(3, 40)]);
   expect(actionsOf(played, 'kill')).toEqual(['kill i-2', 'kill i-3']);
   expect(played.statuses.map(({ text }) => text.replace(/\s+/g, ' ')).join()).toMatch(
-    /the heap guard is off.*set `memory`/,
+    /the heap guard is off.*`memory`/,
   );
 });
 

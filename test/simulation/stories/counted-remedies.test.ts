@@ -47,7 +47,7 @@ describe('one member', () => {
     expect(secondOf(two, 'kill')).toBeLessThan(secondOf(one, 'quarantine')! - 1);
   });
 
-  it.each([1, 2])('whose host is offline for 6 s is spared with %i backups', async (backups) => {
+  it.each([1, 2] as const)('whose host is offline for 6 s is spared with %i backups', async (backups) => {
     const played = await play(0.6, fleetWith(backups), [pause(6, 'offline')(2)]);
     expect(actionsOf(played, 'kill', 'fence', 'start', 'replace')).toEqual([]);
   });
@@ -133,7 +133,7 @@ it.each([
   [2, 1],
   [2, 6],
   [2, 12],
-])('with %i backups, a master that hangs %i s into the restart of its peer is ended', async (backups, afterS) => {
+] as const)('with %i backups, a master that hangs %i s into the restart of its peer is ended', async (backups, afterS) => {
   let hungAtMs = 0;
   const isRestarting = ({ acts }: { acts: readonly { act: { kind: string } }[] }) =>
     acts.some(({ act }) => act.kind === 'start');

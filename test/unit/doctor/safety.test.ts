@@ -81,7 +81,7 @@ it.each([2, 3])('fails a correct fleet of %i at no time after its first deploy',
 
 it('warns that a majority restart cannot check the heaps, and says how to change that', () => {
   const checks = checksAfter(30, sceneOf(3, inSync), { policy: { restart: true, restartMajority: true } });
-  expect(checks.at(-1)).toMatch(/majority-heap: .*the heap guard is off.*set `memory` in the fleets file/);
+  expect(checks.at(-1)).toMatch(/majority-heap: .*the heap guard is off.*`memory` in the fleets file supplies/);
 });
 
 describe('a majority restart with `memory` set', () => {
