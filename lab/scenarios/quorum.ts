@@ -144,6 +144,17 @@ export const majorityHang: Scenario = {
   isRecommended: true,
 };
 
+const majorityPause: Scenario = {
+  ...majorityHang,
+  name: 'majority-pause',
+  title: 'Two of three members pause for 150 seconds, with two backups',
+  story:
+    'Two of three members, including the master, pause for longer than the heartbeat timeout. If they woke, they would merge stale ' +
+    'entries. Quorate restarts both before that. No update may be lost, and no logout undone.',
+  strike: async ({ faults }, { victims }) => await at(all(victims, (id) => faults.pause(id))),
+  passes: { afterMs: 150_000, end: async ({ faults }, { victims }) => await all(victims, (id) => faults.unpause(id)) },
+};
+
 const majorityHangOneBackup = evictedByOperator(heldBesideSuccessors, {
   ...withoutStandby,
   name: 'majority-hang-one-backup',
@@ -280,6 +291,7 @@ const rebuildElb: Scenario = {
 export const QUORUM: readonly Scenario[] = [
   { ...hungFailover, wholeGoalMs: QUORUM_GOAL_MS + WAIT_EXTRA_MS, whenRecommended: RESTARTED_IN_PLACE },
   majorityHang,
+  majorityPause,
   majorityHangOneBackup,
   { ...quorumLossMetaspace, wholeGoalMs: QUORUM_GOAL_MS },
   quorumLossRepairable,

@@ -15,6 +15,7 @@ export const COVERED: Readonly<Record<string, readonly Cover[]>> = {
     ['test/simulation/stories/pinned/singles.txt', 'host-gone 2 of 3 |'],
   ],
   'majority-hang': ['scenario.long-life'],
+  'majority-pause': ['scenario.long-life'],
   'crash-loop': ['scenario.recommended.crash-loop', 'scenario.restarted-member'],
   'poison-call-restart': [
     'scenario.recommended.poison-call-restart',

@@ -18,6 +18,8 @@ export interface Cell {
   readonly loggedOut: Range;
   /** Acknowledged writes that a later read did not show. */
   readonly lostWrites: Range;
+  /** Sessions that were valid again after a logout. */
+  readonly undoneLogouts: Range;
   /** The sum of `loggedOut` and `lostWrites` in each run. */
   readonly losses: Range;
   readonly failed: Range;
@@ -66,6 +68,7 @@ export const cellOf = (runs: readonly PlayedRun[], row: Row, column: Column): Ce
     results,
     loggedOut: rangeOf(results.map(loggedOutIn)),
     lostWrites: rangeOf(results.map(lostWritesIn)),
+    undoneLogouts: rangeOf(results.map(({ sessions }) => sessions.resurrected)),
     losses: rangeOf(results.map((result) => loggedOutIn(result) + lostWritesIn(result))),
     failed: rangeOf(results.map((result) => failedIn(row, result))),
     stillFailingRuns: results.filter((result) => stillFails(row, result)).length,

@@ -204,7 +204,18 @@ const SHARED_ROWS: readonly Row[] = [
   },
 ];
 
-export const ALL_ROWS: readonly Row[] = [...ROWS, ...SHARED_ROWS];
+/** The fault in which members return with stale entries. */
+export const MERGE_ROW: Row = {
+  fault: 'Two of three pause for 150 s',
+  scenario: 'majority-pause',
+  gist: 'Two JVMs freeze, and return',
+  victims: 2,
+  isTransient: true,
+  isRepeated: true,
+  what: 'Two JVMs are suspended for 150 s, which is longer than the heartbeat timeout in every column.',
+};
+
+export const ALL_ROWS: readonly Row[] = [...ROWS, ...SHARED_ROWS, MERGE_ROW];
 
 export const rowOf = (scenario: string): Row | undefined => ALL_ROWS.find((row) => row.scenario === scenario);
 
@@ -256,6 +267,7 @@ export const BALANCED_ROWS: readonly Row[] = ALL_ROWS.filter(({ scenario }) =>
     'all-links-blip',
     'repeated-pauses',
     'database-stalls-restart',
+    MERGE_ROW.scenario,
   ].includes(scenario),
 );
 
@@ -291,6 +303,7 @@ const runCountOf = (row: Row, column: Column): number => {
   if (column === BALANCED) return BALANCED_ROWS.includes(row) ? REPEATED_RUNS : 0;
   if (column === STARTER) return row.scenario === 'hung-member' ? REPEATED_RUNS : 0;
   if (column === WATCHDOG) return WATCHDOG_ROWS.includes(row) ? REPEATED_RUNS : 0;
+  if (row === MERGE_ROW) return column === SET_UP ? 0 : REPEATED_RUNS;
   if (column !== SET_UP && SHARED_ROWS.includes(row)) return 0;
   return (column === SET_UP ? row.setUpRuns : undefined) ?? (row.isRepeated ? REPEATED_RUNS : 1);
 };
@@ -315,6 +328,7 @@ const repetitionsOf = (columns: readonly Column[]): readonly TableRun[] =>
 export const TABLE_RUNS: readonly TableRun[] = [
   ...runsOf(ROWS, COLUMNS, 1),
   ...runsOf(BALANCED_ROWS, [BALANCED], 1),
+  ...runsOf([MERGE_ROW], [DEFAULTS, TUNED], 1),
   ...runsOf(STARTER_ROWS, [STARTER], 1),
   ...runsOf(LAGGING_ROWS, [LAGGING], 1),
   ...runsOf(SHARED_ROWS, [SET_UP], 1),

@@ -108,9 +108,18 @@ const balanced = (runs: Runs): readonly string[] => {
   const lines = BALANCED_ROWS.flatMap((row) => {
     const [own, fast] = [BALANCED, SET_UP].map((column) => cellOf(runs, row, column));
     const best = bestRivalOf(runs, row);
-    if (own === undefined || fast === undefined || best === undefined) return [];
+    if (own === undefined || best === undefined) return [];
     const rival = `${costOf(best.cell)} (${best.name})`;
-    return [[row.fault, rival, costOf(own), costOf(fast), verdictOf(row, own, best.cell), recoveryOf(own)]];
+    return [
+      [
+        row.fault,
+        rival,
+        costOf(own),
+        fast ? costOf(fast) : 'not measured',
+        verdictOf(row, own, best.cell),
+        recoveryOf(own),
+      ],
+    ];
   });
   if (lines.length === 0) return [];
   return [

@@ -3,7 +3,7 @@ import { table, thousands } from '../figures.ts';
 import type { PlayedRun } from '../report.ts';
 import { type Cell, cellOf, stillFailingSuffix } from './cells.ts';
 import { verdictOf } from './comparison.ts';
-import { BALANCED, type Column, DEFAULTS, type Row, rowOf, STARTER, TUNED, WATCHDOG } from './layout.ts';
+import { BALANCED, type Column, DEFAULTS, MERGE_ROW, type Row, rowOf, STARTER, TUNED, WATCHDOG } from './layout.ts';
 
 type Line = readonly [scenario: string, fault: string, own?: Column];
 
@@ -14,12 +14,14 @@ const LINES: readonly Line[] = [
   ['stuck-member', "One member's threads are stuck"],
   ['host-vanishes', 'One host vanishes'],
   ['quorum-loss', 'Two of three JVMs hang'],
+  [MERGE_ROW.scenario, 'Two of three JVMs pause for 150 s'],
   ['all-links-blip', 'All members lose contact for 6 s'],
   ['database-stalls-restart', 'A database stalls all members for 60 s'],
 ];
 
 const failedOf = (cell: Cell): string => thousands(Math.round(cell.failed.mean)) + stillFailingSuffix(cell);
-const loggedOutOf = (cell: Cell | undefined): string => (cell ? `${Math.round(cell.loggedOut.mean)}` : '-');
+const meansOf = (cells: readonly (Cell | undefined)[], figure: 'loggedOut' | 'lostWrites' | 'undoneLogouts'): string =>
+  cells.map((cell) => (cell ? Math.round(cell[figure].mean) : '-')).join(' / ');
 
 /** As in the verdict, lost data decides first. */
 const byCost = (one: Cell, other: Cell): number =>
@@ -48,11 +50,23 @@ const linesOf = (
     `${failedOf(best.cell)} (${best.name})`,
     failedOf(own),
   ];
-  return [[fault, ...failed, [defaults, best.cell, own].map(loggedOutOf).join(' / '), verdictOf(row, own, best.cell)]];
+  return [[fault, ...failed, meansOf([defaults, best.cell, own], 'loggedOut'), verdictOf(row, own, best.cell)]];
 };
 
-export const summaryOf = (runs: readonly PlayedRun[]): readonly string[] =>
-  table(
+/** What members that return from a pause do to the data, in the order of the table's columns. */
+const mergeHarmOf = (runs: readonly PlayedRun[]): readonly string[] => {
+  const cells = [
+    cellOf(runs, MERGE_ROW, DEFAULTS),
+    bestRivalOf(runs, MERGE_ROW)?.cell,
+    cellOf(runs, MERGE_ROW, BALANCED),
+  ];
+  if (cells.slice(1).includes(undefined)) return [];
+  const [writes, logouts] = (['lostWrites', 'undoneLogouts'] as const).map((figure) => meansOf(cells, figure));
+  return ['', `The pause of 150 s also lost ${writes} writes, and undid ${logouts} logouts.`];
+};
+
+export const summaryOf = (runs: readonly PlayedRun[]): readonly string[] => [
+  ...table(
     [
       'Failed requests when',
       "Hazelcast's defaults",
@@ -62,4 +76,6 @@ export const summaryOf = (runs: readonly PlayedRun[]): readonly string[] =>
       'Verdict',
     ],
     LINES.flatMap((line) => linesOf(runs, line)),
-  );
+  ),
+  ...mergeHarmOf(runs),
+];
