@@ -77,7 +77,7 @@ export const judge = async (
           isRetired: (id) => isTerminatedByLab(stage, id),
         },
       ).concat(killedByWatchdog),
-      patienceMs: tolerancesOf(options.profile, scenario.evidence).patienceMs,
+      patienceMs: tolerancesOf(options.profile, scenario.evidence, backupsOf(options)).patienceMs,
       railsBroken: railsBroken(acts, {
         own: ids,
         outAtMs: (instanceId) => {

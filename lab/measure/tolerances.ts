@@ -16,10 +16,14 @@ const TOLERANCES_MS: Readonly<
   fast: { silence: 3_000, fault: 5_000, partialStall: 30_000 },
 };
 
+/** Whether a host may end a member after the tolerance of the profile `fast`: by choice, or because of two backups. */
+export const hasShortWaits = (profile: ScenarioResult['profile'], backups: number): boolean =>
+  profile === 'fast' || (profile !== 'careful' && backups >= 2);
+
 /**
  * Returns two tolerances for a scenario's symptom. Remediation time is measured against `goalMs`, and no member may be
  * removed before `patienceMs`.
- * - `stall`: the profile `fast` sends the kill ahead, but not before its tolerance for silence.
+ * - `stall`: with the short waits the kill is sent ahead, but not before the tolerance for silence.
  * - `either`: the symptom can be silence or an error response, so `patienceMs` is the shorter of the two tolerances.
  * - `exhaustion`: a JVM that is out of memory may be evicted as soon as its host reports that.
  * - `notice`: a report from AWS has the goal of an error response, and may be acted on at once.
@@ -27,19 +31,22 @@ const TOLERANCES_MS: Readonly<
 export const tolerancesOf = (
   profile: ScenarioResult['profile'],
   evidence: 'silence' | 'fault' | 'stall' | 'partialStall' | 'either' | 'exhaustion' | 'notice',
+  backups = 1,
 ): { readonly goalMs: number; readonly patienceMs: number } => {
   const { silence, fault, partialStall } = TOLERANCES_MS[profile];
+  const isShort = hasShortWaits(profile, backups);
+  const leastSilence = isShort ? TOLERANCES_MS.fast.silence : silence;
   switch (evidence) {
     case 'silence':
-      return { goalMs: silence, patienceMs: silence };
+      return { goalMs: silence, patienceMs: leastSilence };
     case 'fault':
       return { goalMs: fault, patienceMs: fault };
     case 'stall':
-      return { goalMs: fault, patienceMs: profile === 'fast' ? silence : fault };
+      return { goalMs: fault, patienceMs: isShort ? leastSilence : fault };
     case 'partialStall':
       return { goalMs: partialStall, patienceMs: partialStall };
     case 'either':
-      return { goalMs: silence, patienceMs: Math.min(silence, fault) };
+      return { goalMs: silence, patienceMs: Math.min(leastSilence, fault) };
     case 'exhaustion':
       return { goalMs: silence, patienceMs: 0 };
     case 'notice':

@@ -30,7 +30,7 @@ const KINDS: Readonly<Record<string, string>> = {
 /** The kind of a host command, by the suffix of the document's name. Setting and lifting a fence share one document. */
 const HOST_COMMANDS: readonly (readonly [document: RegExp, kind: string])[] = [
   // The host decides whether to kill, so this command counts as a kill only by its result (removals.ts).
-  [/"IfSilentAt":/, 'killIfSilent'],
+  [/^(?=.*kill-member")(?=.*"IfSilentAt":)/s, 'killIfSilent'],
   [/"DocumentName":"[^"]*kill-member"/, 'kill'],
   [/"DocumentName":"[^"]*stop-member"/, 'stop'],
   [/"DocumentName":"[^"]*start-member"/, 'start'],

@@ -1,4 +1,5 @@
 /** One member keeps sending heartbeats, and fails requests for as long as it stays in the cluster. */
+import { hasShortWaits } from '../../measure/tolerances.ts';
 import { commandsOfKind, once, soon } from '../evidence.ts';
 import { mailed } from '../notifications.ts';
 import { liveDataFor } from '../real-gc.ts';
@@ -28,7 +29,9 @@ const pausesEnded = (played: Played): readonly string[] => {
   const { stage, victim } = played;
   printTimes(played, 'out in 75 s');
   return [
-    ...(played.profile === 'fast' ? killedInSecondPause(played) : stoppedGracefully(stage, victim.instanceId)),
+    ...(hasShortWaits(played.profile, stage.backups)
+      ? killedInSecondPause(played)
+      : stoppedGracefully(stage, victim.instanceId)),
     ...mailed(stage, new RegExp(victim.instanceId)),
     ...usersServed(played),
   ];
@@ -41,7 +44,7 @@ const repeatedPauses: Scenario = {
   title: 'A member collects garbage for 6 s of every 15',
   story:
     'One JVM runs a full collection of about 6 s every 15 s, for as long as it lives. No pause reaches the tolerance, but requests ' +
-    'fail in each. Quorate must drain the member, stop it, and start it again on its host. With the profile fast, it must kill the ' +
+    'fail in each. Quorate must drain the member, stop it, and start it again on its host. With two backups, it must kill the ' +
     'member in its second pause.',
   restarts: true,
   strike: async ({ faults }, { victim }) => await faults.collectRepeatedly(victim.instanceId, PERIOD_MS),

@@ -7,7 +7,7 @@ import { lossWithOnly } from '../data/loss.ts';
 import { assess } from '../derived/assess.ts';
 import type { Assessment, PlanAndState, SafetyBlock } from '../model/actions.ts';
 import { isSame } from '../model/observed/identity.ts';
-import { quarantinesOf } from '../model/quarantines.ts';
+import { quarantineOf, quarantinesOf } from '../model/quarantines.ts';
 import { type State, withGroupState } from '../model/state.ts';
 import type { Outlook, Progress } from '../model/stored/history.ts';
 import { operationsOf } from '../operations.ts';
@@ -24,9 +24,13 @@ export const outlookOf = (situation: Assessment, blocks: readonly SafetyBlock[])
   const failing = nodes.filter(({ suspicion }) => suspicion !== null);
   const awaited = failing.filter(({ facts }) => facts.isSilent && facts.isListed && cluster.core.length > 0);
   const staying = nodes.filter(({ suspicion }) => suspicion === null).map(({ instanceId }) => instanceId);
+  const operated = operationsOf(state).map(({ instanceId }) => instanceId);
+  const undecided = failing.filter(
+    ({ instanceId }) => !operated.includes(instanceId) && quarantineOf(state, instanceId) === undefined,
+  );
   const ends = [
     ...blocks.map(({ untilMs }) => untilMs ?? 0),
-    ...failing.map(({ facts }) => lastCopyWaitEndOf(situation, facts)),
+    ...undecided.map(({ facts }) => lastCopyWaitEndOf(situation, facts)),
   ];
   const next = nextAction(situation, ends);
   return {

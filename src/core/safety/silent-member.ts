@@ -7,6 +7,7 @@ import { type Assessment, blockedBy, blockedUnlessEvicted, type SafetyBlock, wit
 import type { MemberFacts } from '../model/derived-facts.ts';
 import { type InstanceId, isSame } from '../model/observed/identity.ts';
 import { quarantineOf } from '../model/quarantines.ts';
+import { isRestarting } from '../model/restarts.ts';
 import { activeGroupState, type State } from '../model/state.ts';
 import { lastCopyRisk } from './last-copy.ts';
 import { remainingCopy } from './remaining-copy.ts';
@@ -111,12 +112,27 @@ export const lastCopyWaitEndOf = ({ policy, state, facts }: Assessment, { suspic
 /** The longest wait for new backups. If they stay out of sync, they have a page of their own before it ends. */
 export const BACKUPS_AWAITED_MS = 300_000;
 
-/** Whether the cluster has kept a copy of everything that the member holds: as measured, or else as counted before a majority hung. */
+/**
+ * Whether the cluster has kept a copy of everything that the member holds. The member that a majority restart keeps is
+ * the survivors' only backup, until they have made others.
+ */
 const isHarmless = ({ state, cluster }: Assessment, instanceId: InstanceId): boolean =>
-  copiedLeaversOf(state).includes(instanceId) ||
-  (quarantineOf(state, instanceId)?.isOfMajority === true &&
-    cluster.core.length > 0 &&
-    lostPartitionsOf(state.summary?.measurement).lost === 0);
+  quarantineOf(state, instanceId)?.isOfMajority === true
+    ? cluster.core.length > 1 && areBackupsInSync(activeGroupState(state)) && !isLossMeasured(state)
+    : copiedLeaversOf(state).includes(instanceId);
+
+const isLossMeasured = (state: State): boolean => lostPartitionsOf(state.summary?.measurement).lost > 0;
+
+/** Whether a survivor of a hung majority serves, or may only be pausing. */
+const hasSurvivor = ({ state, nodes, observation }: Assessment): boolean =>
+  nodes.some(
+    ({ instanceId, suspicion, facts }) =>
+      facts.mayBeRunning &&
+      facts.slot !== null &&
+      !isRestarting(state, instanceId) &&
+      quarantineOf(state, instanceId) === undefined &&
+      observation.nowMs < (suspicion?.ripeAtMs ?? Infinity),
+  );
 
 /** Whether AWS is taking every healthy member away, and their copies with them. */
 const areAllDeparting = ({ cluster, facts }: Assessment): boolean =>
@@ -126,13 +142,11 @@ const areAllDeparting = ({ cluster, facts }: Assessment): boolean =>
 export const awaitsBackupsWithout = (situation: Assessment, instanceId: InstanceId): boolean => {
   const { state, cluster, observation } = situation;
   const { startedAtMs = -Infinity, isOfMajority = false } = quarantineOf(state, instanceId) ?? {};
-  return (
-    isHarmless(situation, instanceId) &&
-    // A member that is left alone makes no backups, unless its peer is being restarted.
-    cluster.core.length > (isOfMajority ? 0 : 1) &&
-    !areBackupsInSync(activeGroupState(state)) &&
-    observation.nowMs - startedAtMs < BACKUPS_AWAITED_MS
-  );
+  // A member that is left alone makes no backups, unless its peer is being restarted.
+  const areBackupsComing = isOfMajority
+    ? hasSurvivor(situation) && !isLossMeasured(state) && !isHarmless(situation, instanceId)
+    : isHarmless(situation, instanceId) && cluster.core.length > 1 && !areBackupsInSync(activeGroupState(state));
+  return areBackupsComing && observation.nowMs - startedAtMs < BACKUPS_AWAITED_MS;
 };
 
 /**

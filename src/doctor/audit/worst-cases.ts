@@ -142,7 +142,8 @@ const untilDecision = (recovery: RecoverySettings, fault: Fault): RecoveryStages
 
 /** The stages until the member gets no more requests: after the early drain, or else after the decision to evict. */
 const untilDeregistered = (recovery: RecoverySettings, fault: Fault): RecoveryStages | null => {
-  const { deregisterAfterMs } = policyInForceOf(recovery);
+  // The figure for an exited member would gain little, and be unknown wherever the backup count is.
+  const { deregisterAfterMs } = hasExited(fault) ? recovery.policy : policyInForceOf(recovery);
   const mayDrain = recovery.allowsEarlyDrain && fault !== 'stuck' && !needsBalancerToConfirm(recovery, fault);
   const earlyDrain =
     mayDrain && deregisterAfterMs !== undefined

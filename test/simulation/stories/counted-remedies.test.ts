@@ -98,6 +98,25 @@ describe('two of three members that hang, with two backups', () => {
     expect(truth.groups.blue.data.apart.get(kept)).toHaveLength(PARTITIONS);
   });
 
+  it('keep one in quarantine for as long as the survivor has no backup', async () => {
+    const played = await play(7, fleetWith(2, {}, { resyncMs: 900_000 }), [hang(2), hang(3)]);
+    expect(actionsOf(played, 'kill')).toEqual(['kill i-2']);
+    expect(played.messages.map(({ subject }) => subject)).toContain('api needs you: i-3 is in quarantine');
+  });
+
+  it.each<[string, Partial<Script>, Trouble[]]>([
+    ['the survivor pauses briefly', {}, [pause(2.5)(1, 17)]],
+    ['SSM reports late', { ssmReportMs: 12_000 }, []],
+  ])('are restarted one after the other although %s', async (_, fleet, more) => {
+    const played = await play(2.5, fleetWith(2, {}, fleet), [hang(2), hang(3), ...more]);
+    expect(actionsOf(played, 'kill', 'start', 'replace', 'enterStandby')).toEqual([
+      'kill i-2',
+      'start i-2',
+      'kill i-3',
+      'start i-3',
+    ]);
+  });
+
   it('are spared by their hosts if they wake just in time', async () => {
     const played = await play(1, fleetWith(2), [pause(11)(2), pause(11)(3)]);
     expect(actionsOf(played, 'kill', 'quarantine')).toEqual(['kill i-2', 'quarantine i-3']);
@@ -133,22 +152,25 @@ it.each([
   [2, 1],
   [2, 6],
   [2, 12],
-] as const)('with %i backups, a master that hangs %i s into the restart of its peer is ended', async (backups, afterS) => {
-  let hungAtMs = 0;
-  const isRestarting = ({ acts }: { acts: readonly { act: { kind: string } }[] }) =>
-    acts.some(({ act }) => act.kind === 'start');
-  const marked = event(afterS, ({ truth }) => {
-    hungAtMs = truth.nowMs;
-  });
-  const played = await play(1.6, fleetWith(backups), [
-    stall(2),
-    joinsNeedMaster,
-    once(isRestarting, hang(1, afterS), marked),
-  ]);
-  const ended = played.acts.find(
-    ({ act }) => ['kill', 'quarantine'].includes(act.kind) && 'target' in act && act.target.instanceId === 'i-1',
-  );
-  expect(ended!.atMs - hungAtMs).toBeLessThan(25_000);
-  expect(played.users.lostShare).toBe(0);
-  expect(played.messages.map(({ text }) => text).join()).not.toMatch(/discovery|join settings/);
-});
+] as const)(
+  'with %i backups, a master that hangs %i s into the restart of its peer is ended',
+  async (backups, afterS) => {
+    let hungAtMs = 0;
+    const isRestarting = ({ acts }: { acts: readonly { act: { kind: string } }[] }) =>
+      acts.some(({ act }) => act.kind === 'start');
+    const marked = event(afterS, ({ truth }) => {
+      hungAtMs = truth.nowMs;
+    });
+    const played = await play(1.6, fleetWith(backups), [
+      stall(2),
+      joinsNeedMaster,
+      once(isRestarting, hang(1, afterS), marked),
+    ]);
+    const ended = played.acts.find(
+      ({ act }) => ['kill', 'quarantine'].includes(act.kind) && 'target' in act && act.target.instanceId === 'i-1',
+    );
+    expect(ended!.atMs - hungAtMs).toBeLessThan(25_000);
+    expect(played.users.lostShare).toBe(0);
+    expect(played.messages.map(({ text }) => text).join()).not.toMatch(/discovery|join settings/);
+  },
+);

@@ -74,13 +74,12 @@ describe('quorate init', () => {
     expect(out).toContain('the cluster name is not known: set member.cluster');
   });
 
-  it('disables restarts for a member with no known supervisor', async () => {
+  it('leaves it to the hosts whether a member can be restarted', async () => {
     const folder = newFolder();
 
-    const { out, error } = await init(folder, { 'systemd unit': 'none' });
+    await init(folder, { 'systemd unit': 'none' });
 
-    expect(readFleetsFile(join(folder, 'fleets.yml'))[0]?.policy.restart).toBeUndefined();
-    expect(`${out}${error}`).toContain('policy.restart is off');
+    expect(readFleetsFile(join(folder, 'fleets.yml'))[0]?.policy.restartFollowsHosts).toBe(true);
   });
 
   it('recommends automatic failover when there is a standby', async () => {

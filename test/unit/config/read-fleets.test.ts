@@ -30,6 +30,8 @@ const withLine = (line: string): string => `fleets:
     member: { service: api-server.service }
 `;
 
+const BY_HOSTS = { restart: true, restartFollowsHosts: true };
+
 describe('a valid fleets file', () => {
   it('may name any profile that the policy has', () => {
     const tolerances = Object.keys(PROFILES).map((profile) => {
@@ -70,7 +72,7 @@ describe('a valid fleets file', () => {
         routing: null,
         sessions: null,
         announce: null,
-        policy: { ...DEFAULT_POLICY, mode: 'shadow', deregisterAfterMs: 3_000 },
+        policy: { ...DEFAULT_POLICY, mode: 'shadow', deregisterAfterMs: 3_000, ...BY_HOSTS },
       },
     ]);
   });
@@ -93,6 +95,7 @@ describe('a valid fleets file', () => {
       isStartupGraceSet: true,
       fleetKillsMax: 5,
       deregisterAfterMs: 3_000,
+      ...BY_HOSTS,
     });
   });
 
@@ -125,15 +128,18 @@ describe('the lighter remedies', () => {
 
   it.each([
     ['policy: { restart: true }', { restart: true, deregisterAfterMs: 3_000 }],
-    ['policy: { restart: off, deregisterAfter: off }', {}],
-    ['profile: careful', {}],
+    ['policy: { restart: off, deregisterAfter: off }', { isDeregisterAfterSet: true }],
+    ['profile: careful', BY_HOSTS],
     [
       'policy: { restart: true, restartMajority: true }',
       { restart: true, restartMajority: true, deregisterAfterMs: 3_000 },
     ],
-    ['profile: careful\n    policy: { deregisterAfter: 8s }', { deregisterAfterMs: 8_000 }],
-    [`policy: { ${FRUGAL} }`, {}],
-    [NETWORK, {}],
+    [
+      'profile: careful\n    policy: { deregisterAfter: 8s }',
+      { deregisterAfterMs: 8_000, isDeregisterAfterSet: true, ...BY_HOSTS },
+    ],
+    [`policy: { ${FRUGAL} }`, BY_HOSTS],
+    [NETWORK, BY_HOSTS],
     [`profile: fast\n    ${NETWORK}`, { restart: true, witnessedToleranceMs: 3_000 }],
   ])('follow from %j', (lines, remedies) => expect(remediesIn(lines)).toStrictEqual(remedies));
 
@@ -147,7 +153,7 @@ describe('the lighter remedies', () => {
     ['policy: { restart: false }\n    profile: fast', /:3: .*restart: found false beside .* remove/],
     [`policy: { ${FRUGAL} }\n    profile: fast`, /:3: .*tickEvery: found 1m beside profile fast/],
     [`policy: { deregisterAfter: 3s }\n    ${NETWORK}`, /Network Load Balancer.*allowed: off/],
-    ['policy: { restartMajority: true }', /restartMajority: found true without restart: true/],
+    ['policy: { restart: false, restartMajority: true }', /restartMajority: found true .*restart/],
     [
       'policy: { restart: true, restartMajority: true }\n    prefer: data',
       /restartMajority: found true beside prefer: data/,

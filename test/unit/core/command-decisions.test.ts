@@ -1,6 +1,7 @@
 /** Whether an operator's command is accepted, refused or left to wait, and what an accepted one begins. */
 import { describe, expect, it } from 'vitest';
-import { acceptedCommands, decideOperatorCommand } from '../../../src/core/commands.ts';
+import { acceptedCommandsOf } from '../../../src/core/alerting/accepted-commands.ts';
+import { decideOperatorCommand } from '../../../src/core/commands.ts';
 import { withFacts } from '../../../src/core/derived/assess.ts';
 import type { Assessment } from '../../../src/core/model/actions.ts';
 import type { OperatorCommand } from '../../../src/core/model/observed/commands.ts';
@@ -127,7 +128,7 @@ it('a failover keeps the permission to go on with empty session maps', () => {
 it('replace is recommended for a member that is slow, but not for its healthy peers', () => {
   const slow = node(3, { slow: { sinceMs: T0, tookMs: 900 } });
 
-  expect(acceptedCommands(tickOf(slow(HEALTHY))).replace).toEqual(['i-3']);
+  expect(acceptedCommandsOf(tickOf(slow(HEALTHY)), true).accepted?.replace).toEqual(['i-3']);
 });
 
 it('evict kills even a member that serves, and so needs no spare instance', () => {

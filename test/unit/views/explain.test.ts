@@ -102,6 +102,7 @@ describe('explain', () => {
         ],
       })),
       streaks: [],
+      refusals: expect.any(Array),
       lists: ['10.0.0.1', '10.0.0.2', '10.0.0.3'],
       listedBy: ['i-2', 'i-3'],
       aws: ['EC2 running', 'Auto Scaling InService', 'load balancer healthy', 'agent online'],

@@ -24,7 +24,7 @@ import { withKillOf } from '../../safety/limits.ts';
 import { hasSurvivingCopy } from '../../safety/surviving-copy.ts';
 import { withTriedRemedy } from '../../safety/tried-remedies.ts';
 import { commandResult } from '../host-commands.ts';
-import { withConfirmedQuarantine } from '../quarantine/upkeep.ts';
+import { withQuarantineOfMajority } from '../quarantine/upkeep.ts';
 import { beginEvictionAfterKill } from './eviction.ts';
 import { newRestart } from './restart-begin.ts';
 
@@ -102,7 +102,8 @@ export const awaitsTimedKill = ({ state, observation }: PlanContext, member: Pic
 
 /**
  * How long after the kill command expires Quorate still waits for its result. SSM usually reports in 1.5 s, but may be
- * throttled. A kill that is reported after this wait does not count toward the rate limit.
+ * throttled. A kill that is reported after this wait does not count toward the rate limit. A quarantine is recorded
+ * without this wait, because its member would otherwise be evicted.
  */
 const REPORT_MS = 30_000;
 
@@ -116,7 +117,7 @@ export const followWitnessedKills = (tick: PlanContext): PlanAndState | null => 
     (known) =>
       ['succeeded', 'failed'].includes(commandResult(tick, known.commandId)?.status ?? '') ||
       tick.state.evictions.some(isSame(known)) ||
-      tick.observation.nowMs >= known.notAfterMs + REPORT_MS,
+      tick.observation.nowMs >= known.notAfterMs + (known.isQuarantine === true ? 0 : REPORT_MS),
   );
   return ended.length === 0
     ? null
@@ -135,9 +136,12 @@ const afterAnswer = (given: PlanContext, known: WitnessedKill): State => {
   const state = withWitnessedKills(given.state, (each) => (each === known ? [] : [each]));
   const result = commandResult(given, known.commandId);
   const node = nodes.find(isSame(known));
-  if (result?.status !== 'succeeded' || node === undefined || state.evictions.some(isSame(known))) return state;
+  if (result?.status === 'failed' || node === undefined || state.evictions.some(isSame(known))) return state;
   const tick = { ...given, state };
-  if (known.isQuarantine === true) return withConfirmedQuarantine(tick, node);
+  const isDone = result?.status === 'succeeded';
+  if (known.isQuarantine === true && (isDone || node.suspicion !== null))
+    return withQuarantineOfMajority(tick, node, isDone);
+  if (!isDone) return state;
   const isOfMajority =
     known !== given.state.witnessedKill || (!tick.facts.cluster.canServe && hasSurvivingCopy(tick, node.facts));
   const about = { fence: known.fence, cause: 'killed', phase: 'start', orderId: null };

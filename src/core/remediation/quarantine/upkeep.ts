@@ -94,12 +94,15 @@ const begin = (tick: PlanContext, node: Member): State => {
   return eviction?.confirmedAtMs == null ? withKillOf(policy, recorded, { ...node, failingSinceMs }, nowMs) : recorded;
 };
 
-/** Records the quarantine that a host has carried out for a hung majority (../triggers/hung-majority.ts). */
-export const withConfirmedQuarantine = (tick: PlanContext, node: Member): State => {
+/**
+ * Records the quarantine that a host was to carry out for a hung majority (../triggers/hung-majority.ts). A host that
+ * has not confirmed it is asked again.
+ */
+export const withQuarantineOfMajority = (tick: PlanContext, node: Member, isConfirmed: boolean): State => {
   const state = quarantineOf(tick.state, node.instanceId) === undefined ? begin(tick, node) : tick.state;
   const record = quarantineOf(state, node.instanceId);
-  const confirmed = { phase: 'held', isOfMajority: true, sentAtMs: tick.observation.nowMs } as const;
-  return record === undefined ? state : withQuarantine(state, { ...record, ...confirmed });
+  const confirmed = isConfirmed && ({ phase: 'held', sentAtMs: tick.observation.nowMs } as const);
+  return record === undefined ? state : withQuarantine(state, { ...record, isOfMajority: true, ...confirmed });
 };
 
 const advance = (tick: PlanContext, stored: Quarantine): Progress => {

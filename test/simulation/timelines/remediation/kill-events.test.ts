@@ -25,8 +25,11 @@ it.each<readonly [string, Partial<Fleet>, readonly Trouble[], readonly string[]]
     .flatMap((report) => eventsOf(report, []))
     .flatMap((event) => (event.name === 'EvictionStepped' && event.detail.act === 'kill' ? [event.detail] : []));
   const sent = acts.flatMap(({ act }) => (act.kind === 'kill' ? [act] : []));
+  const asked = acts.flatMap(({ act }) =>
+    act.kind === 'kill' || act.kind === 'quarantine' ? act.target.instanceId : [],
+  );
 
-  expect(new Set(sent.map(({ target }) => target.instanceId)).size).toBe(faults.length);
+  expect(new Set(asked).size).toBe(faults.length);
   expect(truth.groups.blue.data.departures.map(({ node }) => node.instanceId)).toEqual(killed);
   expect(kills).toMatchObject(
     killed.map((instanceId) => {

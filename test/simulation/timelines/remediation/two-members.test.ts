@@ -118,7 +118,9 @@ describe('one of two members', () => {
     const after = w.play([{ fromMs: T0 + 61_000, scene: seenTwice }], T0 + 80_000, { state });
 
     expect(before.flatMap((step) => w.actionKindsOf(step.plan))).not.toContain('kill');
-    expect(blocksOf(plan).map(({ reason }) => reason)).toContain('fleet of two: it does not fail for both probers');
+    expect(blocksOf(plan).map(({ reason }) => reason)).toContain(
+      'with only two members, it does not fail for both probers',
+    );
     expect(after.flatMap((step) => w.actionKindsOf(step.plan))).toContain('kill');
   });
 

@@ -1,6 +1,6 @@
 /** What `quorate abort` does in each phase of a failover, and what a failback does with the sessions. */
 import { describe, expect, it } from 'vitest';
-import { abort } from '../../../../src/core/failover/transitions.ts';
+import { abort, blocksAbort } from '../../../../src/core/failover/transitions.ts';
 import type { ReplicationReport } from '../../../../src/core/model/observed/failover.ts';
 import type { State } from '../../../../src/core/model/state.ts';
 import { type Failover, toForwardPhase } from '../../../../src/core/model/stored/failover.ts';
@@ -14,8 +14,7 @@ const { situation } = decide({ nodes: {}, untilS: 0, policy: { standby: true, se
 
 /** The state after the command; `null`: it is refused. */
 const aborted = (failover: Failover, change: Change = all()): State | null => {
-  const result = abort(tickOf(change(situation)), failover, 'ana');
-  return typeof result === 'string' ? null : result.state;
+  return blocksAbort(failover).length > 0 ? null : abort(tickOf(change(situation)), failover, 'ana').state;
 };
 const undoing = (isSwitchAsked: boolean, abortedFor: string | null, change: Partial<Failover> = {}): Failover => ({
   ...failoverTo(change),

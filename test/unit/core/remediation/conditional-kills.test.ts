@@ -45,7 +45,9 @@ const group =
   (each) => ({ ...each, state: withActiveGroup(each.state, change(activeGroupState(each.state))) });
 const killsOf = (planned: PlanAndState | null): string[] =>
   planned?.plan.kind === 'act'
-    ? planned.plan.acts.flatMap((act) => (act.kind === 'kill' ? [act.target.instanceId] : []))
+    ? planned.plan.acts.flatMap((act) =>
+        act.kind === 'kill' || act.kind === 'quarantine' ? [act.target.instanceId] : [],
+      )
     : [];
 const planWitnessedKill = (tick: PlanContext) => {
   const intent = silentMember(tick);
@@ -243,7 +245,7 @@ describe('to restart members that hang together', () => {
     ['only one hangs, outside the cluster', [], assessmentOf({ 3: DROPPED }), all()],
     ['two of five hang in the cluster', [], assessmentOf({ 2: HANGS, 3: HANGS }, 12, 5), all()],
     ['two of five hang outside the cluster', BOTH, assessmentOf({ 2: DROPPED, 3: DROPPED }, 12, 5), all()],
-  ])('when %s, kills are sent to %j', (_, victims, base, change) => {
+  ])('when %s, commands are sent to %j', (_, victims, base, change) => {
     expect(killsOf(planMajorityRestart(tickAfter(all(threeCopies, change), base)))).toEqual(victims);
   });
 });

@@ -29,7 +29,7 @@ const auditWith = (policy: Partial<Policy>, quietDays: number, longestMs: number
 it.each<readonly [string, Partial<Policy>, readonly [number, number], Partial<AuditFacts>, readonly string[]]>([
   ['at the start', {}, [1, 0], GOOD_FACTS, ['no restart', 'second backup', 'health check type']],
   ['with type EC2', RESTART, [1, 0], { ...GOOD_FACTS, ...EC2 }, ['second backup', 'quick check']],
-  ['after 13 quiet days', RESTART, [13, 0], {}, ['restart majority']],
+  ['after 13 quiet days', RESTART, [13, 0], {}, []],
   ['after 14 quiet days', MAJORITY, [14, 2_000], {}, ['profile fast']],
   ['with an older silence that fast would not tolerate', MAJORITY, [20, 6_000], {}, []],
   ['with two backups of the sessions alone', RESTART, [20, 0], withMaps('map=sessions 2 0 X'), ['second backup']],

@@ -95,11 +95,7 @@ describe('two backups by zone', () => {
   ])('decide the steps that rely on them: %j', (setUp, backups, relying) => {
     const statuses = new Map(audit(setUp).setUp.map(({ goal, status }) => [goal, status]));
 
-    expect([GOAL, 'profile: fast', 'policy.restartMajority: true'].map((goal) => statuses.get(goal))).toEqual([
-      backups,
-      relying,
-      relying,
-    ]);
+    expect([GOAL, 'profile: fast'].map((goal) => statuses.get(goal))).toEqual([backups, relying]);
   });
 });
 
