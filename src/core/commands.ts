@@ -14,6 +14,7 @@ import {
   blockedBy,
   blockedUnlessEvicted,
   idlePlan,
+  inapplicable,
   type PlanAndState,
   type PlanContext,
   reasonWithCommand,
@@ -214,7 +215,7 @@ const blocksMemberCommand = (
   const { state, nodes } = tick;
   const quarantine = quarantineOf(state, instanceId);
   if (quarantine !== undefined) return blocksQuarantineCommand(tick, kind, quarantine);
-  if (kind === 'release') return [blockedBy('I1', `${instanceId} is not in quarantine`, instanceId)];
+  if (kind === 'release') return [inapplicable(`${instanceId} is not in quarantine`)];
   const node = nodes.find(isSame({ instanceId }));
   const blocksKill = (purpose: 'eviction' | 'nextStep'): readonly SafetyBlock[] =>
     blocksFor(tick, { kind: 'kill', purpose, instanceId, isCommanded: true });
@@ -261,7 +262,7 @@ const isStoppedAtGate = (tick: PlanContext, node: Diagnosis): boolean => {
 const refusedBy = (tick: PlanContext, order: OperatorCommand, holds: readonly SafetyBlock[]): PlanAndState => {
   const passes = (block: SafetyBlock): boolean => willPass(block, tick.observation.nowMs);
   const detail = withAcceptedOverrides(tick, holds)
-    .map((block) => (passes(block) ? describeBlock(block) : `${ruleName(block.rail)}: ${reasonWithCommand(block)}`))
+    .map((block) => describeBlock(passes(block) ? block : { ...block, reason: reasonWithCommand(block) }))
     .join('; ');
   if (!holds.every(passes)) return refused(tick, order, detail);
   const decided = { status: 'refused', detail: `${detail}. This passes by itself`, willPass: true } as const;

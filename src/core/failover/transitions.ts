@@ -6,6 +6,7 @@ import {
   actionPlan,
   blockedBy,
   idlePlan,
+  inapplicable,
   type PlanAndState,
   type PlanContext,
   type SafetyBlock,
@@ -194,9 +195,9 @@ export const abort = (tick: PlanContext, failover: Failover, by: string): PlanAn
 };
 
 export const blocksAbort = (failover: Failover | null): readonly SafetyBlock[] => {
-  if (failover === null) return [blockedBy('I1', 'no failover is under way')];
+  if (failover === null) return [inapplicable('no failover is under way')];
   const isUndone = failover.phase === 'undo' && (!failover.isSwitchAsked || failover.abortedFor !== null);
-  if (failover.phase === 'settle' || isUndone) return [blockedBy('I1', 'it is already being rolled back')];
+  if (failover.phase === 'settle' || isUndone) return [inapplicable('it is already being rolled back')];
   return failover.phase === 'retire'
     ? [blockedBy('I1', 'it is too late: the old group is being retired; switch back when that is done')]
     : [];

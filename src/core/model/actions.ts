@@ -221,8 +221,9 @@ export interface SafetyBlock {
    * Identifies special causes. `kept`: the instance is protected by the tag `quorate:keep-until`. `detached`: an
    * operator has taken the instance out of the group. `awaited`: a last copy gets time to return. `syncing`:
    * all members are healthy, and their backups are getting back in sync. `quarantined`: the member is in quarantine.
+   * `inapplicable`: a command has nothing to act on, which is no matter of a safety rule.
    */
-  readonly code?: 'kept' | 'detached' | 'awaited' | 'syncing' | 'quarantined';
+  readonly code?: 'kept' | 'detached' | 'awaited' | 'syncing' | 'quarantined' | 'inapplicable';
   /** The session loss that `reason` forecasts. */
   readonly expectedPercent?: number;
 }
@@ -389,3 +390,6 @@ export interface Change {
   readonly to: Diagnosis['condition'] | ClusterDiagnosis['condition'];
   readonly because: string;
 }
+
+/** Why a command has nothing to act on. */
+export const inapplicable = (reason: string): SafetyBlock => ({ ...blockedBy('I1', reason), code: 'inapplicable' });

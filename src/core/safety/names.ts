@@ -65,7 +65,9 @@ export const ruleName = (rail: string): string => (BY_ID.has(rail) ? `${ruleOf({
 type DescribedBlock = {
   readonly rail: string;
   readonly reason: string;
+  readonly code?: string;
 };
 
 /** The rule and its reason, without the command that overrides it. */
-export const describeBlock = ({ rail, reason }: DescribedBlock): string => `${ruleName(rail)}: ${reason}`;
+export const describeBlock = ({ rail, reason, code }: DescribedBlock): string =>
+  code === 'inapplicable' ? reason : `${ruleName(rail)}: ${reason}`;

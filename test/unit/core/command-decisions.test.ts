@@ -121,8 +121,10 @@ it('after a deployment has taken the traffic elsewhere, only abort is still carr
 });
 
 it('a failover keeps the permission to go on with empty session maps', () => {
-  expect(stateAfter({ ...FAILOVER, allowsEmptyMaps: true }, HEALTHY)?.failover?.allowsEmptyMaps).toBe(true);
-  expect(stateAfter(FAILOVER, HEALTHY)?.failover).not.toHaveProperty('allowsEmptyMaps');
+  const lost = decide({ nodes: { 2: { 1: 'down' }, 3: { 1: 'down' } }, untilS: 2 }).situation;
+
+  expect(stateAfter({ ...FAILOVER, allowsEmptyMaps: true }, lost)?.failover?.allowsEmptyMaps).toBe(true);
+  expect(stateAfter(FAILOVER, lost)?.failover).not.toHaveProperty('allowsEmptyMaps');
 });
 
 it('replace is recommended for a member that is slow, but not for its healthy peers', () => {
