@@ -34,11 +34,16 @@ export const obstaclesOf = (status: FleetStatus & { readonly doctor?: DoctorRepo
   ];
 };
 
-/** The state has fresher news of a pause and of an outage than doctor's last run. */
+/** The state has fresher news of a pause, of an outage and of what the probers see than doctor's last run. */
 const failedChecksOf = (doctor: DoctorReport | undefined): readonly Obstacle[] =>
   (doctor?.capabilities ?? [])
-    .filter(({ name }) => name === 'detect' || name === 'evict')
+    .filter(({ name }) => name === 'evict')
     .flatMap(({ checks }) => checks)
     .filter(({ id, status }) => status === 'failed' && id !== PAUSE_CHECK && id !== OUTAGE_CHECK)
     .slice(0, 1)
-    .map(({ detail }) => lasting('doctor', `doctor's last run found that an eviction may fail: ${detail}`));
+    .map(({ detail }) =>
+      lasting(
+        'doctor',
+        `doctor's last run found that an eviction may fail: ${detail}. Run it again once that is fixed`,
+      ),
+    );

@@ -43,17 +43,17 @@ type DisplayedBlock = Pick<StoredBlock, 'rail' | 'reason' | 'untilMs' | 'instanc
  * decision needs no rule's name, and a command that overrides a lasting block is on a separate line.
  */
 export const safetyBlockLines = (label: string, holds: readonly DisplayedBlock[], nowMs: number): readonly string[] => {
-  const descriptions = holds.flatMap((block) => {
+  const descriptions = holds.map((block): readonly string[] => {
     const { rail, reason, untilMs, override, instanceId } = block;
     const left = untilMs !== null && untilMs > nowMs ? `, ${span(untilMs - nowMs)} more` : '';
     const text = `${ruleOf(block).isForbidden === 'choice' ? '' : `${ruleName(rail)}: `}${override?.cause ?? reason}${left}`;
     return override === undefined || willPass(block, nowMs)
-      ? text
+      ? [text]
       : [`${text}. To overrule that:`, quorateCommand(overrideCommand(override.name, instanceId))];
   });
   if (descriptions.length === 0) return labelled(label, 'no safety rule');
   // Identical descriptions are printed once: a rule may block several members for the same reason.
-  return listed(label, [...new Set(descriptions)]);
+  return listed(label, [...new Map(descriptions.map((lines) => [lines.join(), lines])).values()].flat());
 };
 
 export const caveatLines = (caveats: readonly string[], terminal: Terminal): readonly string[] =>

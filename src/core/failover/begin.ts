@@ -310,7 +310,8 @@ const PATH_NAMES: Readonly<Record<RecoveryPath['path'], string>> = {
   rebuild: 'rebuild',
 };
 
-const REPAIRABLE = 'the remaining members are healthy and nothing blocks them: the missing members are replaced';
+const REPAIRABLE =
+  'the remaining members are healthy, so the missing members are replaced once no safety rule blocks that';
 
 const blocksUsingStandby = (
   { policy, state, observation, cluster }: Assessment,

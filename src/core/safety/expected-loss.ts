@@ -6,6 +6,7 @@ import type { Assessment } from '../model/actions.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
 import { activeGroupState } from '../model/state.ts';
 import { lastCopyRisk } from './last-copy.ts';
+import { blocksSilentLastCopy } from './silent-member.ts';
 
 /** The safety rules rely on the last confirmation, which may be from before the fault, or only assumed. */
 const GROUNDS: Readonly<Record<BackupSync, string>> = {
@@ -19,7 +20,9 @@ export const evictionLoss = (situation: Assessment, instanceId: InstanceId): str
   const member = situation.facts.members.get(instanceId);
   if (member === undefined) return 'unknown: the member was not evaluated';
   if (!member.isResponsive && !member.isListed && situation.facts.cluster.majority.length > 0)
-    return 'nothing more, because the member has already left the cluster';
+    return blocksSilentLastCopy(situation, member).length > 0
+      ? 'the entries that only this member holds. They are out of reach now, and would be destroyed'
+      : 'nothing more, because the member has already left the cluster';
   const risk = lastCopyRisk(situation, member);
   if (risk !== null) return `all data of which this member holds the only copy (${risk})`;
   if (member.condition === 'Island') return 'what was written to this member while it was an island';

@@ -23,6 +23,7 @@ import { refreshCommands } from '../../text/operations.ts';
 import { type FleetStatus, isStale, tickAgeOf } from '../status.ts';
 import { acceptedStep } from './accepted.ts';
 import { type Activity, activityOf } from './activity.ts';
+import { withLimitOverride } from './outage-rows.ts';
 import { describeOutlook } from './outlook.ts';
 import { check, type Step } from './row.ts';
 import { SECTIONS } from './sections.ts';
@@ -64,7 +65,8 @@ export const briefingOf = (state: State, pause: Pause | null, about?: Problem): 
   const gone = unmeasuredCountOf(situation.summary);
   const because = `${gone} members have left, and backups are not confirmed since`;
   const unchecked = gone > 1 ? ({ state: 'unchecked', because } as const) : null;
-  const step = acceptedStep(situation.summary, stepOf(situation, problem, wording, activity) ?? stepAfterLoss(state));
+  const advised = stepOf(situation, problem, wording, activity) ?? stepAfterLoss(state);
+  const step = acceptedStep(situation.summary, withLimitOverride(situation, advised));
   const outlook = wording?.ifNobodyActs ?? (problem?.level === 'page' ? describeOutlook(situation) : null);
   return {
     problem: problem === undefined ? null : describeProblem(situation, problem),

@@ -54,6 +54,7 @@ export const causeStepOf = ({ symptom, isNetworkFault }: Pick<Culprit, 'symptom'
     ? check("check the host's network: dropped packets, the instance's network allowances, and its zone")
     : check(CAUSES_TO_CHECK[symptom] ?? 'check the member');
 
+const REMOVE_CAUSE = check('remove the cause that blocks Quorate');
 const SEE_MEMBERS = check('check the members that fail, and whether a deployment is restarting them');
 const SEE_OWNERS = check('bring back the members that store the data, including any outside the group');
 const SEE_WAIT = check(
@@ -112,8 +113,9 @@ const quorumStepOf = (situation: Situation): Step => {
   if (summary.signs?.some(({ kind }) => kind === 'cut') === true) return NETWORK_STEP;
   if (nextToStallOf(situation).length > 0) return SEE_WAIT;
   const block = mainBlock(summary.holds ?? [], state);
-  if (block !== undefined && block.override?.name !== 'failover' && ruleOf(block).protectsData)
-    return blockStepOf(situation);
+  const isOfData = block !== undefined && block.override?.name !== 'failover' && ruleOf(block).protectsData;
+  const blockStep = isOfData ? blockStepOf(situation) : REMOVE_CAUSE;
+  if (blockStep !== REMOVE_CAUSE) return blockStep;
   const isAwaited = summary.holds?.some(
     ({ rail, override, untilMs }) => rail === 'I13' && override?.name === 'failover' && untilMs !== null,
   );
@@ -150,7 +152,7 @@ const blockStepOf = (situation: Situation): Step => {
     };
   if (block !== undefined && lastingBlocksOf(situation).every((each) => ruleOf(each).isForbidden === 'tag'))
     return { text: 'add the tag if Quorate may act, or else act by hand', command: 'plan' };
-  if (block === undefined || override === undefined) return check('remove the cause that blocks Quorate');
+  if (block === undefined || override === undefined) return REMOVE_CAUSE;
   const overriding = {
     text: 'overrule Quorate. The command shows what that costs, and asks you first',
     command: overrideCommand(override.name, instanceId),
@@ -164,6 +166,15 @@ const blockStepOf = (situation: Situation): Step => {
         }
       : SEE_WAIT;
   return { ...step, option: overriding };
+};
+
+/** Whatever the problem is, a step that only reads also offers the command that a spent limit waits for. */
+export const withLimitOverride = (situation: Situation, step: Step | null): Step | null => {
+  const { override, instanceId = null } = lastingBlocksOf(situation).find((block) => ruleOf(block).isLimit) ?? {};
+  if (step === null || step.option !== undefined || override === undefined || /--reason|--dry-run/.test(step.command))
+    return step;
+  const text = 'overrule the rate limit that Quorate waits for. The command shows what that costs, and asks you first';
+  return { ...step, option: { text, command: overrideCommand(override.name, instanceId) } };
 };
 
 const memberStepOf = (situation: Situation, instanceId: string): Step => {

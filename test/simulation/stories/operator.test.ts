@@ -44,6 +44,13 @@ describe('the rate limit', () => {
     expect(actionsOf(played, 'kill')).toEqual(['kill i-1', 'kill i-2']);
   });
 
+  it('leaves each page a way out when a second member hangs', async () => {
+    const { messages } = await play(5.2, ONE_KILL, [hang(2), hang(2, 200), hang(3, 235)]);
+    const pages = messages.filter(({ kind }) => kind === 'page').map(({ text }) => text);
+    expect(pages.length).toBeGreaterThan(2);
+    for (const page of pages) expect(page).toMatch(/quorate (evict|failover) --fleet api/);
+  });
+
   it('is not used up by a command', async () => {
     const played = await play(4, ONE_KILL, [evict(0, 1), hang(2, 100)]);
     expect(actionsOf(played, 'kill')).toEqual(['kill i-1', 'kill i-2']);

@@ -60,12 +60,14 @@ const peerRestarted = memory(2, { uuidSinceMs: T0 });
 
 describe('the expected loss of an eviction', () => {
   const dismissed = memory(2, { isDismissed: true });
+  const GONE = { 1: 'hung', 10: 'dropped' } as const;
   const twoLost = assess({ 2: { 1: 'down' }, 3: { 1: STALLED } });
   const members = activeGroupState(twoLost.state).backups!.members.map((each) => ({ ...each, group: each.address }));
   const threeCopies = withBackups({ members, copies: 3 })(twoLost);
 
   it.each<[string, string, Assessment]>([
     ['a dropped member', 'nothing more', dropped],
+    ['a member that was dropped with another', 'would be destroyed', assess({ 2: GONE, 3: GONE }, { untilS: 20 })],
     ['an unlisted member while none is healthy', 'only copy', core()(dropped)],
     ['an island', 'while it was an island', assess({ 3: { 1: 'island' } }, { untilS: 40 })],
     ['a stalled member', 'none for maps', stalled],
