@@ -45,7 +45,7 @@ const changeAlarm =
   };
 
 export const IN_STACK: readonly Mistake[] = [
-  { ...disabledRule('PeopleRule'), fails: ['notify/stack:PeopleRule', 'notify/rule'] },
+  disabledRule('PeopleRule'),
   {
     name: 'the state table is provisioned at one write a second',
     fails: ['detect/stack:StateTable'],

@@ -140,7 +140,7 @@ describe('events as JSON', () => {
     const role = { 'Fn::GetAtt': ['PeopleRole', 'Arn'] };
 
     expect(template.propertiesOf('EventsRule')).toMatchObject({
-      EventPattern: { 'detail-type': [{ 'anything-but': ['NodeConditionChanged', 'Message'] }] },
+      EventPattern: { 'detail-type': [{ 'anything-but': ['NodeConditionChanged', 'Message', 'AlertResolved'] }] },
       Targets: [{ Arn: { Ref: 'EventsTopic' }, RoleArn: role }],
     });
     expect(template.propertiesOf('EventsTopicPolicy')['PolicyDocument']).toMatchObject({

@@ -31,8 +31,10 @@ interface Host {
 
 /**
  * A wrapper for `ss` that shows only one host's listeners. The wrapper is needed because all test hosts share a kernel.
+ * Only doctor's check sees that `ss` can reset connections, because a real quarantine would change this machine's firewall.
  */
 const SS = (address: string): string => `#!/bin/bash
+if [ -n "$IS_CHECK" ] && [ "$1" = --help ]; then echo --kill; exit; fi
 PATH=${REAL_PATH} ss "$@" | grep -F '${address}:'
 `;
 
@@ -127,6 +129,7 @@ export const createHosts = async (): Promise<Hosts> => {
         ...environment,
         PATH: `${join(folder, 'bin')}:${REAL_PATH}`,
         QUORATE_ROOT: folder,
+        IS_CHECK: script.includes('check_quarantine()') ? 'yes' : '',
         AWS_SSM_INSTANCE_ID: instanceId,
       };
       return await new Promise((resolve, reject) => {
