@@ -30,9 +30,13 @@ const played = (run: PlannedRun, { failed = 1_234, ...impact } = {}, other = {})
   load: { mean: run.seed + 0.5, peak: 9 },
 });
 
+/** The recommended settings have a column for each profile: `balanced` names that of the default one. */
+const columnOf = ({ settings, profile }: PlannedRun) =>
+  settings === 'recommended' && profile === 'balanced' ? profile : settings;
+
 /** One run for each of the impacts. */
 const cell = (scenario: string, settings: string, impacts: readonly object[], other = {}): PlayedRun[] => {
-  const planned = PLAN.filter((run) => run.scenario === scenario && run.settings === settings);
+  const planned = PLAN.filter((run) => run.scenario === scenario && columnOf(run) === settings);
   return impacts.map((impact, at) => played(planned[at]!, impact, other));
 };
 const failing = (...counts: number[]) => counts.map((failed) => ({ failed }));
@@ -48,8 +52,8 @@ const linesOf = (page: string, fault: string) =>
     .map((line) => line.slice(2, -2).split(' | ').slice(1));
 
 describe('the plan of the table', () => {
-  it('has 125 runnable runs, all under production conditions', () => {
-    expect(new Set(PLAN.map(keyOf)).size).toBe(125);
+  it('has 157 runnable runs, all under production conditions', () => {
+    expect(new Set(PLAN.map(keyOf)).size).toBe(157);
     for (const run of PLAN) {
       expect(findScenario(run.scenario)).toBeDefined();
       expect(refusalOf(run.scenario, run.controller)).toBeNull();
@@ -130,7 +134,7 @@ describe('the plan of the table', () => {
 
   it('measures cells of one column again across interruptions, and keeps all other runs with their commit', () => {
     const options = readOptions(
-      '--only hung-member --only packet-loss --settings recommended --since 2026-11-24'.split(' '),
+      '--only hung-member --only packet-loss --settings recommended --profile fast --since 2026-11-24'.split(' '),
     );
     const machine = { ...MACHINE, date: '2026-11-24T09:00:00.000Z', commit: 'def5678' };
     let stored = reportOf(PLAN.map((run) => played(run)));
@@ -176,7 +180,6 @@ describe('the table', () => {
       '150 (100-220)',
       'better',
     ]);
-    expect(page).toContain('rest on 4 of the 125 planned runs');
   });
 
   it.each([
@@ -400,7 +403,7 @@ describe('the watchdog', () => {
 
   it('has three runs in each of six rows, as has Quorate', () => {
     const scenarios = PLAN.filter(({ settings }) => settings === 'watchdog').map(({ scenario }) => scenario);
-    const runs = PLAN.filter(({ scenario, settings }) => scenarios.includes(scenario) && settings === 'recommended');
+    const runs = PLAN.filter((run) => scenarios.includes(run.scenario) && columnOf(run) === 'recommended');
     expect([new Set(scenarios).size, scenarios.length, runs.length]).toEqual([6, 18, 18]);
   });
 
@@ -430,14 +433,20 @@ describe('the watchdog', () => {
   });
 
   it("is Quorate's rival in the README where it is the best one", () => {
-    const stuck = Object.entries({ defaults: 19_000, tuned: 20_000, watchdog: 300, recommended: 280 }).flatMap(
+    const stuck = Object.entries({ defaults: 19_000, tuned: 20_000, watchdog: 300, balanced: 280 }).flatMap(
       ([settings, failed]) => cell('stuck-member', settings, failing(failed)),
     );
-    expect(summaryOf([...stuck, ...allLost, ...waited]).slice(2)).toEqual([
-      "| One member's threads are stuck | 19,000 | 300 (watchdog) | 280 | tie |",
-      '| A database stalls all members for 60 s | not measured | 2,000, and 60 users logged out (watchdog) | 3,600 | better |',
+    expect(summaryOf([...stuck, ...allLost, ...cell(STALL, 'balanced', failing(3_600))]).slice(2)).toEqual([
+      "| One member's threads are stuck | 19,000 | 300 (watchdog) | 280 | 0 / 0 / 0 | tie |",
+      '| A database stalls all members for 60 s | not measured | 2,000 (watchdog) | 3,600 | - / 60 / 0 | better |',
     ]);
   });
+});
+
+it('the README says what members that return from a pause do to the data', () => {
+  const merged = { lostWrites: 12, sessions: { ...remediated(0).sessions, resurrected: 3 } };
+  const runs = [...cell('majority-pause', 'tuned', [{}], merged), ...cell('majority-pause', 'balanced', [{}])];
+  expect(summaryOf(runs).at(-1)).toBe('The pause of 150 s also lost - / 12 / 0 writes, and undid - / 3 / 0 logouts.');
 });
 
 describe('the chart', () => {

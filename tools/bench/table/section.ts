@@ -115,7 +115,7 @@ const balanced = (runs: Runs): readonly string[] => {
         row.fault,
         rival,
         costOf(own),
-        fast ? costOf(fast) : 'not measured',
+        fast ? costOf(fast) : '-',
         verdictOf(row, own, best.cell),
         recoveryOf(own),
       ],
