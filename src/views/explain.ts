@@ -103,7 +103,7 @@ export const explain = (evaluation: FleetEvaluation, instanceId: InstanceId | nu
   const { fleet, observation, decision } = evaluation;
   const { condition } = decision.cluster;
   const wanted = decision.nodes.filter((member) => (instanceId ?? member.instanceId) === member.instanceId);
-  const quarantines = quarantineViewsOf(evaluation.before).filter(
+  const quarantines = quarantineViewsOf(storedStateOf(evaluation)).filter(
     (each) => (instanceId ?? each.instanceId) === each.instanceId,
   );
   if (instanceId !== null && wanted.length + quarantines.length === 0 && observation.inventory.ok) return null;
