@@ -197,7 +197,7 @@ describe('hosts that reboot', () => {
     ['follows the rebuild that has timed out', 700],
   ])("that stay away are replaced only by an operator's failover, which %s", async (_, atS) => {
     const played = await play(14, NO_STANDBY, [...reboot([1, 2, 3], 3_600), command('failover')(atS)]);
-    expect(played.messages.filter(({ kind }) => kind === 'page')[1]?.text).toMatch(/does not answer.*quorate evict/s);
+    expect(played.messages.filter(({ kind }) => kind === 'page')[1]?.text).toMatch(/quorate evict.*does not answer/s);
     expect(secondOf(played, 'replace')).toBeGreaterThanOrEqual(atS);
     expect([destroyed(played), endingOf(played)]).toEqual([OLD_GROUP, ON_BLUE]);
     expect(played.state?.orders).toMatchObject([{ status: 'done' }]);

@@ -253,15 +253,14 @@ describe('brief silences', () => {
     expect(briefingOf(state, null).users).toMatchObject({ state: 'failed', isRecurring: true });
   });
 
-  it("are not called failed checks if the probers' own path loses the packets", async () => {
+  it("send nothing if the probers' own path loses the packets", async () => {
     const loss = { what: 'lossy', node: 1, as: 'vanished', lastsMs: 2_500 } as const;
     const losses = [0, 7, 14, 21, 28, 35].flatMap((s) =>
       ['probe-a', 'probe-b'].map((observer) => ({ ...loss, observer, at: at(s) })),
     );
     const { reports } = await play(1.5, TELL, losses);
-    const { state } = reports.find(({ message }) => message?.topic === 'silences')!.message!;
 
-    expect(briefingOf(state, null).users).toEqual({ state: 'noFailureSeen' });
+    expect(reports.flatMap(({ message }) => message?.topic ?? [])).toEqual([]);
   });
 
   it('add up over all members', async () => {

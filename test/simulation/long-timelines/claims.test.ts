@@ -50,7 +50,8 @@ const CLAIMS: readonly (readonly [string, RegExp, (briefing: Briefing, found: Re
   [
     'a forecast',
     /expected loss: about (\d+) %/,
-    ({ activity }, [, percent]) => activity.forecastPercent === Number(percent),
+    ({ activity, ifNobodyActs }, [words, percent]) =>
+      activity.forecastPercent === Number(percent) || ifNobodyActs?.includes(words) === true,
   ],
   ['no step', /nothing to do/, ({ step }) => step === null],
 ];

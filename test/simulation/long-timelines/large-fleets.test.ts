@@ -127,7 +127,7 @@ describe('a zone vanishes', () => {
     expect(new Set(actionsOf(unasked, 'fence'))).toEqual(new Set(['fence i-2', 'fence i-5', 'fence i-8']));
     expect(outageS(played)).toBeLessThanOrEqual(20);
     expect(pages(played)).toContain(lossPageOf(played));
-    expect(page?.text).toMatch(/launches no successor.*quorate evict --fleet api i-2/s);
+    expect(page?.text).toMatch(/quorate evict --fleet api i-2.*launches no successor/s);
     expect(actionsOf(played, 'replace')).toEqual(['replace i-2', 'replace i-5', 'replace i-8']);
     expect(earlyLifts(played)).toEqual([]);
     expect(endingOf(played)).toEqual({ active: 'blue', serving: 9, left: [] });

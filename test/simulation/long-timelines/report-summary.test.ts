@@ -62,10 +62,10 @@ describe('a hang of the master during a restart and a pause', () => {
 
 it('calls a majority restart a restart, and dates its detection before requests were served again', async () => {
   const troubles = [FAULTS.hang(2), FAULTS.hang(3)];
-  const report = await reportFrom(await recordingOf({ ...SET_UP, failover: 'tell', untilMs: at(60), troubles }));
+  const report = await reportFrom(await recordingOf({ ...SET_UP, failover: 'tell', untilMs: at(120), troubles }));
   const { happened, failures, prolongedBy } = report.summary;
 
-  expect(happened[0]).toMatch(/^i-2, i-3 .* restarted them/);
+  expect(happened.slice(0, 2)).toEqual(['i-2', 'i-3'].map((id) => expect.stringMatching(`^${id} .* restarted it`)));
   expect(renderMarkdown(report)).not.toMatch(/evicted/i);
   expect(failures[0]!.detectedAtMs).toBeLessThan(failures[0]!.servedAtMs!);
   expect(prolongedBy).toEqual([]);

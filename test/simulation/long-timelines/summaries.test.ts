@@ -66,10 +66,10 @@ describe("an operator's request", () => {
     expect(summary.failures[0]?.beganAtMs).toBeGreaterThanOrEqual(at(10));
   });
 
-  it('gets no entry if it is refused', async () => {
+  it('stays on record if it is refused', async () => {
     const { state } = await drive(story('', 1, FLEET, [command('abort')(0)]).script);
 
-    expect([state?.orders[0]?.status, state?.actionLog]).toEqual(['refused', undefined]);
+    expect(state?.actionLog?.entries).toMatchObject([{ action: 'request', result: 'refused' }]);
   });
 });
 

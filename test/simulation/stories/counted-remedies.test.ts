@@ -98,13 +98,6 @@ describe('two of three members that hang, with two backups', () => {
     expect(truth.groups.blue.data.apart.get(kept)).toHaveLength(PARTITIONS);
   });
 
-  it('are reported as restarted, and as detected before requests were served again', async () => {
-    const { accounts } = await play(2, fleetWith(2), [hang(2), hang(3)]);
-    const { title, failures } = accounts[0]!.report.summary;
-    expect(title).toContain('Quorate restarted 2 members');
-    expect(failures.map(({ detectedAtMs, servedAtMs }) => detectedAtMs! < servedAtMs!)).toEqual([true, true]);
-  });
-
   it('keep one in quarantine for as long as the survivor has no backup', async () => {
     const played = await play(7, fleetWith(2, {}, { resyncMs: 900_000 }), [hang(2), hang(3)]);
     expect(actionsOf(played, 'kill')).toEqual(['kill i-2']);

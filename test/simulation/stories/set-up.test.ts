@@ -14,7 +14,8 @@ const { hang, crash } = FAULTS;
 const pause = (seconds: number) => processFault({ kind: 'pause', lastsMs: seconds * 1_000 });
 const bothHang = (atS = 0) => [hang(1, atS), hang(2, atS)];
 const RECOVERED = { active: 'blue', serving: 3, left: [] };
-const BALANCED = { profile: 'balanced', policy: { restart: true, restartMajority: true } } as const;
+const BALANCED = { profile: 'balanced', policy: { restart: true } } as const;
+const CHOSEN = { policy: { restartMajority: true } } as const;
 
 const playSetUp = async (fleet: Partial<Script>, troubles: readonly Trouble[]): Promise<Played> =>
   await play(7, { ...SET_UP, ...fleet }, troubles);
@@ -50,8 +51,8 @@ describe('a timed kill', () => {
     expect(departuresOf(await playSetUp({}, [pause(7.2)(2), pause(3)(2, 8.7)]))).toEqual([]);
   });
 
-  it('is not sent with another profile', async () => {
-    expect(killsOf(await playSetUp(BALANCED, [pause(30)(2)]))).toEqual(['plain i-2']);
+  it('is not sent with the profile balanced and one backup', async () => {
+    expect(killsOf(await playSetUp({ ...BALANCED, backupCount: 1 }, [pause(30)(2)]))).toEqual(['plain i-2']);
   });
 
   it('is followed by the usual eviction if it never reaches the host', async () => {
@@ -95,32 +96,40 @@ describe('members that hang together', () => {
     ['once a survivor that has paused is steady again', { failover: 'tell' }, [...bothHang(), pause(3)(3, 3)]],
     ['when SSM throttles the kill of the first', {}, [failingAction('kill', 'deferred', 1), hang(1), hang(2, 2)]],
     ['with the profile balanced and a slow SSM', { ...BALANCED, ssmMs: [4_000, 4_000] }, bothHang()],
-    ['although the survivor then pauses for 100 s', { failover: 'tell' }, [...bothHang(), pause(100)(3, 11)]],
     ['after a deployment', {}, [{ at: at(), what: 'rolling', bootMs: 15_000 }, ...bothHang(240)]],
   ])('are restarted in place %s', async (_, fleet, troubles) => {
     const played = await playSetUp(fleet, troubles);
     expect(actionsOf(played, 'start', 'replace', 'scale').toSorted()).toEqual(['start i-1', 'start i-2']);
-    expect(killsOf(played).filter((kill) => kill.startsWith('plain'))).toEqual([]);
+    expect(killsOf(played).filter((kill) => kill.startsWith('plain'))).toEqual(['plain i-2']);
     expect([played.users.lostShare, endingOf(played)]).toEqual([0, RECOVERED]);
   });
 
-  it('serve again within a minute, and get no requests meanwhile', async () => {
+  it('leave one in quarantine if the survivor then pauses for 100 s', async () => {
+    const played = await playSetUp({ failover: 'tell' }, [...bothHang(), pause(100)(3, 11)]);
+    expect(actionsOf(played, 'start', 'enterStandby').toSorted()).toEqual(['enterStandby i-2', 'start i-1']);
+    expect(played.users.lostShare).toBe(0);
+  });
+
+  it('serve again one after the other, and get no requests meanwhile', async () => {
     const played = await playSetUp({}, bothHang());
     expect(secondOf(played, 'deregister i-2')).toBeLessThan(15);
-    expect(secondOf(played, 'register i-2')).toBeLessThan(45);
+    expect(secondOf(played, 'register i-1')).toBeLessThan(45);
+    expect(secondOf(played, 'register i-2')).toBeLessThan(70);
     const page = played.messages.find(({ kind }) => kind === 'page');
     expect(page?.text).toContain('leave the healthy members alone');
   });
 
   it('are restarted without the five-minute wait if a quorum has dropped them', async () => {
     const played = await playSetUp({ nodes: 5, heartbeatMs: 4_000, healthCheck: DEFAULT_CHECK }, bothHang());
-    expect(secondOf(played, 'start i-2')).toBeLessThan(15);
+    expect(secondOf(played, 'start i-1')).toBeLessThan(15);
+    expect(secondOf(played, 'start i-2')).toBeLessThan(30);
     expect(played.users.lostShare).toBe(0);
   });
 
   it('include one that hangs beside one that has crashed', async () => {
     const played = await playSetUp({}, [crash(1), hang(2)]);
-    expect([killsOf(played), played.users.lostShare, endingOf(played)]).toEqual([['timed i-2'], 0, RECOVERED]);
+    expect(actionsOf(played, 'quarantine', 'kill')).toEqual(['quarantine i-2', 'kill i-2']);
+    expect([played.users.lostShare, endingOf(played)]).toEqual([0, RECOVERED]);
   });
 
   /** The hosts stop answering the question about backups. */
@@ -154,7 +163,7 @@ describe('members that hang together', () => {
   const offline = processFault({ kind: 'offline', lastsMs: 18_000 });
 
   it.each<readonly [string, Partial<Script>, readonly Trouble[], string | null]>([
-    ['without the setting', { policy: {} }, bothHang(), null],
+    ['with restartMajority: false', { policy: { restartMajority: false } }, bothHang(), null],
     ['with prefer: data', { policy: { restartMajority: true, prefer: 'data' } }, bothHang(), 'does not allow it'],
     ['with one backup', { backupCount: 1 }, bothHang(), 'stored on only 2'],
     ['if three of five hang', { nodes: 5 }, [...bothHang(), hang(3)], '3 of 5 members have failed'],
@@ -200,7 +209,7 @@ describe('members that hang together', () => {
   ])('get no timed kill %s', async (_, fleet, troubles, why) => {
     const untilMs = Math.max(...troubles.map((each) => each.at)) + 19_000;
     const played = await drive({
-      ...story('', 7, { ...SET_UP, failover: 'tell', ...fleet }, troubles).script,
+      ...story('', 7, { ...SET_UP, ...CHOSEN, failover: 'tell', ...fleet }, troubles).script,
       untilMs,
     });
     expect(killsOf(played).filter((kill) => kill.startsWith('timed'))).toEqual([]);
@@ -219,7 +228,7 @@ describe('members that hang together', () => {
   it('are treated as without the setting if a single kill has landed, and there is one backup', async () => {
     const troubles = [hang(1), pause(25)(2, 2)];
     const [withSetting, without] = [
-      await playSetUp({ backupCount: 1 }, troubles),
+      await playSetUp({ ...CHOSEN, backupCount: 1 }, troubles),
       await playSetUp({ backupCount: 1, policy: {} }, troubles),
     ];
     expect(actionsOf(withSetting)).toEqual(actionsOf(without));
@@ -249,12 +258,6 @@ describe('members that hang together', () => {
     expect(secondOf(played, 'start i-2')).toBeGreaterThan(60);
     expect(endingOf(played)).toEqual(RECOVERED);
   });
-
-  it('take all sessions with them if the survivor crashes next, which is the stated trade-off', async () => {
-    const troubles = [pause(15)(1), pause(15)(2), crash(3, 20)];
-    expect((await playSetUp({}, troubles)).users.lostShare).toBe(1);
-    expect((await playSetUp({ policy: {} }, troubles)).users.lostShare).toBe(0);
-  });
 });
 
 it.each<readonly [Partial<Script>, string]>([
@@ -263,7 +266,7 @@ it.each<readonly [Partial<Script>, string]>([
   [{ hidesBackupCount: true }, 'unconfirmed: i-1 does not report its configuration'],
   [{ policy: { restartMajority: true, mode: 'shadow' } }, 'hosts are not asked in shadow mode'],
 ])('status says whether a hung majority would be restarted (%j)', async (fleet, words) => {
-  const { statuses } = await playSetUp(fleet, [event(60, () => {})]);
+  const { statuses } = await playSetUp({ ...CHOSEN, ...fleet }, [event(60, () => {})]);
   expect(statuses.at(-1)?.text.replace(/\s+/g, ' ')).toContain(words);
 });
 

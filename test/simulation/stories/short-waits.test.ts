@@ -26,7 +26,7 @@ const briefStall = threadFault({ lastsMs: 4_500 });
 
 /** Fleets that keep the usual waits. */
 const IN_DOUBT: readonly (readonly [string, Partial<Script>])[] = [
-  ['the profile balanced', BALANCED],
+  ['the profile balanced and one backup', { ...BALANCED, backupCount: 1 }],
   ['prefer: data', { policy: { prefer: 'data' } }],
 ];
 

@@ -187,10 +187,11 @@ export class Hosts {
       group.kill(node, nowMs);
       return succeeded('killed pid 7');
     }
-    if (act.kind === 'ask' && act.about === 'backups')
-      return succeeded(
-        `${configOf(node, group.size, this.#truth.fleet)} start=${this.#truth.fleet.cannotStart ? 'no' : 'yes'}`,
-      );
+    if (act.kind === 'ask' && act.about === 'backups') {
+      const { fleet, hasPreviousDocuments } = this.#truth;
+      const start = hasPreviousDocuments ? '' : ` start=${fleet.cannotStart ? 'no' : 'yes'}`;
+      return succeeded(configOf(node, group.size, fleet) + start);
+    }
     if (act.kind === 'ask') return succeeded(serviceOf(node, group.size, nowMs));
     if (nowMs > act.notAfterMs) return { status: 'failed', detail: 'refused: late', exitCode: LATE };
     if (act.kind === 'fence' || act.kind === 'lift') {

@@ -44,13 +44,15 @@ const textsOf = ({ before, observation, decision, report, ...tick }: TickRecord)
 };
 
 /** The standby group is read only once a command needs it, so a command for the whole fleet may still wait for that. */
-const refusalOf = ({ policy, observation, decision }: TickRecord, command: Printed): string | null => {
+const refusalOf = ({ policy, before, observation, decision }: TickRecord, command: Printed): string | null => {
   const atMs = observation.nowMs - (command.instanceId === null ? 0 : WAITED_MS);
   const orders = [{ ...command, id: 'printed', by: 'ops', reason: 'test', atMs }];
-  const answer = step(policy, decision.state, { ...observation, orders }).state.orders.find(
-    ({ id }) => id === 'printed',
-  );
-  return answer?.status === 'refused' ? answer.detail : null;
+  const answerIn = (state: typeof before) =>
+    step(policy, state, { ...observation, orders }).state.orders.find(({ id }) => id === 'printed');
+  const answer = answerIn(decision.state);
+  if (answer?.status !== 'refused') return null;
+  // A brief block that only the next tick raises was not known when the command was printed.
+  return answer.willPass === true && answerIn(before)?.status !== 'refused' ? null : answer.detail;
 };
 
 const blocksOf = (tick?: TickRecord): string =>

@@ -188,6 +188,7 @@ export class Stage {
   /** Ends the running invocation, and runs the later ones with another version of the controller. */
   deploy(loop: typeof runLoop): void {
     this.#loop = loop;
+    this.truth.hasPreviousDocuments = loop !== runLoop;
     this.hasRunOtherVersion ||= loop !== runLoop;
     this.#deployed.abort();
     this.#deployed = new AbortController();

@@ -44,6 +44,8 @@ export interface Story extends Fleet {
 }
 
 export class Truth {
+  /** The SSM documents are those of the previous release. */
+  hasPreviousDocuments = false;
   nowMs: number;
   readonly policy: Policy;
   readonly groups: Readonly<Record<GroupColor, Nodes>>;
