@@ -91,7 +91,7 @@ describe('what follows if nobody acts', () => {
       /would evict i-2/,
       'quarantine',
     ],
-  ])('is what Quorate then does when %s', async (_, fleet, troubles, words, action) => {
+  ])('is what Quorate then does when %s', async (...[, fleet, troubles, words, action]) => {
     const played = await play(1.3, fleet, troubles);
     const { atMs, text } = firstPageOf(played);
     const [, inS, forecast] = /^If nobody acts: in (\d+) s (.*)/m.exec(text) ?? [];

@@ -111,14 +111,7 @@ const balanced = (runs: Runs): readonly string[] => {
     if (own === undefined || best === undefined) return [];
     const rival = `${costOf(best.cell)} (${best.name})`;
     return [
-      [
-        row.fault,
-        rival,
-        costOf(own),
-        fast ? costOf(fast) : '-',
-        verdictOf(row, own, best.cell),
-        recoveryOf(own),
-      ],
+      [row.fault, rival, costOf(own), fast ? costOf(fast) : '-', verdictOf(row, own, best.cell), recoveryOf(own)],
     ];
   });
   if (lines.length === 0) return [];
