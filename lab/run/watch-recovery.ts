@@ -75,7 +75,8 @@ export const watchRecovery = async (
     }
     const calmForMs = Date.now() - (recoveredAtMs ?? Infinity);
     const isCalm = calmForMs >= CALM_AFTER_MS && Date.now() - cure.faultAtMs >= cure.watchMs;
-    if (cure.isSettled(Date.now()) || (isCalm && cure.isQuiet() && isRelieved(cure))) break;
+    const isSettled = cure.isSettled(Date.now()) && hasPassed(cure);
+    if (isSettled || (isCalm && cure.isQuiet() && isRelieved(cure))) break;
   }
   return { recoveredAtMs, allServingAtMs };
 };

@@ -151,6 +151,7 @@ const majorityPause: Scenario = {
   story:
     'Two of three members, including the master, pause for longer than the heartbeat timeout. If they woke, they would merge stale ' +
     'entries. Quorate restarts both before that. No update may be lost, and no logout undone.',
+  mayStay: true,
   passes: { afterMs: 150_000, end: async ({ faults }, { victims }) => await all(victims, (id) => faults.resume(id)) },
 };
 
