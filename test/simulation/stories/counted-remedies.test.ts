@@ -98,6 +98,13 @@ describe('two of three members that hang, with two backups', () => {
     expect(truth.groups.blue.data.apart.get(kept)).toHaveLength(PARTITIONS);
   });
 
+  it('keep one in quarantine although that of an earlier hang still waits for a person', async () => {
+    const earlier = [hang(2), hang(3), pause(40)(1, 11)];
+    const played = await play(7.5, fleetWith(2), [...earlier, hang(2, 420), hang(4, 420)]);
+    expect(actionsOf(played, 'enterStandby')).toEqual(['enterStandby i-3']);
+    expect(actionsOf(played, 'quarantine')).toContain('quarantine i-4');
+  });
+
   it('keep one in quarantine for as long as the survivor has no backup', async () => {
     const played = await play(7, fleetWith(2, {}, { resyncMs: 900_000 }), [hang(2), hang(3)]);
     expect(actionsOf(played, 'kill')).toEqual(['kill i-2']);

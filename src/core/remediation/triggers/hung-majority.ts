@@ -34,11 +34,11 @@ export const hungMajority = (tick: PlanContext): KillIntent | null => {
   return { members, atMs, isTimed: true, isOfMajority: true, ...(kept && { kept }) };
 };
 
-/** A command that is sent again keeps the same member. */
+/** A command that is sent again keeps the same member. One that waits for a person has the data of an earlier hang. */
 const memberToKeep = ({ state }: PlanContext, hung: readonly Member[]): Member | undefined => {
   const [asked] = [
     ...witnessedKillsOf(state).filter(({ isQuarantine }) => isQuarantine),
-    ...quarantinesOf(state).filter(({ isOfMajority }) => isOfMajority),
+    ...quarantinesOf(state).filter(({ isOfMajority, needsDecision }) => isOfMajority && !needsDecision),
   ];
   return asked === undefined ? hung.at(-1) : hung.find(isSame(asked));
 };
