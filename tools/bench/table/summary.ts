@@ -62,7 +62,10 @@ const mergeHarmOf = (runs: readonly PlayedRun[]): readonly string[] => {
   ];
   if (cells.slice(1).includes(undefined)) return [];
   const [writes, logouts] = (['lostWrites', 'undoneLogouts'] as const).map((figure) => meansOf(cells, figure));
-  return ['', `The pause of 150 s also lost ${writes} writes, and undid ${logouts} logouts.`];
+  return [
+    '',
+    `After the pause of 150 s, in the same order: lost writes ${writes}; undone logouts ${logouts}. A dash means not measured.`,
+  ];
 };
 
 export const summaryOf = (runs: readonly PlayedRun[]): readonly string[] => [
