@@ -76,7 +76,7 @@ const READING: readonly string[] = [
   '',
   '- Packet loss has the same budget, so tuning can fail fewer requests. But tuning can lose writes there.',
   '- A host that vanishes during a probe gets the whole tolerance, so tuning can be quicker.',
-  '- Two hung members of three fail requests for longer, unless Quorate may [restart them](rules.md#restart-of-a-hung-majority). With one backup, sessions that only they hold are still lost.',
+  '- With one backup, two hung members of three fail requests for a minute. The sessions that only they hold are then out of reach in [quarantine](rules.md#quarantine).',
 ];
 
 const comparison = (runs: Runs, rows: readonly Row[]): readonly string[] => [
