@@ -5,6 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CLUSTER, changeUserData, GROUP, STANDBY } from '../aws/world/world.ts';
 import type { Stage } from '../run/stage/stage.ts';
+import { DEFAULT_MIX } from '../traffic/clients/clients.ts';
 import { isSafe, kills, once } from './evidence.ts';
 import { evictedByOperator, heldBesideSuccessors } from './quarantined.ts';
 import {
@@ -151,6 +152,8 @@ const majorityPause: Scenario = {
   story:
     'Two of three members, including the master, pause for longer than the heartbeat timeout. If they woke, they would merge stale ' +
     'entries. Quorate restarts both before that. No update may be lost, and no logout undone.',
+  // Without a mix of its own, nobody logs out in a benchmark run. This is about one logout a second.
+  load: { mix: { ...DEFAULT_MIX, logout: 0.02 } },
   mayStay: true,
   passes: { afterMs: 150_000, end: async ({ faults }, { victims }) => await all(victims, (id) => faults.resume(id)) },
 };

@@ -76,7 +76,7 @@ const READING: readonly string[] = [
   '',
   '- Packet loss has the same budget, so tuning can fail fewer requests. But tuning can lose writes there.',
   '- A host that vanishes during a probe gets the whole tolerance, so tuning can be quicker.',
-  '- With one backup, two hung members of three fail requests for a minute. The sessions that only they hold are then out of reach in [quarantine](rules.md#quarantine).',
+  '- With one backup, two hung members of three fail requests for a minute. The sessions that only they hold stay in [quarantine](rules.md#quarantine), so those users are logged out.',
 ];
 
 const comparison = (runs: Runs, rows: readonly Row[]): readonly string[] => [
@@ -119,7 +119,7 @@ const balanced = (runs: Runs): readonly string[] => {
     '',
     '### The default profile',
     '',
-    'Failed requests with the recommended set-up, but with the profile `balanced`. It [shortens its waits](rules.md#short-waits) because it counts three copies. The verdict and the seconds are those of the default profile.',
+    'Failed requests with the recommended set-up, but with the profile `balanced`. It [shortens its waits](rules.md#short-waits) because it counts three copies. The verdict and the seconds are those of the default profile, and this verdict does not name its price.',
     '',
     ...table(
       ['Fault', 'Best without Quorate', BALANCED.head, 'Profile `fast`', 'Verdict', 'Seconds until all serve'],
