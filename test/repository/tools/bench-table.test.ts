@@ -444,10 +444,10 @@ describe('the watchdog', () => {
 });
 
 it('the README says what members that return from a pause do to the data', () => {
-  const merged = { lostWrites: 12 };
+  const merged = { lostWrites: 12, sessions: { ...remediated(0).sessions, resurrected: 3 } };
   const runs = [...cell('majority-pause', 'tuned', [{}], merged), ...cell('majority-pause', 'balanced', [{}])];
   expect(summaryOf(runs).at(-1)).toBe(
-    'Writes lost after the pause of 150 s, in the same order: - / 12 / 0. A dash means not measured.',
+    'After the pause of 150 s, in the same order: lost writes - / 12 / 0; undone logouts - / 3 / 0. A dash means not measured.',
   );
 });
 

@@ -212,7 +212,7 @@ export const MERGE_ROW: Row = {
   victims: 2,
   isTransient: true,
   isRepeated: true,
-  what: 'Two JVMs are suspended for 150 s, which is longer than the heartbeat timeout in every column.',
+  what: 'Two JVMs are suspended for 150 s, which is longer than the heartbeat timeout in every column. Users also log in and out.',
 };
 
 export const ALL_ROWS: readonly Row[] = [...ROWS, ...SHARED_ROWS, MERGE_ROW];

@@ -20,7 +20,7 @@ const LINES: readonly Line[] = [
 ];
 
 const failedOf = (cell: Cell): string => thousands(Math.round(cell.failed.mean)) + stillFailingSuffix(cell);
-const meansOf = (cells: readonly (Cell | undefined)[], figure: 'loggedOut' | 'lostWrites'): string =>
+const meansOf = (cells: readonly (Cell | undefined)[], figure: 'loggedOut' | 'lostWrites' | 'undoneLogouts'): string =>
   cells.map((cell) => (cell ? Math.round(cell[figure].mean) : '-')).join(' / ');
 
 /** As in the verdict, lost data decides first. */
@@ -61,10 +61,10 @@ const mergeHarmOf = (runs: readonly PlayedRun[]): readonly string[] => {
     cellOf(runs, MERGE_ROW, BALANCED),
   ];
   if (cells.slice(1).includes(undefined)) return [];
-  // Nobody logged out in the published runs, so their count of undone logouts says nothing.
+  const [writes, logouts] = (['lostWrites', 'undoneLogouts'] as const).map((figure) => meansOf(cells, figure));
   return [
     '',
-    `Writes lost after the pause of 150 s, in the same order: ${meansOf(cells, 'lostWrites')}. A dash means not measured.`,
+    `After the pause of 150 s, in the same order: lost writes ${writes}; undone logouts ${logouts}. A dash means not measured.`,
   ];
 };
 
