@@ -199,8 +199,9 @@ describe('quorate retire', () => {
   it('warns what will be lost, and sends the command', async () => {
     const invocations = await startWith();
     const { exit, error } = await quorateAsked('api', 'retire', ...COMMAND_FLAGS, '--no-wait');
-    expect(error).toContain('Sessions that only its members hold are lost');
-    expect(invocations).toMatchObject([{ event: { kind: 'retire', fleet: 'api' } }]);
+    expect(error).toContain('All data that only its members hold is destroyed');
+    // The prompt reads the status to name the expected loss.
+    expect(invocations).toMatchObject([{ event: { kind: 'status' } }, { event: { kind: 'retire', fleet: 'api' } }]);
     expect(exit).toBe(0);
   });
 });
