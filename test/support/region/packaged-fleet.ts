@@ -36,7 +36,10 @@ export interface Status {
   readonly lease: { readonly holder: string } | null;
 }
 
-/** The eager profile without rate limits. Timings that are not under test are relaxed for a busy machine. */
+/**
+ * The eager profile without rate limits. Timings that are not under test are relaxed for a busy machine. The tests
+ * follow an eviction up to the termination, so a member is not restarted although its host could.
+ */
 const fleetsOf = (port: number): string => `
 fleets:
   api:
@@ -49,6 +52,7 @@ fleets:
     routing: { listener: '${PLAN.listener}' }
     profile: eager
     policy:
+      restart: false
       tickEvery: 500ms
       suspectTickEvery: 250ms
       lateAfter: 10s
