@@ -42,16 +42,22 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
 
   beforeAll(async () => {
     fleet = await startPackagedFleet();
-    await fleet.whole();
+    fleet.hosts.confirmBackups();
+    await untilRecovered();
   }, TIMEOUT_MS);
   afterEach(async () => await resumeController(), TIMEOUT_MS);
   afterAll(async () => await fleet?.stop());
 
+  /** A member that hangs before backups are in sync again may hold a last copy, and is then not evicted (I13). */
+  const untilRecovered = async (): Promise<void> => {
+    await fleet.whole();
+    await until(async () => (await fleet.status()).backupSync === 'synced');
+  };
   const resumeController = async (): Promise<void> => {
     const { schedules } = fleet.bench;
     schedules.setPaused(false);
     for (const name of schedules.names().filter((each) => !isDaily(each))) schedules.fire(name);
-    await fleet.whole();
+    await untilRecovered();
   };
   const stopController = async (): Promise<void> => {
     const { schedules, lambda } = fleet.bench;

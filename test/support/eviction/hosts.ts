@@ -20,6 +20,8 @@ export interface Hosts extends Hypervisor {
   signal: (instanceId: string, signal: 'SIGSTOP' | 'SIGCONT') => void;
   /** Addresses that the members list, oldest first. */
   readonly members: () => readonly string[];
+  /** Makes the members report that their backups are in sync. Until then, they do not report on them. */
+  readonly confirmBackups: () => void;
   readonly stop: () => Promise<void>;
 }
 
@@ -65,6 +67,7 @@ export const createHosts = async (): Promise<Hosts> => {
   const port = await freePort();
   const root = mkdtempSync(join(tmpdir(), 'ladder-'));
   const membersFile = join(root, 'members.json');
+  const inSyncFile = join(root, 'in-sync');
   const hosts = new Map<string, Host>();
   const withoutAgent = new Set<string>();
   let listed: readonly { readonly address: string; readonly uuid: string }[] = [];
@@ -80,7 +83,7 @@ export const createHosts = async (): Promise<Hosts> => {
   };
   list([]);
   const startMember = async ({ address }: HostSpec): Promise<ChildProcess> => {
-    const args = [MEMBER, loopbackOf(address), `${port}`, membersFile];
+    const args = [MEMBER, loopbackOf(address), `${port}`, membersFile, inSyncFile];
     const member = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
     member.once('exit', () => list(listed.filter((each) => each.address !== address)));
     const said = await Promise.race([once(member.stdout, 'data'), once(member, 'exit')]);
@@ -105,6 +108,7 @@ export const createHosts = async (): Promise<Hosts> => {
     port,
     withoutAgent,
     members: () => listed.map(({ address }) => address),
+    confirmBackups: () => writeFileSync(inSyncFile, ''),
     signal: (instanceId, signal) => hostOf(instanceId).member.kill(signal),
     stop: async () => {
       await Promise.all([...hosts.keys()].map(powerOff));

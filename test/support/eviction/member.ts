@@ -1,12 +1,12 @@
 /**
  * A member process for the eviction tests. It responds like Hazelcast 5.7 (test/fixtures/hazelcast-5.7) and can be
- * stopped and killed. Arguments: bind address, port, and the file with the member list. It prints a line once it is
- * listening.
+ * stopped and killed. Arguments: bind address, port, the file with the member list, and a file that exists while it
+ * reports its backups as in sync. It prints a line once it is listening.
  */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 
-const [bind = '', port = '', membersFile = ''] = process.argv.slice(2);
+const [bind = '', port = '', membersFile = '', inSyncFile = ''] = process.argv.slice(2);
 
 const cluster = (): { address: string; uuid: string }[] =>
   JSON.parse(readFileSync(membersFile, 'utf8')) as { address: string; uuid: string }[];
@@ -26,6 +26,8 @@ createServer((request, response) => {
     const listed = members.map(({ address, uuid }) => ({ address: `[${address}]:${port}`, uuid }));
     response.writeHead(200, { 'Content-Type': 'application/json' });
     response.end(JSON.stringify({ members: listed }));
+  } else if (url === '/hazelcast/health/cluster-safe' && existsSync(inSyncFile)) {
+    response.writeHead(200).end();
   } else {
     response.writeHead(url === '/check' ? 200 : 404).end();
   }

@@ -28,6 +28,7 @@ export interface PackagedFleet extends Packaged {
 
 export interface Status {
   readonly cluster: { readonly condition: string } | null;
+  readonly backupSync: string | null;
   readonly nodes: readonly { readonly instanceId: string; readonly condition: string }[];
   readonly seats: readonly { readonly instanceId: string | null }[];
   readonly evictions: readonly { readonly instanceId: string }[];
