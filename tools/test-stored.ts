@@ -145,12 +145,10 @@ const main = async (): Promise<number> => {
     hasChanged = true;
     return result;
   };
-  const startedAtMs = performance.now();
   if ((await runJobs(schedule, { isStrict: true, store })) === null) {
     console.log('\nInterrupted. Finished jobs are stored, and the next run continues with the others.');
     return hasChanged ? 2 : INTERRUPTED;
   }
-  console.log(`\nThis run took ${durationText((performance.now() - startedAtMs) / 1_000)}.`);
   const exitCode = report(jobs.flatMap((job) => resultOf(job) ?? []));
   // A job whose tests all skipped themselves has checked nothing. Only `test:full` has jobs that a machine may not support.
   return TIER === 'release' && jobs.some((job) => statusOf(resultOf(job)) !== 'ok') ? 1 : exitCode;

@@ -2,7 +2,7 @@
 import { Command, Option } from 'commander';
 import { jobsUpTo, QUICK } from './test/jobs.ts';
 import { INTERRUPTED, report, runJobs } from './test/run-jobs.ts';
-import { oneAtATime } from './test/schedule.ts';
+import { overlapped } from './test/schedule.ts';
 
 const { quick, ci } = new Command('npm test --')
   .description('Runs the tests. To run one file: npx vitest run FILE')
@@ -14,5 +14,5 @@ const { quick, ci } = new Command('npm test --')
   .opts<{ readonly quick?: true; readonly ci?: true }>();
 
 const jobs = quick ? [QUICK] : jobsUpTo(ci ? 'ci' : 'test');
-const results = await runJobs(oneAtATime(jobs), { isStrict: process.env['CI'] === 'true' });
+const results = await runJobs(overlapped(jobs), { isStrict: process.env['CI'] === 'true' });
 process.exitCode = results === null ? INTERRUPTED : report(results);

@@ -23,8 +23,8 @@ interface JobBase {
   /** The files that define the only lab scenario that the job plays. */
   readonly definitions?: readonly string[];
   /**
-   * By default a job runs alone, because it uses every core or has deadlines of seconds. In `test:release` and
-   * `test:full`, jobs that mostly wait can run side by side.
+   * In `test:release` and `test:full`, a job runs alone by default, because it uses every core or has deadlines of
+   * seconds. Jobs that mostly wait can run side by side.
    */
   readonly runs?: 'side by side' | 'last';
   /** The job plays this lab scenario with its default options. */
@@ -59,6 +59,7 @@ export const QUICK: VitestJob = {
   reads: ['docs', 'code'],
 };
 
+/** In `npm test`, the first job runs in the background of the others (schedule.ts), so it must have no real deadlines. */
 const TEST: readonly Job[] = [
   {
     ...QUICK,

@@ -8,7 +8,7 @@ import { PATHS } from '../../lab/setup/paths.ts';
 import { describeMissing } from '../../lab/setup/tools.ts';
 import { durationText } from './durations.ts';
 import { filesOf, isVitestJob, type Job } from './jobs.ts';
-import { CHECKOUT, COMPILE_CACHE, filesIn, PROJECTS } from './projects.ts';
+import { CHECKOUT, COMPILE_CACHE } from './projects.ts';
 import { BUILT_FUNCTIONS, createProvider, type Provide } from './requirements.ts';
 import { type Options, runScript } from './run-script.ts';
 import type { Schedule } from './schedule.ts';
@@ -25,7 +25,7 @@ export interface RunOptions {
 
 /** Vitest allows its own teardown 10 s; the rest is for a busy machine. */
 const EXIT_WITHIN_MS = 60_000;
-/** Of a job that fails beside others, only the end of the output is printed. */
+/** Of a job that fails beside others, only the end of the output is printed, if the whole is stored. */
 const FAILURE_LINES = 15;
 const REPORTERS = ['minimal', './test/support/vitest/progress-reporter.ts', 'json'];
 
@@ -34,8 +34,10 @@ export const INTERRUPTED = 130;
 
 /** A failed job does not stop the later ones. @returns `null` if the run was interrupted */
 export const runJobs = async (schedule: Schedule, { isStrict, store }: RunOptions): Promise<JobResult[] | null> => {
-  const { alone, sideBySide, labs, last } = schedule;
-  const jobs = [...alone, ...sideBySide, ...last];
+  const { opening, alone, sideBySide, labs, last } = schedule;
+  const background = opening ? [opening.background] : [];
+  const foreground = opening?.foreground ?? [];
+  const jobs = [...background, ...foreground, ...alone, ...sideBySide, ...last];
   const interruption = new AbortController();
   for (const name of ['SIGINT', 'SIGTERM']) process.on(name, () => interruption.abort());
   const { signal } = interruption;
@@ -45,27 +47,30 @@ export const runJobs = async (schedule: Schedule, { isStrict, store }: RunOption
   const results: JobResult[] = [];
 
   const runOne = async (job: Job): Promise<void> => {
-    const isAlone = !sideBySide.includes(job);
+    // Only one job at a time can show its output.
+    const isShown = !(sideBySide.includes(job) || foreground.includes(job));
+    const isBackground = background.includes(job) && foreground.length > 0;
     const place = `[${jobs.indexOf(job) + 1}/${jobs.length}] ${job.name}`;
-    console.log(isAlone ? `\n=== ${place}: ${job.title}` : `${'start'.padEnd(9)}${place}`);
+    console.log(isShown ? `\n=== ${place}: ${job.title}` : `${'start'.padEnd(9)}${place}`);
     let log = '';
     const onOutput = (text: string): void => {
       log += text;
-      if (isAlone) process.stdout.write(text);
+      if (isShown) process.stdout.write(text);
     };
-    const context = { provide, isStrict, signal, onOutput, isStored: store !== undefined };
+    const context = { provide, isStrict, isBackground, signal, onOutput, isStored: store !== undefined };
     const startedAtMs = performance.now();
-    const [counts] = await Promise.all([runJob(job, context), prepareBeside(job, jobs, provide)]);
+    const counts = await runJob(job, context);
     if (signal.aborted) return;
     const ended = { job: job.name, ...counts, seconds: (performance.now() - startedAtMs) / 1_000 };
     const result = store?.(job, ended, log) ?? ended;
     results.push(result);
-    if (!(isAlone || signal.aborted)) console.log(endingOf(place, result, log));
+    if (!(isShown || signal.aborted)) console.log(endingOf(place, result, log, context.isStored));
   };
   const runInTurn = async (queue: Job[]): Promise<void> => {
     for (let job = queue.shift(); job !== undefined && !signal.aborted; job = queue.shift()) await runOne(job);
   };
 
+  await Promise.all([runInTurn([...background]), runInTurn([...foreground])]);
   await runInTurn([...alone]);
   if (sideBySide.length > 0 && !signal.aborted) {
     console.log(`\n=== ${sideBySide.length} jobs, ${labs} at a time`);
@@ -78,41 +83,33 @@ export const runJobs = async (schedule: Schedule, { isStrict, store }: RunOption
   return signal.aborted ? null : results;
 };
 
-const endingOf = (place: string, result: JobResult, log: string): string => {
+const endingOf = (place: string, result: JobResult, log: string, isStored: boolean): string => {
   const line = `${statusOf(result).padEnd(9)}${place}, ${durationText(result.seconds)}`;
-  if (!hasFailed(result)) return line;
-  const details = [...log.trimEnd().split('\n').slice(-FAILURE_LINES), `Whole output: ${RESULTS}/${logOf(result)}`];
+  if (statusOf(result) === 'ok') return line;
+  const lines = log.trimEnd().split('\n');
+  const details = isStored ? [...lines.slice(-FAILURE_LINES), `Whole output: ${RESULTS}/${logOf(result)}`] : lines;
   return [line, ...details.map((each) => `       | ${each}`)].join('\n');
 };
 
 const provideAll = async (jobs: readonly Job[], provide: Provide): Promise<void> =>
   void (await Promise.allSettled(jobs.map(async ({ needs = [] }) => await provide(needs))));
 
-/**
- * Downloads and builds leave a core idle, so they run beside a job that has no real-time deadlines. The provider keeps
- * each outcome, and the job that needs it reports a failure. The earlier job's time includes them.
- */
-export const prepareBeside = async (job: Job, jobs: readonly Job[], provide: Provide): Promise<void> => {
-  if (!isVitestJob(job) || filesIn(PROJECTS.computing, filesOf(job)).length === 0) return;
-  await provideAll(jobs, provide);
-};
-
 /** Prints the table. @returns the exit code */
 export const report = (results: readonly JobResult[]): number => {
-  console.log(`\n${closingLines(results).join('\n')}`);
+  console.log(`\n${closingLines(results, process.uptime()).join('\n')}`);
   return results.some(hasFailed) ? 1 : 0;
 };
 
 const NONE: Counts = { passed: 0, failed: 0, skipped: [], failures: [] };
 
-interface JobContext extends Required<Pick<Options, 'signal' | 'onOutput'>> {
+interface JobContext extends Required<Pick<Options, 'signal' | 'onOutput' | 'isBackground'>> {
   readonly provide: Provide;
   readonly isStrict: boolean;
   readonly isStored: boolean;
 }
 
 const runJob = async (job: Job, context: JobContext): Promise<Counts> => {
-  const { signal, onOutput, isStored } = context;
+  const { signal, onOutput, isBackground, isStored } = context;
   const unprepared = await prepare(job, context);
   if (unprepared !== null || signal.aborted) return unprepared ?? NONE;
   const environment = {
@@ -121,10 +118,9 @@ const runJob = async (job: Job, context: JobContext): Promise<Counts> => {
     ...(isStored && { MEASUREMENTS: measurementsOf(job.name) }),
     ...job.environment,
   };
-  if (isVitestJob(job)) return await runVitest(filesOf(job), { signal, onOutput, environment });
-  return (await runScript(job.script, { signal, onOutput, environment }))
-    ? { ...NONE, passed: 1 }
-    : { ...NONE, failed: 1 };
+  const options = { signal, onOutput, isBackground, environment };
+  if (isVitestJob(job)) return await runVitest(filesOf(job), options);
+  return (await runScript(job.script, options)) ? { ...NONE, passed: 1 } : { ...NONE, failed: 1 };
 };
 
 /** @returns `null` if the job can run, and otherwise its result */

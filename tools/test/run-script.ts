@@ -1,6 +1,7 @@
 /** Runs one test job in its own process, with a timeout so that it cannot block the other jobs indefinitely. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { constants, setPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createMark } from './leftovers.ts';
 import { CHECKOUT } from './projects.ts';
@@ -14,6 +15,8 @@ export interface Options {
   readonly environment?: Readonly<Record<string, string>>;
   /** Receives stdout and stderr as they arrive. */
   readonly onOutput?: (text: string) => void;
+  /** The script and its children get only the CPU time that other processes leave. */
+  readonly isBackground?: boolean;
   /** Interrupts the script, as Ctrl+C does. */
   readonly signal?: AbortSignal;
   /**
@@ -26,7 +29,7 @@ export interface Options {
 /** @returns whether the script exited with 0, or had its result and then did not exit */
 export const runScript = async (
   args: readonly string[],
-  { environment, onOutput = () => {}, signal, exits }: Options,
+  { environment, onOutput = () => {}, isBackground, signal, exits }: Options,
 ): Promise<boolean> => {
   const mark = createMark();
   const child = spawn(process.execPath, args, {
@@ -36,6 +39,7 @@ export const runScript = async (
     killSignal: 'SIGKILL',
     env: { ...process.env, ...environment, ...mark.environment },
   });
+  if (isBackground && child.pid !== undefined) setPriority(child.pid, constants.priority.PRIORITY_LOW);
   const interrupt = (): void => void child.kill('SIGINT');
   signal?.addEventListener('abort', interrupt);
   let deadline: NodeJS.Timeout | undefined;

@@ -42,10 +42,10 @@ const rowOf = (result: JobResult, width: number): string => {
   return `${name}${`${Math.round(seconds)} s`.padStart(8)}  ${countsOf([result])}${earlier}`;
 };
 
-const totalLine = (results: readonly JobResult[], width: number): string => {
-  const seconds = results.reduce((total, each) => total + each.seconds, 0);
-  return `${' '.repeat(9)}${'total'.padEnd(width)}${`${Math.round(seconds)} s`.padStart(8)}  ${(seconds / 60).toFixed(1)} min`;
-};
+const TOTAL = 'this run';
+
+const totalLine = (seconds: number, width: number): string =>
+  `${' '.repeat(9)}${TOTAL.padEnd(width)}${`${Math.round(seconds)} s`.padStart(8)}  ${(seconds / 60).toFixed(1)} min`;
 
 const skippedLines = (results: readonly JobResult[]): readonly string[] => {
   const byFile = Map.groupBy(
@@ -66,12 +66,15 @@ const leftOutLines = (results: readonly JobResult[]): readonly string[] => {
   return [`Left out for lack of ${[...tools].join(', ')}: ${jobs.join(', ')}`];
 };
 
-/** The last line is `N passed, N failed`, which CI systems read. */
-export const closingLines = (results: readonly JobResult[]): readonly string[] => {
-  const width = Math.max('total'.length, ...results.map(({ job }) => job.length));
+/**
+ * The last line is `N passed, N failed`, which CI systems read.
+ * @param seconds the run's wall time. Jobs overlap, so their times do not add up to it.
+ */
+export const closingLines = (results: readonly JobResult[], seconds: number): readonly string[] => {
+  const width = Math.max(TOTAL.length, ...results.map(({ job }) => job.length));
   return [
     ...results.map((result) => rowOf(result, width)),
-    totalLine(results, width),
+    totalLine(seconds, width),
     '',
     ...skippedLines(results),
     ...leftOutLines(results),

@@ -1,25 +1,52 @@
-import { describe, expect, it, vi } from 'vitest';
-import { jobsUpTo } from '../../../tools/test/jobs.ts';
-import { prepareBeside } from '../../../tools/test/run-jobs.ts';
+import { mkdtempSync } from 'node:fs';
+import { constants, getPriority } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, describe, expect, inject, it, vi } from 'vitest';
+import { filesOf, isVitestJob, type Job, jobsUpTo } from '../../../tools/test/jobs.ts';
+import { filesIn, PROJECTS } from '../../../tools/test/projects.ts';
+import { runJobs } from '../../../tools/test/run-jobs.ts';
+import { overlapped } from '../../../tools/test/schedule.ts';
 
-const jobs = jobsUpTo('test');
-const jobNamed = (name: string) => jobs.find((job) => job.name === name)!;
+const jobOf = (name: string, code: string): Job => ({ name, title: name, tier: 'test', script: ['-e', code] });
 
-describe('downloads and builds for later jobs', () => {
-  it('run beside the unit tests', async () => {
-    const provide = vi.fn().mockResolvedValue([]);
-    await prepareBeside(jobNamed('unit'), jobs, provide);
-    expect(provide).toHaveBeenCalledWith(['lab', 'functions']);
+const run = async (...jobs: readonly Job[]) => {
+  const printed: string[] = [];
+  vi.spyOn(console, 'log').mockImplementation((text) => printed.push(text));
+  // The runner's signal handlers must not outlive the test.
+  vi.spyOn(process, 'on').mockReturnValue(process);
+  const results = await runJobs(overlapped(jobs), { isStrict: true });
+  return { failed: results?.filter(({ failed }) => failed > 0).map(({ job }) => job), printed: printed.join('\n') };
+};
+
+afterEach(() => vi.restoreAllMocks());
+
+describe('the jobs of npm test', () => {
+  it('overlap, and the first has the lowest priority', async () => {
+    const file = JSON.stringify(join(mkdtempSync(join(inject('scratch'), 'jobs-')), 'written'));
+    const exitUnless = (priority: number) => `process.exit(os.getPriority() === ${priority} ? 0 : 1)`;
+    const waits = `setInterval(() => fs.existsSync(${file}) && ${exitUnless(constants.priority.PRIORITY_LOW)}, 20)`;
+    const writes = `fs.writeFileSync(${file}, ''); ${exitUnless(getPriority())}`;
+
+    expect((await run(jobOf('first', waits), jobOf('second', writes))).failed).toEqual([]);
   });
 
-  it.each(['aws-calls', 'eviction'])('do not run beside %s, which has real deadlines', async (name) => {
-    const provide = vi.fn().mockResolvedValue([]);
-    await prepareBeside(jobNamed(name), jobs, provide);
-    expect(provide).not.toHaveBeenCalled();
+  it('print the whole output of one that fails beside the first, because no file keeps it', async () => {
+    const fails = 'for (let line = 1; line < 100; line++) console.log("line", line); process.exitCode = 1';
+
+    const { failed, printed } = await run(jobOf('first', '0'), jobOf('second', fails));
+
+    expect(failed).toEqual(['second']);
+    expect(printed).toContain('| line 1\n');
+    expect(printed).toContain('| line 99');
   });
 
-  it('do not fail the unit tests', async () => {
-    const provide = vi.fn().mockRejectedValue(new Error('Maven reaches no repository'));
-    await expect(prepareBeside(jobNamed('unit'), jobs, provide)).resolves.toBeUndefined();
+  it('run only tests without real deadlines in the background, and only beside each other', () => {
+    const { opening, alone } = overlapped(jobsUpTo('ci'));
+    const files = [opening!.background].filter(isVitestJob).flatMap(filesOf);
+
+    expect(files.length).toBeGreaterThan(0);
+    expect(filesIn(PROJECTS.computing, files)).toEqual(files);
+    expect([opening!.background, ...opening!.foreground]).toEqual(jobsUpTo('test'));
+    expect([...jobsUpTo('test'), ...alone]).toEqual(jobsUpTo('ci'));
   });
 });
