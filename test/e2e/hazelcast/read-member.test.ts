@@ -28,6 +28,9 @@ const CUSTOM_PROPERTIES = `
     <property name="hazelcast.shutdownhook.policy">GRACEFUL</property>
     <property name="our.secret">hunter2</property>`;
 
+/** No service owns these members, so nothing could start them again. */
+const NO_OWNER = 'start=no';
+
 const run = async (document: 'read-member' | 'ask-host', cluster: string): Promise<string> => {
   const env = {
     PATH: process.env['PATH'],
@@ -86,8 +89,8 @@ describe.skipIf(isMissing).each(selectedClientReleases(['5.7.0']))('a member of 
   it('tells the host query its lowest synchronous backup count, or that it is unread', async () => {
     const ask = async (name: string): Promise<string> => await run('ask-host', name);
     expect([await ask(CLUSTER), await ask('other')]).toEqual([
-      'config backups=0 groups=ZONE_AWARE async\n',
-      'config unread\n',
+      `config backups=0 groups=ZONE_AWARE async ${NO_OWNER}\n`,
+      `config unread ${NO_OWNER}\n`,
     ]);
   });
 
@@ -118,7 +121,7 @@ describe.skipIf(isMissing).each(selectedClientReleases(['5.7.0']))('two backups 
 
     const host = readHostText('i-1', await run('read-member', CLUSTER));
 
-    expect(await run('ask-host', CLUSTER)).toBe(`config ${answer}\n`);
+    expect(await run('ask-host', CLUSTER)).toBe(`config ${answer} ${NO_OWNER}\n`);
     expect(host.settings['configuration']).toBe('member');
     expect(backupReadingOf([host], { ids: ['i-1'], maps: null, atMs: 0 }).count).toBe(count);
   });

@@ -32,7 +32,7 @@ const PAUSES: readonly (readonly [Caller, Caller])[] = [
 const expectFine = (ran: CliOutput): void => expect(ran).toMatchObject({ status: 0 });
 
 it('covers every command that stores something', async () => {
-  const covered = 'pause resume keep evict replace restart failover abort retire doctor notify';
+  const covered = 'pause resume keep evict replace restart release failover abort retire doctor notify';
   // `rehearse` only signals a host. `watch` is the controller, whose rows the simulated rollbacks cover.
   const others =
     'init check package deploy remove status history probe plan explain audit report replay demo rehearse watch help';
@@ -152,6 +152,18 @@ describe.skipIf(skipWithoutMoto).each<[Version, Version]>([
 
     it('retire is decided', async () => {
       expect(await decisionOn('retire')).toMatch(/^refused: .*no group was kept running/);
+    });
+
+    // Only this version has the command, and only its functions can quarantine a member.
+    it('release is refused with the reason, and stores no command', async () => {
+      const before = await loadRow();
+      const ran = await run(cli, ['release', member(), ...WHY, '--yes']);
+      const after = await loadRow();
+
+      const reason = cli === 'current' ? 'cannot release a member: deploy this one first' : "unknown command 'release'";
+      expect(ran).toMatchObject({ status: cli === 'current' ? 1 : 2, stderr: expect.stringContaining(reason) });
+      expect(after.state?.orders).toEqual(before.state?.orders);
+      expect(after.orders.map(({ id }) => id)).toEqual(before.orders.map(({ id }) => id));
     });
 
     // The functions show that they understood the command by naming its member.
