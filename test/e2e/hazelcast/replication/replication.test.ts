@@ -102,7 +102,9 @@ describe.skipIf(isMissing)('between two real clusters', () => {
 
   it('the check counts the entries of every kind of collection', async () => {
     const { oldUsers: client } = clusters;
-    await (await client.getQueue<string>('c-queue@eu')).addAll(['a', 'b']);
+    // An application in Java places this queue by `eu`. The Node client would place it by its whole name.
+    const placed = { partitionId: client.getPartitionService().getPartitionId('eu') };
+    await Object.assign(await client.getQueue<string>('c-queue@eu'), placed).addAll(['a', 'b']);
     await (await client.getList<string>('c-list')).addAll(['a', 'b', 'c']);
     await (await client.getSet<string>('c-set')).add('a');
     await (await client.getMultiMap<string, string>('c-multi')).putAll([['a', ['a', 'b', 'c', 'd']]]);
