@@ -59,7 +59,7 @@ export const QUICK: VitestJob = {
   reads: ['docs', 'code'],
 };
 
-/** In `npm test`, the first job runs in the background of the others (schedule.ts), so it must have no real deadlines. */
+/** In `npm test`, the first job runs in the background of the others (schedule.ts). */
 const TEST: readonly Job[] = [
   {
     ...QUICK,

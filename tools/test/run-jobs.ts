@@ -45,26 +45,33 @@ export const runJobs = async (schedule: Schedule, { isStrict, store }: RunOption
   signal.addEventListener('abort', () => console.log('\nStopping. Pending downloads and builds end first.'));
   const provide = createProvider();
   const results: JobResult[] = [];
+  let isBackgroundRunning = true;
 
   const runOne = async (job: Job): Promise<void> => {
     // Only one job at a time can show its output.
-    const isShown = !(sideBySide.includes(job) || foreground.includes(job));
+    const isShown = (): boolean => !(sideBySide.includes(job) || (foreground.includes(job) && isBackgroundRunning));
     const isBackground = background.includes(job) && foreground.length > 0;
     const place = `[${jobs.indexOf(job) + 1}/${jobs.length}] ${job.name}`;
-    console.log(isShown ? `\n=== ${place}: ${job.title}` : `${'start'.padEnd(9)}${place}`);
+    console.log(isShown() ? `\n=== ${place}: ${job.title}` : `${'start'.padEnd(9)}${place}`);
     let log = '';
+    let unshown = '';
     const onOutput = (text: string): void => {
       log += text;
-      if (isShown) process.stdout.write(text);
+      unshown += text;
+      if (!isShown()) return;
+      process.stdout.write(unshown);
+      unshown = '';
     };
     const context = { provide, isStrict, isBackground, signal, onOutput, isStored: store !== undefined };
     const startedAtMs = performance.now();
     const counts = await runJob(job, context);
+    if (isBackground) isBackgroundRunning = false;
     if (signal.aborted) return;
     const ended = { job: job.name, ...counts, seconds: (performance.now() - startedAtMs) / 1_000 };
     const result = store?.(job, ended, log) ?? ended;
     results.push(result);
-    if (!(isShown || signal.aborted)) console.log(endingOf(place, result, log, context.isStored));
+    if ((unshown !== '' || !isShown()) && !signal.aborted)
+      console.log(endingOf(place, result, unshown, context.isStored));
   };
   const runInTurn = async (queue: Job[]): Promise<void> => {
     for (let job = queue.shift(); job !== undefined && !signal.aborted; job = queue.shift()) await runOne(job);

@@ -1,7 +1,7 @@
 /** Runs one test job in its own process, with a timeout so that it cannot block the other jobs indefinitely. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { constants, setPriority } from 'node:os';
+import { constants, getPriority, setPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createMark } from './leftovers.ts';
 import { CHECKOUT } from './projects.ts';
@@ -11,11 +11,17 @@ const RUN_TIMEOUT_MS = 2_400_000;
 /** How long to wait for the remaining output after a script has exited. */
 const OUTPUT_WITHIN_MS = 5_000;
 
+/**
+ * On Linux, this gives a tenth of a busy core, where the lowest priority would starve a test that waits for a timer.
+ * Only root may raise a priority, so a run that is already lower keeps its own.
+ */
+export const BACKGROUND_PRIORITY = Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL);
+
 export interface Options {
   readonly environment?: Readonly<Record<string, string>>;
   /** Receives stdout and stderr as they arrive. */
   readonly onOutput?: (text: string) => void;
-  /** The script and its children get only the CPU time that other processes leave. */
+  /** The script and its children give way to other processes. */
   readonly isBackground?: boolean;
   /** Interrupts the script, as Ctrl+C does. */
   readonly signal?: AbortSignal;
@@ -39,7 +45,7 @@ export const runScript = async (
     killSignal: 'SIGKILL',
     env: { ...process.env, ...environment, ...mark.environment },
   });
-  if (isBackground && child.pid !== undefined) setPriority(child.pid, constants.priority.PRIORITY_LOW);
+  if (isBackground && child.pid !== undefined) setPriority(child.pid, BACKGROUND_PRIORITY);
   const interrupt = (): void => void child.kill('SIGINT');
   signal?.addEventListener('abort', interrupt);
   let deadline: NodeJS.Timeout | undefined;

@@ -9,7 +9,7 @@ export const labsFor = (cores: number, freeBytes: number): number =>
   Math.max(1, Math.floor(Math.min(cores, freeBytes / BYTES_PER_LAB)));
 
 export interface Schedule {
-  /** These start together: one job at the lowest priority, and the others in turn. */
+  /** These start together: one job at a low priority, and the others in turn. */
   readonly opening?: { readonly background: Job; readonly foreground: readonly Job[] };
   /** These run one at a time, in the order of their lists. */
   readonly alone: readonly Job[];
@@ -22,6 +22,8 @@ export interface Schedule {
 
 export type SecondsOf = (job: Job) => number;
 
+export const oneAtATime = (jobs: readonly Job[]): Schedule => ({ alone: jobs, sideBySide: [], labs: 1, last: [] });
+
 /**
  * The schedule of `npm test` and `.ci/run`. The first job only computes, and the other jobs of `npm test` mostly wait,
  * so it uses the CPU time that they leave. The later jobs would leave none.
@@ -29,7 +31,7 @@ export type SecondsOf = (job: Job) => number;
 export const overlapped = (jobs: readonly Job[]): Schedule => {
   const [background, ...foreground] = jobs.filter(({ tier }) => tier === 'test');
   const alone = jobs.filter(({ tier }) => tier !== 'test');
-  return { ...(background && { opening: { background, foreground } }), alone, sideBySide: [], labs: 1, last: [] };
+  return { ...oneAtATime(alone), ...(background && { opening: { background, foreground } }) };
 };
 
 export const scheduleOf = (jobs: readonly Job[], labs: number, secondsOf: SecondsOf): Schedule => {

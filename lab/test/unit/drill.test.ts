@@ -70,7 +70,7 @@ describe('a drill', () => {
 
     await drill('pause c --for 0.05');
 
-    await expect.poll(() => done).toEqual(['pause i-2f', 'unpause i-2f', 'resume i-2f']);
+    await expect.poll(() => done, { timeout: 10_000 }).toEqual(['pause i-2f', 'unpause i-2f', 'resume i-2f']);
   });
 
   it.each<[string, RegExp, AppName?]>([

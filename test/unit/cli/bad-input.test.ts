@@ -78,7 +78,7 @@ describe('a function that does not answer', () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
 
     const running = quorate(...args);
-    await vi.waitFor(() => expect(asked).toHaveLength(1));
+    await vi.waitFor(() => expect(asked).toHaveLength(1), { timeout: 10_000 });
     await vi.advanceTimersByTimeAsync(45_000);
     const { exit, error } = await running;
 
