@@ -2,10 +2,17 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync } from 'node:fs';
+import { getPriority } from 'node:os';
 import { join } from 'node:path';
 import { expect, inject, it } from 'vitest';
+import { BACKGROUND_PRIORITY } from '../../../tools/test/run-script.ts';
 
-const start = (alone: Record<string, string>, sideBySide: Record<string, string>) => {
+/** @param overlapping the first runs in the background of the others */
+const start = (
+  alone: Record<string, string>,
+  sideBySide: Record<string, string>,
+  overlapping: Record<string, string> = {},
+) => {
   const folder = mkdtempSync(join(inject('scratch'), 'jobs-'));
   const jobsOf = (scripts: Record<string, string>) =>
     Object.entries(scripts).map(([name, code]) => ({
@@ -13,7 +20,9 @@ const start = (alone: Record<string, string>, sideBySide: Record<string, string>
       title: name,
       script: ['-e', `process.chdir(${JSON.stringify(folder)}); ${code}`],
     }));
-  const schedule = { alone: jobsOf(alone), sideBySide: jobsOf(sideBySide), labs: 2, last: [] };
+  const [background, ...foreground] = jobsOf(overlapping);
+  const opening = background && { background, foreground };
+  const schedule = { opening, alone: jobsOf(alone), sideBySide: jobsOf(sideBySide), labs: 2, last: [] };
   const main = `import { runJobs } from './tools/test/run-jobs.ts';
     const results = await runJobs(${JSON.stringify(schedule)}, { isStrict: true });
     process.exitCode = results === null ? 130 : 0;`;
@@ -40,6 +49,20 @@ it('runs jobs side by side, and prints the output only of those that fail', asyn
   expect(output).toMatch(/^said alone$.*^ok +\[2\/4\] a, /ms);
   expect(output).toMatch(/^FAILED +\[4\/4\] c, .*\n +\| said by c$/m);
   expect(output).not.toContain('said by a');
+});
+
+it('runs one job at a lower priority beside the others, and shows the whole output of a failure', async () => {
+  const saysPriority = (name: string) => `process.on('exit', () => console.log('${name} has', os.getPriority()));`;
+  const fails = `for (let line = 1; line < 100; line++) console.log('line', line); process.exitCode = 1;`;
+  const { ended } = start(
+    {},
+    {},
+    { a: `${saysPriority('a')} ${meets('a', 'c')}`, b: `${saysPriority('b')} ${fails}`, c: meets('c', 'a') },
+  );
+  const { output } = await ended;
+  expect(output).toContain(`a has ${BACKGROUND_PRIORITY}\n`);
+  expect(output).toContain(`b has ${getPriority()}\n`);
+  expect(output).toMatch(/^FAILED +\[2\/3\] b, .*\n +\| line 1$/m);
 });
 
 it.skipIf(process.platform !== 'linux')(

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
-import type { Job } from '../../../tools/test/jobs.ts';
-import { expectedSeconds, labsFor, scheduleOf } from '../../../tools/test/schedule.ts';
+import { filesOf, isVitestJob, type Job, jobsUpTo } from '../../../tools/test/jobs.ts';
+import { filesIn, PROJECTS } from '../../../tools/test/projects.ts';
+import { expectedSeconds, labsFor, overlapped, scheduleOf } from '../../../tools/test/schedule.ts';
 
 const GB = 2 ** 30;
 const jobOf = (seconds: number, runs?: Job['runs']): Job => ({
@@ -32,4 +33,14 @@ it.each([
   [2, 361],
 ])('with %i labs, expects %i s', (labs, seconds) => {
   expect(expectedSeconds(scheduleOf(JOBS, labs, secondsOf), secondsOf)).toBe(seconds);
+});
+
+it('runs only the project `computing` in the background, and no later job beside it', () => {
+  const { opening, alone } = overlapped(jobsUpTo('ci'));
+  const files = [opening!.background].filter(isVitestJob).flatMap(filesOf);
+
+  expect(files.length).toBeGreaterThan(0);
+  expect(filesIn(PROJECTS.computing, files)).toEqual(files);
+  expect([opening!.background, ...opening!.foreground]).toEqual(jobsUpTo('test'));
+  expect([...jobsUpTo('test'), ...alone]).toEqual(jobsUpTo('ci'));
 });
