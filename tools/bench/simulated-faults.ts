@@ -51,7 +51,7 @@ export const SIMULATED_FAULTS = [
   '| --- | --- |',
   '| An action broke a safety rule. | 0 |',
   '| No page reported a loss of sessions, although one is guaranteed. | 1 |',
-  '| A loss of sessions [was not measured](notifications.md#session-loss), so no page is guaranteed. | 23 of 76 losses |',
+  '| Quorate [did not measure](notifications.md#session-loss) a loss of sessions, so no page is guaranteed. | 23 of 76 losses |',
   '| `status` printed a command that was then refused. | 1 |',
   '| An action was attributed to Quorate, but an operator had requested it. | 1 |',
   '| A statement was inexact, or left out that requests fail. | 2 |',
