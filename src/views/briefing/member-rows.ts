@@ -2,6 +2,7 @@
 
 import { stallingMembersOf } from '../../core/alerting/culprit.ts';
 import { awaitedReads } from '../../core/alerting/member-problems.ts';
+import type { Situation } from '../../core/alerting/problem.ts';
 import { CRASHES_MAX, repeatedExitsOf } from '../../core/alerting/repeated-exits.ts';
 import { repeatedlySilentMembers } from '../../core/alerting/repeated-silences.ts';
 import { ALERT_TIMES } from '../../core/alerting/times.ts';
@@ -42,6 +43,23 @@ const IDLE_STEPS: Readonly<Record<string, string>> = {
 };
 
 const percentOf = (basisPoints: number): string => `${Math.round(basisPoints / 100)} %`;
+
+/**
+ * The members whose failure may have kept these from joining, because only a working master admits members. A failure
+ * that was over before their instances appeared cannot have, such as the one that they replace.
+ */
+const failuresBeside = ({ state, group: { nodes }, nowMs }: Situation, alone: readonly string[]): readonly string[] => {
+  const appearedAtMs = Math.min(...alone.map((id) => nodes[id]?.firstSeenMs ?? 0));
+  return Object.entries(nodes)
+    .filter(([id, { hasWorked }]) => hasWorked && !alone.includes(id))
+    .filter(([instanceId, { failingSinceMs }]) => {
+      const failure = state.incident?.members.find(isSame({ instanceId }));
+      if (failure === undefined) return failingSinceMs !== null;
+      if (failure.fate === 'sick') return true;
+      return failure.fateAtMs >= appearedAtMs && nowMs - failure.fateAtMs < MERGES_WITHIN_MS;
+    })
+    .map(([id]) => id);
+};
 
 export const MEMBERS = {
   'missing-members': (situation, { topic, victims = [], level }) => {
@@ -96,14 +114,7 @@ export const MEMBERS = {
     const isOut = victims.every((instanceId) =>
       situation.state.aside.some((each) => each.instanceId === instanceId && isConfirmedOut(each)),
     );
-    // Only the master admits members, so a process that starts while another member fails may only be waiting for it.
-    const recent = (situation.state.incident?.members ?? [])
-      .filter(({ fateAtMs }) => situation.nowMs - fateAtMs < MERGES_WITHIN_MS)
-      .map(({ instanceId }) => instanceId);
-    const others = Object.entries(situation.group.nodes)
-      .filter(([id, { failingSinceMs, hasWorked }]) => hasWorked && (failingSinceMs !== null || recent.includes(id)))
-      .map(([id]) => id)
-      .filter((id) => !victims.includes(id));
+    const others = failuresBeside(situation, victims);
     const mayOnlyWait = others.length > 0;
     return {
       title: `${listMembers(victims)} ${mayOnlyWait ? 'started apart from the cluster' : 'did not find the cluster'}`,

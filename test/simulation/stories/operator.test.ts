@@ -139,6 +139,14 @@ it('blames no discovery for a member that starts beside a hung master', async ()
   expect(texts).not.toMatch(/discovery|join settings/);
 });
 
+it.each(['crash', 'hang'] as const)('blames discovery for a lone successor, and not the %s before', async (fault) => {
+  const apart: Trouble = { what: 'discovery', at: at(), lastsMs: Infinity };
+  const { script } = story('', 3, fleetWith({ restart: false }), [FAULTS[fault](2), apart]);
+  const texts = textsOf(await drive(script)).join();
+  expect(texts).toMatch(/i-4 did not find the cluster.*discovery errors/s);
+  expect(texts).not.toContain('may have kept it from joining');
+});
+
 it.each([8, 20])('shadow mode counts a member that Auto Scaling takes after %i s, as its message does', async (atS) => {
   const taken = { ...terminating('Terminating')(2, atS), lastsMs: 10_000 };
   const played = await play(2, fleetWith({ mode: 'shadow' }), [hang(2), taken]);
