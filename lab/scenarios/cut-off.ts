@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { NAMESPACES, type Zone } from '../run/interfaces.ts';
 import type { Stage } from '../run/stage/stage.ts';
 import { said, soon } from './evidence.ts';
+import { evictedByOperator, heldBesideSuccessors } from './quarantined.ts';
 import { at, type Cast, type FleetMember, type Played, type Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';
 
@@ -166,7 +167,8 @@ const splitHeldOpen: Scenario = {
   story:
     'The link between two of three members is down until they drop each other, and the third member hangs just before that. Both wait ' +
     'for the hung member and cannot merge until it is gone. There is no quorum, but both are healthy and wait for the same member. ' +
-    'Quorate must evict it, so that the two merge.',
+    'Quorate must take it out of the cluster, so that the two merge. It may hold a last copy, so it stays in quarantine until an ' +
+    'operator evicts it.',
   heartbeatS: HEARTBEAT_S,
   // Otherwise Quorate evicts one end of the cut link before the two have dropped each other.
   fleetFields: { policy: { failureBudget: 'off' } },
@@ -184,4 +186,9 @@ const splitHeldOpen: Scenario = {
   expect: (played) => said(played, /^(Unknown|Split): .*evict: /),
 };
 
-export const CUT_OFF: readonly Scenario[] = [onlyOneZoneSeen, pauseBesideCutZone, witnessHangs, splitHeldOpen];
+export const CUT_OFF: readonly Scenario[] = [
+  onlyOneZoneSeen,
+  pauseBesideCutZone,
+  witnessHangs,
+  evictedByOperator(heldBesideSuccessors, splitHeldOpen),
+];
