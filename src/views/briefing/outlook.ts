@@ -12,10 +12,10 @@ const HEARTBEAT_MS = 60_000;
 /** @returns `null` if nothing waits for an operator, or if an operation is under way that the message describes */
 export const describeOutlook = ({ state, summary, nowMs }: Situation): string | null => {
   const { outlook, holds = [] } = summary;
-  if (outlook === undefined) return null;
+  if (outlook === undefined || state.failover !== null) return null;
   const { next, awaited, percent } = outlook;
   const isWaiting = holds.some(({ untilMs }) => untilMs === null);
-  if (next === undefined && (state.failover !== null || !isWaiting)) return null;
+  if (next === undefined && !isWaiting) return null;
   const inMs = Math.max(1_000, (next?.atMs ?? Infinity) - nowMs);
   const own =
     next === undefined

@@ -104,6 +104,13 @@ describe('what follows if nobody acts', () => {
     const { text } = firstPageOf(await play(0.7, fleetWith({ mode: 'shadow' }), [hang(2), hang(3)]));
     expect(text).toMatch(/If nobody acts: Quorate takes no action.*Hazelcast drops i-2, i-3.*about 33 %/);
   });
+
+  it('is left out once the operator has started a rebuild', async () => {
+    const played = await play(0.7, fleetWith(), [hang(2), hang(3), failover(30)]);
+    const texts = textsOf(played, 30).join();
+    expect(texts).toContain('rebuilding the cluster in place');
+    expect(texts).not.toContain('If nobody acts');
+  });
 });
 
 describe('a security group that keeps the probers from the member ports', () => {
