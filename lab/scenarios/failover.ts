@@ -185,6 +185,7 @@ const courierKilled: Scenario = {
   },
 };
 
+/** Counts from the request for the standby instances, which follows the wait for a last copy. */
 const NO_ROOM_FOR_MS = 40_000;
 
 const noCapacity: Scenario = {
@@ -194,11 +195,12 @@ const noCapacity: Scenario = {
   story:
     'Two of three members hang, and for 40 s no zone has capacity for the new cluster. Quorate reports this, leaves the members that ' +
     'still serve requests alone, and continues the failover when capacity is available.',
-  fleetFields: WITHOUT_LAST_COPY_WAIT,
   cureCapMs: LONG_CAP_MS,
   disturb: async ({ region }) => {
     const giveBack = region.capacity.exhaust();
     soon(async () => {
+      while (region.journal.find({ action: 'UpdateAutoScalingGroup' }).length === 0)
+        await sleep(POLL_EVERY_MS, undefined, { ref: false });
       await sleep(NO_ROOM_FOR_MS);
       giveBack();
     });
