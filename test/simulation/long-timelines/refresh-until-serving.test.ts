@@ -73,6 +73,15 @@ it.each<[string, Trouble]>([
   expect([oldMembers(played), subjects(played).at(-1), failuresOf(played)]).toEqual([0, 'api: recovered', []]);
 });
 
+it.each([130, 170])('a hold does not wait for an old member that hung at %i s and was evicted', async (atS) => {
+  const hang: Trouble = { at: at(atS), what: 'node', node: 2, fault: { kind: 'hang' } };
+  const played = await play(6, 40, [hang], { policy: { restart: false } });
+  const killedAtMs = played.acts.find(({ act }) => act.kind === 'kill')!.atMs;
+  const resumed = played.acts.find(({ act, atMs }) => act.kind === 'unsuspend' && atMs > killedAtMs);
+  expect(resumed?.atMs).toBeLessThan(killedAtMs + 60_000);
+  expect(failuresOf(played)).toEqual([]);
+});
+
 it('a rollback does not wait for the broken member', async () => {
   const played = await play(12, 40, [broken(), { at: at(450), what: 'refreshRollback' }]);
   expect([oldMembers(played), subjects(played), failuresOf(played)]).toEqual([2, [HALTED, 'api: recovered'], []]);

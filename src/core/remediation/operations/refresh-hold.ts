@@ -19,6 +19,7 @@ import {
 } from '../../model/observed/inventory.ts';
 import { activeGroupState, type State } from '../../model/state.ts';
 import { isHolding, type RefreshHold, type WatchedRefresh } from '../../model/stored/departures.ts';
+import { endsInRestart } from './restart-begin.ts';
 
 export const REFRESH_PROCESS = 'InstanceRefresh';
 
@@ -71,9 +72,9 @@ const holdOf = (
   // Once suspended, the refresh also waits while fewer members have joined than the group should have. That covers a
   // failed new instance that Auto Scaling is still replacing. Members that only the refresh itself can bring back are
   // not expected. That includes a failed old member, because Quorate replaces nothing during a refresh.
-  const failedOld = staying.filter(
-    (each) => !joined.includes(each) && !unjoined.includes(each) && hasFailed(tick, each.instanceId),
-  );
+  const failedOld = staying
+    .filter((each) => !joined.includes(each) && !unjoined.includes(each))
+    .filter((each) => hasFailed(tick, each.instanceId) || awaitsReplacement(tick, each));
   const expected = desired - new Set([...discarded, ...failedOld, ...instances.filter(isReplacingRootVolume)]).size;
   const awaited = [...waiting, ...awaitingBackups(tick, refresh, staying)];
   const isNeeded = isHolding(known)
@@ -226,3 +227,10 @@ const hasFailed = ({ state, nodes, facts }: PlanContext, instanceId: string): bo
         ['Dead', 'Island'].includes(node.condition) &&
         node.facts.absence !== 'restarting',
     ));
+
+/** An eviction has ended the member's process and will not start it again, so its restart grace is no reason to wait. */
+const awaitsReplacement = (tick: PlanContext, instance: Instance): boolean => {
+  const eviction = tick.state.evictions.find(isSame(instance));
+  const isDown = tick.facts.members.get(instance.instanceId)?.probes.port === 'closed';
+  return eviction !== undefined && isDown && !endsInRestart(tick, eviction);
+};
