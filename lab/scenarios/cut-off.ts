@@ -170,6 +170,8 @@ const splitHeldOpen: Scenario = {
     'Quorate must take it out of the cluster, so that the two merge. It may hold a last copy, so it stays in quarantine until an ' +
     'operator evicts it.',
   heartbeatS: HEARTBEAT_S,
+  // The deregistration delay is short, because an instance in Standby must drain before it can be terminated.
+  drainS: 10,
   // Otherwise Quorate evicts one end of the cut link before the two have dropped each other.
   fleetFields: { policy: { failureBudget: 'off' } },
   // The merge delays make members search for a split cluster every 10 s, instead of after the default 2 to 5 min.
