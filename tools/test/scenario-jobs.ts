@@ -38,9 +38,11 @@ const ALONE: Readonly<Record<string, readonly string[]>> = {
   'has failed beside other labs': [
     'the-incident-host',
     'courier-killed',
+    'courier-shut-off',
     'standby-fails-to-form',
     'failover-behind-waf',
     'planned-move',
+    'paged-loss',
     'poison-call',
     'poison-call-restart',
     'rehearsal',
