@@ -75,7 +75,7 @@ it.each<[string, Trouble]>([
 
 it.each([130, 170])('a hold does not wait for an old member that hung at %i s and was evicted', async (atS) => {
   const hang: Trouble = { at: at(atS), what: 'node', node: 2, fault: { kind: 'hang' } };
-  const played = await play(6, 40, [hang], { policy: { restart: false } });
+  const played = await play(6, 40, [hang], { profile: 'balanced' });
   const killedAtMs = played.acts.find(({ act }) => act.kind === 'kill')!.atMs;
   const resumed = played.acts.find(({ act, atMs }) => act.kind === 'unsuspend' && atMs > killedAtMs);
   expect(resumed?.atMs).toBeLessThan(killedAtMs + 60_000);

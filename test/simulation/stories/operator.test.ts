@@ -148,7 +148,7 @@ it('blames no discovery for a member that starts beside a hung master', async ()
 
 it.each(['crash', 'hang'] as const)('blames discovery for a lone successor, and not the %s before', async (fault) => {
   const apart: Trouble = { what: 'discovery', at: at(), lastsMs: Infinity };
-  const { script } = story('', 3, fleetWith({ restart: false }), [FAULTS[fault](2), apart]);
+  const { script } = story('', 3, fleetWith({}, { policy: {} }), [FAULTS[fault](2), apart]);
   const texts = textsOf(await drive(script)).join();
   expect(texts).toMatch(/i-4 did not find the cluster.*discovery errors/s);
   expect(texts).not.toContain('may have kept it from joining');
