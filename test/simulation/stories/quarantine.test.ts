@@ -125,6 +125,13 @@ describe('members that fail together', () => {
     ]);
     expect([actionsOf(played, 'enterStandby'), phasesIn(played)]).toEqual([[], []]);
   });
+
+  it('get no successor in a group that is being retired, although one host answers later', async () => {
+    const late: Trouble = { at: at(295), what: 'agentDown', nodes: [2], lastsMs: 15_000 };
+    const played = await play(13, { failover: 'standby' }, hang(2, 1), hang(3, 1), late, command('retire')(300));
+    expect(actionsOf(played, 'replace', 'scale').slice(0, 2)).toEqual(['scale green to 3', 'scale blue to 0']);
+    expect([phasesIn(played), played.state?.retained]).toEqual([[], undefined]);
+  });
 });
 
 describe('a quarantine', () => {

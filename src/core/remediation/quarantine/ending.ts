@@ -142,6 +142,10 @@ const endProcess = (it: Case): Progress => {
   );
 };
 
+/** Until a group that is being retired is scaled to zero, Auto Scaling would launch a successor in it. */
+const awaitsScaleIn = ({ tick: { state }, record, inventory }: Case): boolean =>
+  state.retained?.side === record.side && state.retained.retiring !== undefined && inventory.desired > 0;
+
 /** An orderly shutdown of the instance could resume a process that is not known to be dead. */
 const terminate = (it: Case): Progress => {
   const { record, instance, tick } = it;
@@ -157,6 +161,7 @@ const terminate = (it: Case): Progress => {
     return { record: withBreach(record, 'unterminated', nowMs) };
   // Auto Scaling rejects every call until the load balancer has drained the instance (300 s by default).
   if (instance.lifecycle === 'EnteringStandby' && !isForced) return { record };
+  if (awaitsScaleIn(it) && !isForced) return { record };
   const on = { target: targetOf(record), ...(record.side !== tick.state.active && { side: record.side }) };
   const isListed = !instance.lifecycle.startsWith('Terminat');
   const progress = send(it, isForced ? { kind: 'terminate', ...on } : { kind: 'replace', ...on, shrink: false });
