@@ -4,6 +4,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RunInstancesCommand } from '@aws-sdk/client-ec2';
 import { CLUSTER, changeUserData, GROUP } from '../aws/world/world.ts';
+import { untilBackupsCounted } from '../run/stage/backups.ts';
 import { isFullyHealthy, type Stage } from '../run/stage/stage.ts';
 
 import { DEREGISTRATION_ACTIONS, onlyActions } from './evidence.ts';
@@ -164,6 +165,8 @@ const twoRestarts: Scenario = {
   countsCopies: true,
   hasPager: true,
   isOver: isSettled,
+  // Until the backup count is known, this loss gets only a notification (docs/notifications.md#session-loss).
+  prelude: untilBackupsCounted,
   strike: async (stage, { victims }) =>
     await at(all(victims, (id) => onHost(stage, id, 'systemctl restart api-server'))),
   passes: { afterMs: 5_000, end: async () => await Promise.resolve() },
