@@ -11,6 +11,7 @@ import { DEREGISTRATION_ACTIONS, onlyActions } from './evidence.ts';
 import { isResolved, mailed, paged, resolved } from './notifications.ts';
 import { nothingReplaced } from './outage.ts';
 import { all, notFailedOver } from './quorum.ts';
+import { isDeployed } from './restart-all.ts';
 import { onHost } from './restarts.ts';
 import { at, type Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';
@@ -166,7 +167,9 @@ const twoRestarts: Scenario = {
   hasPager: true,
   isOver: isSettled,
   // Until the backup count is known, this loss gets only a notification (docs/notifications.md#session-loss).
-  prelude: untilBackupsCounted,
+  prelude: async (stage) => {
+    if (isDeployed(stage)) await untilBackupsCounted(stage);
+  },
   strike: async (stage, { victims }) =>
     await at(all(victims, (id) => onHost(stage, id, 'systemctl restart api-server'))),
   passes: { afterMs: 5_000, end: async () => await Promise.resolve() },
